@@ -5,7 +5,7 @@ import java.time.Duration;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Parses durations, capped at the library's longest wait so that nothing can overflow. */
+/** Parses a duration, and caps it at the library's maximum wait to prevent overflow. */
 final class DurationConverter implements ITypeConverter<Duration> {
 
   private static final Duration MAX = Duration.ofDays(36_500);

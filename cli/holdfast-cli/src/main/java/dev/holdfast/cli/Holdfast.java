@@ -39,7 +39,7 @@ public final class Holdfast implements Runnable {
   private final LeadingOptions leadingOptions = new LeadingOptions();
 
   /**
-   * Runs the CLI. The command of {@code holdfast run} is started by this thread, because Linux
+   * Runs the CLI. This thread also starts the child command of {@code holdfast run}, because Linux
    * sends the parent-death signal when the starting thread ends.
    */
   public static void main(String[] arguments) {
@@ -58,6 +58,7 @@ public final class Holdfast implements Runnable {
                 ? new CommandLine(new RunCommand(runArguments, environment))
                 : allCommands(runArguments, environment));
     try {
+      // The child command's arguments need not be valid text: they are passed on as bytes.
       int childArgumentCount = Math.max(0, runArguments.command().size() - 1);
       rejectUndecodable(line, arguments.subList(0, arguments.size() - childArgumentCount));
       if (isRunCommand) {

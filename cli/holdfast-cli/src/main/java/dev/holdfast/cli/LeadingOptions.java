@@ -29,7 +29,10 @@ final class LeadingOptions {
       description = "A file with its password. May also follow COMMAND.")
   private @Nullable Path passwordFile;
 
-  /** Leaves the arguments as they are if no subcommand that uses a store follows the options. */
+  /**
+   * Moves the subcommand to the front. Returns the arguments unchanged if the subcommand is missing
+   * or does not use a store.
+   */
   static List<String> moveAfterSubcommand(List<String> arguments) {
     int index = 0;
     while (index < arguments.size() && NAMES.contains(arguments.get(index).split("=", 2)[0])) {

@@ -71,7 +71,7 @@ final class PasswordOption {
     }
   }
 
-  /** A JDBC URL has its password in an option. */
+  /** Also checks the query options, where a JDBC URL has its password. */
   private boolean hasPassword(String url) {
     StoreAddress address = parse(url);
     return !address.password().orElse("").isEmpty()

@@ -27,8 +27,8 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
   private static final Pattern NEEDS_NO_QUOTES = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
 
   /**
-   * The options with which {@code flock(1)} accepts a shell command. Users may try them here too,
-   * so the error suggests {@code sh -c} instead.
+   * The {@code flock(1)} options that take a shell command. Users may try them here too, so the
+   * error suggests {@code sh -c} instead.
    */
   private static final Set<String> SHELL_OPTIONS = Set.of("-c", "--command");
 

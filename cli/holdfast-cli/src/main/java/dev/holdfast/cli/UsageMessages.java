@@ -22,8 +22,8 @@ final class UsageMessages {
   private static final Pattern CONVERTER_PREFIX = Pattern.compile("^Invalid value for [^:]*: ");
 
   /**
-   * An error whose message has had its passwords removed already. It must not be redacted again as
-   * a whole, which could remove the text between two URLs.
+   * An error whose message is already free of passwords. Redacting the whole message again could
+   * remove the text between two URLs.
    */
   static final class Redacted extends ParameterException {
     private static final long serialVersionUID = 1;

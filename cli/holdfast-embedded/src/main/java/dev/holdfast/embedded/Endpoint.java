@@ -47,8 +47,8 @@ record Endpoint(int port, String password) {
   }
 
   /**
-   * The timeout is long, because a slow connection to a local server means only that the machine is
-   * busy.
+   * The connect timeout is long, because a slow connection to a local server means only that the
+   * machine is busy.
    */
   String uriWithPassword() {
     return "redis://:" + password + "@" + HOST + ":" + port + "?connectTimeout=30s";

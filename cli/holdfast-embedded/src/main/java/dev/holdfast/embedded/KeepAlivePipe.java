@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The write end of a named pipe that each process using the embedded Redis keeps open. The
+ * The write end of a named pipe. Every process that uses the embedded Redis keeps it open. The
  * supervisor script, which runs the server, reads the pipe to detect when no such process remains.
  *
  * <p>Opening the write end succeeds only while a supervisor has the read end open. Success

@@ -24,12 +24,12 @@ import java.util.stream.Stream;
  *  supervise.sh                the supervisor script, which runs and restarts the server
  *  presence                    the keep-alive pipe that every user holds open
  *  users/                      one file per user; removed when the server is shutting down
- *  retain/                     files named by the epoch second until which the data is needed
+ *  retain/                     retention deadlines: empty files, each named by an epoch second
  *  appendonly.aof, redis.log   the server's data and log
  * </pre>
  *
- * <p>Files are written by the holder of the {@link StartLock}. {@code supervise.sh} creates and
- * removes {@code presence} and {@code users}, and finally removes the whole folder.
+ * <p>Only the holder of the {@link StartLock} writes the configuration files. {@code supervise.sh}
+ * creates and removes {@code presence} and {@code users}, and finally removes the whole folder.
  *
  * <p>The append-only file survives a crash of the server, though not of the machine. A killed
  * server therefore restarts with all sessions and locks, and grants nothing that is still held.

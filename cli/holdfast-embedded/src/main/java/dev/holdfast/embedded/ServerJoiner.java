@@ -11,9 +11,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers this process as a user of the shared embedded Redis, and recovers from any state that
- * earlier users left. A supervisor script runs the server, and reads a keep-alive pipe that each
- * user holds open.
+ * Registers this process as a user of the shared embedded Redis, and starts or recovers the server
+ * if necessary. A supervisor script runs the server. Each user process holds a keep-alive pipe
+ * open, which the supervisor reads, and has a file in {@code users/}.
  *
  * <pre>
  *  folder   keep-alive pipe   users/   state                       action
@@ -26,16 +26,16 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>One process at a time does this, under the {@link StartLock}. Only the supervisor acts without
- * that lock: it removes {@code users} whenever that is empty. A join therefore succeeds only if
- * this process can create its own file there.
+ * that lock: it removes {@code users/} as soon as that folder is empty. A join therefore succeeds
+ * only if this process can create its own file there.
  */
 final class ServerJoiner {
 
   private static final Duration START_LOCK_WAIT = Duration.ofSeconds(60);
 
   /**
-   * How long to wait for the supervisor to have the pipe open. Generous, so that a pause of the
-   * machine does not make a live supervisor appear dead.
+   * How long to wait for a running supervisor to open the pipe's read end. Generous, so that a
+   * pause of the machine does not make a live supervisor appear dead.
    */
   private static final Duration READER_WAIT = Duration.ofSeconds(5);
 
@@ -45,8 +45,8 @@ final class ServerJoiner {
   private static final Duration SHUTDOWN_WAIT = Duration.ofSeconds(10);
 
   /**
-   * How long to wait for the server to respond, whether it is new or already in use. Giving up
-   * moves it to another port, which would make its users lose their locks.
+   * How long to wait for the server to respond, whether it is new or already in use. After this
+   * timeout the server is moved to another port, and its users lose their locks.
    */
   private static final Duration START_WAIT = Duration.ofSeconds(10);
 
@@ -57,7 +57,7 @@ final class ServerJoiner {
   private final Path redisServer;
   private final ServerFolder folder;
 
-  /** The folder of the last server, if it ended with data that was still needed. */
+  /** Holds a stopped server's data until its {@linkplain SharedRedis#retainFor retention} ends. */
   private final ServerFolder retainedFolder;
 
   ServerJoiner(Path stateFolder, Path redisServer) {
@@ -88,7 +88,8 @@ final class ServerJoiner {
   }
 
   /** Empty if there is neither a server nor retained data. */
-  private Optional<SharedRedis> joinOrRestoreRetainedData() throws IOException, InterruptedException {
+  private Optional<SharedRedis> joinOrRestoreRetainedData()
+      throws IOException, InterruptedException {
     @Nullable SharedRedis joined = null;
     while (joined == null) {
       if (folder.exists()) {

@@ -11,8 +11,8 @@ import java.util.Optional;
  * A handle on the Redis server that all processes of one user on one machine share.
  *
  * <p>The first {@link #join} starts the server on a free loopback port with a random password, and
- * later calls share it while it is in use. It stops when the last user has closed its handle or
- * exited, even by a crash, and leaves only an empty lock file. A server that dies while in use is
+ * later calls share it while it is in use. The server stops when the last process has closed its
+ * handle, exited or crashed. Only an empty lock file remains. A server that dies while in use is
  * restarted within a second, at the same address and with its data.
  *
  * <p>The data is kept only while the server is in use or {@linkplain #retainFor retained}.
@@ -143,9 +143,9 @@ public final class SharedRedis implements AutoCloseable {
   }
 
   /**
-   * Keeps the server's data for at least this long, even if all users exit or crash. The server
-   * still stops when its last user exits. The next join, including {@link #joinIfUsed()}, restarts
-   * it with that data.
+   * Keeps the server's data for at least this long, even if all processes that use it exit or
+   * crash. The server itself still stops when the last one exits. The next join, including {@link
+   * #joinIfUsed()}, restarts it with that data.
    *
    * @param time the retention time, counted from now
    * @throws EmbeddedRedisException if the state folder cannot be written

@@ -53,7 +53,9 @@ final class StateFolder {
   /** The home directory; empty if the user has none. */
   static String homeDirectory(Map<String, String> environment, String userHomeProperty) {
     // Java reports "?" for a user who is not in the user database.
-    return userHomeProperty.isEmpty() || userHomeProperty.equals("?") ? environment.getOrDefault("HOME", "") : userHomeProperty;
+    return userHomeProperty.isEmpty() || userHomeProperty.equals("?")
+        ? environment.getOrDefault("HOME", "")
+        : userHomeProperty;
   }
 
   private static String machineName(Map<String, String> environment) {

@@ -24,9 +24,10 @@ final class Supervisor implements AutoCloseable {
   }
 
   /**
-   * Starts a supervisor and waits until its pipe can be opened. The supervisor does not check for
-   * users until {@link #close} closes its standard input, so that the starting process can join
-   * first. If that process dies earlier, the input is closed too and the supervisor exits at once.
+   * Starts a supervisor and waits until its keep-alive pipe can be opened. The supervisor does not
+   * stop an unused server until {@link #close} closes its standard input, so the starting process
+   * can join first. If that process dies earlier, the input is closed too and the supervisor exits
+   * at once.
    */
   static Supervisor start(ServerFolder folder, Path redisServer) throws IOException {
     List<String> command = new ArrayList<>();

@@ -20,15 +20,15 @@ import picocli.CommandLine.Option;
 
 /**
  * The command line of {@code dev/bench}. A case is one workload on one store, and a contestant is
- * one lock implementation. In each round, every contestant runs for one time slice (a "turn").
+ * one lock implementation. In each round, every contestant runs for one time slice.
  */
 @Command(
     name = "dev/bench",
     sortOptions = false,
     usageHelpWidth = 100,
     description = {
-      "Measures locks of several libraries side by side, on servers that it starts.",
-      "Without options: every figure of docs/performance.md, in under 25 minutes."
+      "Compares Holdfast with other lock libraries (contestants), on servers that it starts.",
+      "Without options, measures every figure in docs/performance.md, in under 25 minutes."
     },
     footer = {
       "",
@@ -41,10 +41,12 @@ import picocli.CommandLine.Option;
       "  dev/bench --case={postgresql,mariadb}-{own-key-32,own-key-1,handoff}",
       "  dev/bench --micro --jvm-option=-XX:StartFlightRecording=filename=/tmp/{name}.jfr",
       "",
-      "Times in the tables are microseconds. commands = what clients send per cycle of one",
-      "acquire and one release; server us, client us = CPU time per cycle; JIT %% = compilation",
-      "time during the rounds, which is near 0 in warm JVMs; delay = the mean time that the proxy",
-      "added to a round trip; proxy us = its CPU time per cycle."
+      "A cycle is one acquire and one release. Times in the tables are in microseconds.",
+      "  commands              commands that the clients send per cycle",
+      "  server us, client us  CPU time per cycle",
+      "  JIT %%                 share of the time spent compiling; near 0 in a warm JVM",
+      "  delay                 mean time that the proxy added to a round trip",
+      "  proxy us              the proxy's CPU time per cycle"
     })
 public final class Bench implements Callable<Integer> {
 
@@ -69,7 +71,7 @@ public final class Bench implements Callable<Integer> {
       names = "--contestant",
       split = ",",
       paramLabel = "NAME",
-      description = "One of: ${COMPLETION-CANDIDATES}. Default: those of the case.")
+      description = "One of: ${COMPLETION-CANDIDATES}. Default: each case's own contestants.")
   private List<ContestantKind> contestants = List.of();
 
   @Option(
@@ -85,55 +87,60 @@ public final class Bench implements Callable<Integer> {
       names = "--slice",
       paramLabel = "TIME",
       description =
-          "Length of one turn, such as 12s. Default: 1s, or 500ms for one thread with a delay.")
+          "How long each contestant runs per round, such as 12s. Default: 1s, or 500ms for one"
+              + " thread with a delay.")
   private @Nullable Duration slice;
 
-  @Option(names = "--rounds", paramLabel = "N", description = "Turns of each. Default: 5.")
+  @Option(names = "--rounds", paramLabel = "N", description = "Number of rounds. Default: 5.")
   private @Nullable Integer rounds;
 
   @Option(
       names = "--warm-up",
       paramLabel = "TIME",
-      description = "Per case and contestant. Default: until the JIT compiler is idle.")
+      description =
+          "Warm-up time per case and contestant. Default: until the JIT compiler is idle.")
   private @Nullable Duration warmUp;
 
   @Option(
       names = "--locks",
       paramLabel = "N",
-      description = "Held locks in the case many-locks. Default: 1000000.")
+      description = "Number of locks held in the many-locks case. Default: 1000000.")
   private @Nullable Integer locks;
 
   @Option(
       names = "--sweep-wait",
       paramLabel = "TIME",
-      description = "How long many-locks waits for their keys to be deleted. Default: 5m.")
+      description = "How long many-locks waits for the lock keys to be deleted. Default: 5m.")
   private @Nullable Duration keyDeletionWait;
 
   @Option(
       names = "--redis",
       paramLabel = "PROGRAM",
-      description = "The server program. Default: redis-server, from the PATH.")
+      description = "The Redis executable. Default: redis-server, from the PATH.")
   private @Nullable Path redis;
 
   @Option(
       names = "--jvm-option",
       paramLabel = "OPTION",
-      description = "For the measured processes; may be repeated. {name} is the name of each.")
+      description = "An option for the measured JVMs; repeatable. {name} becomes the JVM's name.")
   private List<String> jvmOptions = List.of();
 
-  @Option(names = "--details", description = "Say where the time goes.")
+  @Option(
+      names = "--details",
+      description = "Break down CPU time by server command and client thread.")
   private boolean details;
 
   @Option(
       names = "--quick",
       description =
-          "A smoke run, half a second each and two JVMs at most; the figures are worth nothing.")
+          "A smoke test with 500ms slices and at most two JVMs. Its figures are not meaningful.")
   private boolean quick;
 
   @Option(
       names = "--micro",
       description =
-          "Our own overhead: one thread beside the two raw commands, in short turns, with details.")
+          "Measure Holdfast's overhead: compare one thread with raw Redis commands. Implies"
+              + " --details.")
   private boolean micro;
 
   @Option(
@@ -142,11 +149,11 @@ public final class Bench implements Callable<Integer> {
       description =
           "Where to write the report; tables (.md) and a chart (.svg) go beside it."
               + " Default: testing/benchmarks/results/DATE-TIME.txt,"
-              + " and nowhere with --quick or --micro.")
+              + " or no file with --quick or --micro.")
   private @Nullable Path out;
 
   @SuppressWarnings("UnusedVariable") // Used only by picocli.
-  @Option(names = "--help", usageHelp = true, description = "Show this.")
+  @Option(names = "--help", usageHelp = true, description = "Show this help.")
   private boolean help;
 
   private final List<String> arguments;
@@ -204,7 +211,9 @@ public final class Bench implements Callable<Integer> {
             : RedisVersion.DISTRIBUTION
                 .executable()
                 .orElseThrow(
-                    () -> new IllegalStateException("No redis-server in PATH; name one: --redis"));
+                    () ->
+                        new IllegalStateException(
+                            "No redis-server in PATH; specify one with --redis"));
     Duration sliceDefault =
         quick ? Duration.ofMillis(500) : micro ? Duration.ofSeconds(2) : Duration.ofSeconds(1);
     Duration warmUpDefault = quick ? Duration.ofMillis(500) : null;

@@ -10,9 +10,9 @@ import static dev.holdfast.benchmarks.Comparison.noSlowerThanDefaults;
 import static dev.holdfast.benchmarks.Comparison.versus;
 import static dev.holdfast.benchmarks.Metric.HANDOFFS;
 import static dev.holdfast.benchmarks.Scenario.Cycles.LOW_LOAD;
-import static dev.holdfast.benchmarks.Scenario.Cycles.randomSharedKeys;
 import static dev.holdfast.benchmarks.Scenario.Cycles.keyPerCycle;
 import static dev.holdfast.benchmarks.Scenario.Cycles.keyPerThread;
+import static dev.holdfast.benchmarks.Scenario.Cycles.randomSharedKeys;
 import static dev.holdfast.benchmarks.Scenario.Cycles.sharedKey;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.CURATOR;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST;
@@ -41,13 +41,19 @@ import java.util.stream.Stream;
 /**
  * The benchmark cases, in running order. Each names a store, a workload, and the libraries to
  * compare with; the number in {@code versus} is the target ratio of Holdfast's throughput to that
- * library's. {@code OWN_KEY_n} gives each of n threads its own lock, {@code ONE_…} shares one lock,
- * {@code …_CALM} runs at low load, {@code …_HELD_n} holds the lock for n ms, and {@code DELAYED_…}
- * adds 1 ms to each round trip.
+ * library's. The names follow these patterns:
+ *
+ * <ul>
+ *   <li>{@code OWN_KEY_n}: each of n threads has its own lock.
+ *   <li>{@code ONE_*}: all threads share one lock.
+ *   <li>{@code *_CALM}: the load is low.
+ *   <li>{@code *_HELD_n}: the lock is held for n ms.
+ *   <li>{@code DELAYED_*}: a proxy adds 1 ms to each round trip.
+ * </ul>
  *
  * <p>Consecutive cases on one store reuse its server and client JVMs, so each store starts with the
- * case that warms them up fastest. Cases with Holdfast's options come last, so that the others run
- * on code that the JIT compiled for the defaults.
+ * case that warms them up fastest. Cases with non-default Holdfast options come last, so that they
+ * do not affect how the JIT compiles the code for the other cases.
  */
 @SuppressWarnings("ImmutableEnumChecker") // The fields are records and an unmodifiable list.
 public enum BenchCase {
@@ -90,7 +96,10 @@ public enum BenchCase {
       versus(REDISSON),
       versus(REDISSON, 100).withVariant(HOLDFAST_CACHED)),
   DELAYED_FEW_KEYS_8(
-      REDIS, randomSharedKeys(8).delayed(), versus(REDISSON), versus(REDISSON).withVariant(HOLDFAST_CACHED)),
+      REDIS,
+      randomSharedKeys(8).delayed(),
+      versus(REDISSON),
+      versus(REDISSON).withVariant(HOLDFAST_CACHED)),
   DELAYED_HELD_1(
       REDIS,
       sharedKey(4, 8).withHoldAndPause(1, 0).delayed(),
@@ -178,8 +187,8 @@ public enum BenchCase {
 
   /**
    * The cases of docs/performance.md. The {@code ETCD_HELD} cases only diagnose late watch events
-   * in etcd. The other omitted cases repeat what a lock on Redis shows: batching with 64 threads,
-   * and handoffs between the threads of one JVM.
+   * in etcd. The other omitted cases measure batching with 64 threads or handoffs within one JVM,
+   * which the cases for an exclusive lock on Redis already cover.
    */
   static List<BenchCase> published() {
     Set<BenchCase> omitted =

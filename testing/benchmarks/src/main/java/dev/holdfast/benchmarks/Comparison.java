@@ -4,7 +4,7 @@ import dev.holdfast.benchmarks.contestant.ContestantKind;
 import java.util.OptionalDouble;
 
 /**
- * A reported ratio: Holdfast's rate divided by that of a peer, that is, another lock library.
+ * A ratio to report: Holdfast's rate divided by the rate of another lock library (the peer).
  *
  * @param target the lowest ratio that we aim for, if any
  */
@@ -24,6 +24,7 @@ public record Comparison(
     return versus(ContestantKind.HOLDFAST, 1).withVariant(option);
   }
 
+  /** Measures a non-default configuration of Holdfast against the same peer. */
   Comparison withVariant(ContestantKind variant) {
     return new Comparison(variant, peer, metric, target);
   }

@@ -3,7 +3,7 @@ package dev.holdfast.benchmarks;
 import dev.holdfast.benchmarks.measure.Round;
 import java.util.Locale;
 
-/** The events whose rate a benchmark compares between lock libraries. */
+/** What a benchmark counts per second to compare lock libraries. */
 public enum Metric {
 
   /** Pairs of one acquire and one release. */

@@ -27,7 +27,8 @@ public sealed interface Scenario {
       implements Scenario {
 
     /** Leaves the CPUs mostly idle, so that handoff latency does not include waiting for a CPU. */
-    public static final Cycles LOW_LOAD = sharedKey(4, 2).withHoldAndPause(1, 2);
+    public static final Cycles LOW_LOAD =
+        sharedKey(4, 2).withHoldAndPause(/* holdMillis= */ 1, /* pauseMillis= */ 2);
 
     /** Each thread of one JVM has its own lock. */
     public static Cycles keyPerThread(int threads) {

@@ -14,11 +14,12 @@ import java.util.Optional;
  * @param delay the time added to each round trip; empty for each case's default
  * @param slice how long each contestant runs per round
  * @param networkBoundSlice replaces {@code slice} in single-threaded cases with a network delay,
- *     whose rate hardly varies
+ *     because their rate hardly varies
  * @param rounds the number of rounds
  * @param warmUp the warm-up time per contestant; empty to run until its JIT compiler is idle
  * @param locks how many locks are held in the many-locks case
- * @param keyDeletionWait how long the many-locks case waits for the keys of released locks to be deleted
+ * @param keyDeletionWait how long the many-locks case waits for the keys of released locks to be
+ *     deleted
  * @param recoveryTtl the session TTL of a holder that is killed
  * @param jvmsMax the maximum number of processes per contestant in a case
  * @param redis the redis-server executable

@@ -54,7 +54,8 @@ final class Suite {
     }
     print(List.of("", "finished at " + secondsSince(start) + " s"));
     if (reportFile != null) {
-      System.err.println("Written to " + reportFile + ", with tables and chart beside it");
+      System.err.println(
+          "Written to " + reportFile + "; the tables (.md) and chart (.svg) are next to it");
     }
     if (contestantFailed) {
       System.err.println("A contestant failed; the logs of its processes are in " + folder);

@@ -27,7 +27,7 @@ import java.util.Optional;
  */
 public final class AdminCommand {
 
-  /** The part that is specific to one subcommand. */
+  /** The work of one subcommand. It prints its results through the {@link AdminCommand}. */
   @FunctionalInterface
   public interface Task {
 

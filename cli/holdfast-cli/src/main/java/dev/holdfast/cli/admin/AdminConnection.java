@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of the configured store, or of the shared embedded server if that is in use.
- * Administrative commands do not start a new embedded store.
+ * A client of the configured store. Without one, it connects to the shared embedded Redis if that
+ * is running. Administrative commands do not start a new embedded store.
  */
 final class AdminConnection implements AutoCloseable {
 

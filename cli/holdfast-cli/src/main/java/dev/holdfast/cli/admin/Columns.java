@@ -10,7 +10,8 @@ final class Columns {
   private static final String GAP = "  ";
 
   /**
-   * East Asian Width W and F of Unicode 14, which Java does not expose; unassigned gaps are merged.
+   * The code points that occupy two terminal cells: East Asian Width W and F in Unicode 14, a
+   * property that Java does not expose. Ranges are merged across unassigned code points.
    */
   private static final String WIDE_RANGES =
       """
@@ -64,7 +65,7 @@ final class Columns {
     return text.substring(0, end) + "~";
   }
 
-  /** One line per row; all rows have the same number of cells. */
+  /** Formats each row as a line with aligned columns. All rows must have the same length. */
   static List<String> align(List<List<String>> rows) {
     int[] widths = new int[rows.get(0).size() - 1];
     for (List<String> row : rows) {

@@ -46,6 +46,7 @@ enum LockColumn {
     return rows;
   }
 
+  /** A holder's {@code party()} identifies its process; a pid of 0 or the epoch means unknown. */
   private String cell(LockSummary lock, Instant now) {
     Optional<LockView.Holder> holder = lock.holder();
     Optional<String> text =
@@ -67,19 +68,26 @@ enum LockColumn {
                           : formatElapsed(it.since(), now));
           case EXPIRES_IN -> holder.map(it -> Printable.duration(it.remaining()));
           case TOKEN -> holder.map(it -> Long.toString(it.fencingToken()));
-          case WAITING -> Optional.of(lock.waiting() + (lock.more() ? "+" : ""));
+          case WAITING -> formatWaiterCount(lock);
           case MIN_HOLD -> holder.flatMap(it -> formatMinimumHold(it, now));
           case CACHE -> holder.flatMap(LockView.Holder::cacheTime).map(DurationText::of);
         };
     return Printable.text(text.orElse(NONE));
   }
 
-  private static String holderName(LockView.Party party, int holders) {
-    return (party.client().isEmpty() ? "unknown" : party.client())
-        + (party.host().isEmpty() ? "" : "@" + party.host())
+  /** Formats the count, with a plus sign if the store stopped counting at its limit. */
+  private static Optional<String> formatWaiterCount(LockSummary lock) {
+    return Optional.of(lock.waiting() + (lock.more() ? "+" : ""));
+  }
+
+  /** Formats the oldest holder as {@code client@host}, followed by the number of other holders. */
+  private static String holderName(LockView.Party process, int holders) {
+    return (process.client().isEmpty() ? "unknown" : process.client())
+        + (process.host().isEmpty() ? "" : "@" + process.host())
         + (holders > 1 ? " +" + (holders - 1) : "");
   }
 
+  /** Formats the rest of the minimum hold time, which can keep a lock after its holder is gone. */
   private static Optional<String> formatMinimumHold(LockView.Holder holder, Instant now) {
     return holder
         .minimumHoldUntil()

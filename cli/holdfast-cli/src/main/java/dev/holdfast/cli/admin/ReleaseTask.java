@@ -19,8 +19,8 @@ import java.util.OptionalLong;
 public final class ReleaseTask implements AdminCommand.Task {
 
   /**
-   * The token that a store reports for a lock acquired by a program other than Holdfast, which has
-   * no fencing token.
+   * Reported instead of a fencing token if a program other than Holdfast acquired the lock without
+   * one.
    */
   private static final Long NO_TOKEN = 0L;
 
@@ -45,6 +45,7 @@ public final class ReleaseTask implements AdminCommand.Task {
 
   @Override
   public ExitCode run(LockClient client, AdminCommand command) throws InterruptedException {
+    // A forced revocation of a given token needs no information about the holders.
     List<LockView.Holder> holders =
         token.isPresent() && force ? List.of() : holdersIn(client.inspect(name));
     List<Long> tokens =
@@ -86,9 +87,9 @@ public final class ReleaseTask implements AdminCommand.Task {
   }
 
   /**
-   * Whether one of the given leases is held by a program other than Holdfast. Such a holder has no
-   * client name, whereas Holdfast clients are always reported with one, even in the {@code
-   * redis-plain} format that does not store it.
+   * Whether the holder has one of the tokens and is a program other than Holdfast. Such a holder
+   * has no client name in its identity ({@code party()}). Holdfast clients are always reported with
+   * a name, even by {@code redis-plain}, which does not store it.
    */
   private static boolean isOtherProgram(LockView.Holder holder, List<Long> tokens) {
     return holder.party().client().isEmpty()

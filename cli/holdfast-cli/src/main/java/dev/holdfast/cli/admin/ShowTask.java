@@ -92,8 +92,8 @@ public final class ShowTask implements AdminCommand.Task {
     return units == LockView.ALL_UNITS ? "" : ", shared";
   }
 
-  private static String describeProcess(LockView.Party party) {
-    return Printable.text(party.toString());
+  private static String describeProcess(LockView.Party process) {
+    return Printable.text(process.toString());
   }
 
   private static String formatSince(Instant since, Instant now) {

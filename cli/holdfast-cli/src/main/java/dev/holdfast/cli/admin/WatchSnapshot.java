@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param time when it was completed
  * @param locks the most contended locks, in order
  * @param total how many locks matched
- * @param error why the store could not be listed; empty if it was
+ * @param error why the listing failed; empty on success
  */
 record WatchSnapshot(Instant time, List<LockSummary> locks, long total, String error) {
 
@@ -80,7 +80,7 @@ record WatchSnapshot(Instant time, List<LockSummary> locks, long total, String e
     return fields;
   }
 
-  /** A status line that ends in {@code caption}, then the table or the error. */
+  /** Returns a status line that ends in {@code caption}, followed by the table or the error. */
   List<String> lines(String caption, Screen.Size size) {
     List<LockSummary> shown = locks.stream().limit(Math.max(0, size.rows() - 2)).toList();
     String count =
@@ -102,6 +102,7 @@ record WatchSnapshot(Instant time, List<LockSummary> locks, long total, String e
         .toList();
   }
 
+  /** Breaks the text at spaces into lines of the given width. Longer words are not split. */
   private static List<String> wrap(String text, int width) {
     return Pattern.compile("\\S.{0," + (Math.min(width, text.length()) - 1) + "}(?= |$)|\\S+")
         .matcher(text)
@@ -110,6 +111,7 @@ record WatchSnapshot(Instant time, List<LockSummary> locks, long total, String e
         .toList();
   }
 
+  /** Limits each cell to 40% of the width, and drops trailing columns until the table fits. */
   private List<String> table(List<LockSummary> shown, int width) {
     List<List<String>> rows = LockColumn.table(COLUMNS, shown, time);
     int cellWidth = Math.max(CELL_WIDTH_MIN, width / 5 * 2);

@@ -14,7 +14,7 @@ import java.util.Optional;
 
 /**
  * {@code ls --watch}: lists the locks repeatedly, until {@code q} is pressed, a signal arrives or
- * the reader exits.
+ * the output pipe is closed.
  */
 public final class WatchTask implements AdminCommand.Task {
 
@@ -82,6 +82,7 @@ public final class WatchTask implements AdminCommand.Task {
     try {
       return WatchSnapshot.of(client.list(pattern), limit);
     } catch (StoreUnavailableException | StoreRefusedException e) {
+      // A refusal of the first listing ends the command. Other failures are shown and retried.
       if (first && e instanceof StoreRefusedException) {
         throw e;
       }

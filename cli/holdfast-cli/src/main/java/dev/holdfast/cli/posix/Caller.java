@@ -31,6 +31,7 @@ final class Caller {
 
   Caller(Map<String, String> variables) {
     this.variables = variables;
+    // The script passes the environment in Base64, split over ENV0, ENV1 and so on.
     StringBuilder encoded = new StringBuilder();
     for (int part = 0; variables.containsKey(PREFIX + "ENV" + part); part++) {
       encoded.append(variables.get(PREFIX + "ENV" + part));
@@ -76,7 +77,10 @@ final class Caller {
     return environment;
   }
 
-  /** The raw entries of an edited {@link #environment}; unchanged ones keep their bytes. */
+  /**
+   * Converts an edited copy of {@link #environment} to raw {@code NAME=value} strings. Unchanged
+   * entries keep their original bytes.
+   */
   List<String> rawEnvironment(Map<String, String> edited) {
     Map<String, String> originals = new LinkedHashMap<>();
     rawEnvironmentEntries.forEach(entry -> originals.put(decode(entry), entry));
@@ -87,8 +91,8 @@ final class Caller {
   }
 
   /**
-   * Converts arguments to raw strings. Those at the end of our own command line keep their original
-   * bytes.
+   * Converts arguments to raw strings. Arguments that match the end of this process's command line
+   * keep their original bytes.
    */
   static List<String> rawArguments(List<String> args) throws IOException {
     List<String> line = readProcFile("cmdline");

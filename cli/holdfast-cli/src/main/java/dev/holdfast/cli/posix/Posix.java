@@ -21,6 +21,7 @@ public final class Posix implements AutoCloseable {
   private static final int SIGCHLD = 17;
   private static final long SIG_DFL = 0;
   private static final int WNOHANG = 1;
+  private static final long ALL_SIGNALS = -1;
 
   /** ILL, BUS, FPE, SEGV and CHLD: the JVM does not work if they are ignored. */
   private static final Set<Integer> JVM_RESERVED_SIGNALS = Set.of(4, 7, 8, 11, SIGCHLD);
@@ -33,8 +34,8 @@ public final class Posix implements AutoCloseable {
   private int parentDeathPipe;
 
   /**
-   * Installs a QUIT handler, and ignores the same signals as the caller so that children ignore
-   * them too. Java's signal handlers must be installed first.
+   * Installs a QUIT handler. Ignores the signals that the CLI's parent process (the {@link Caller})
+   * ignored, so that children ignore them too. Java's signal handlers must be installed first.
    */
   public Posix(Map<String, String> environment, Runnable onQuit) {
     caller = new Caller(environment);
@@ -78,8 +79,8 @@ public final class Posix implements AutoCloseable {
             caller.rawEnvironment(environment),
             descriptors,
             caller.blockedSignals(),
-            caller.isRecordedByStartScript() ? caller.ignoredSignals() : -1,
-            false);
+            caller.isRecordedByStartScript() ? caller.ignoredSignals() : ALL_SIGNALS,
+            /* ownProcessGroup= */ false);
     return new NativeChild(libc, spawn.start(libc));
   }
 
@@ -95,7 +96,8 @@ public final class Posix implements AutoCloseable {
     List<String> argv = List.of("/bin/sh", "-c", "read _", name);
     try {
       return OptionalLong.of(
-          new Spawn(argv, List.of(), Map.of(0, parentDeathPipe), -1, 0, ownProcessGroup).start(libc));
+          new Spawn(argv, List.of(), Map.of(0, parentDeathPipe), ALL_SIGNALS, 0, ownProcessGroup)
+              .start(libc));
     } catch (IOException e) {
       return OptionalLong.empty();
     }

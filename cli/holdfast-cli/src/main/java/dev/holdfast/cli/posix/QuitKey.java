@@ -60,7 +60,8 @@ public final class QuitKey {
     if (libc.call("isatty", STDIN) != 1 || libc.call("isatty", STDOUT) != 1) {
       return;
     }
-    // The job can move to the background between a check and a call, which must not stop it.
+    // The job may move to the background just before it accesses the terminal. These signals would
+    // then stop it.
     libc.ignore(SIGTTIN);
     libc.ignore(SIGTTOU);
     QuitKey key = new QuitKey(libc);
@@ -81,12 +82,12 @@ public final class QuitKey {
         if (!claimTerminal() || libc.call("read", STDIN, key, new NativeLong(1)) != 1) {
           Thread.sleep(POLL_MILLIS);
         } else if (key[0] == 'q' || key[0] == 'Q') {
-          // As for Ctrl-C, which does not wait for a slow store either.
+          // Exits at once, like Ctrl-C, without waiting for a slow store.
           System.exit(0);
         } else if (isSuspendKey(key[0])) {
           restoreModes();
           libc.call("kill", 0, SIGTSTP);
-          Thread.sleep(POLL_MILLIS); // Another thread may take the signal, a moment later.
+          Thread.sleep(POLL_MILLIS); // The signal may stop the process only a moment later.
         }
       }
     } catch (InterruptedException e) {
@@ -125,7 +126,7 @@ public final class QuitKey {
     return key != 0 && key == originalModes[VSUSP];
   }
 
-  /** Keeps any modes that the shell has set since it took the terminal back. */
+  /** Restores the original terminal modes, unless the shell has set its own in the meantime. */
   private synchronized void restoreModes() {
     byte[] modes = new byte[TERMIOS_SIZE];
     if (libc.call("tcgetattr", STDIN, modes) == 0 && Arrays.equals(modes, singleKeyModes)) {

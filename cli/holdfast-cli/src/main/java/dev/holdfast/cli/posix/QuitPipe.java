@@ -3,12 +3,12 @@ package dev.holdfast.cli.posix;
 import java.io.IOException;
 
 /**
- * Receives QUIT, for which the JVM accepts no Java handler, through a self-pipe.
+ * Receives SIGQUIT through a self-pipe, because the JVM accepts no Java handler for it.
  *
  * <p>A native handler must be async-signal-safe, which a callback into Java is not. The handler is
  * therefore the C library's {@code eventfd_write}, which writes eight bytes to the descriptor in
- * its first argument. That argument is the signal number, so the pipe must be descriptor 3. The
- * start script keeps the JVM from using that descriptor itself.
+ * its first argument. A handler is called with the signal number, which is 3 for SIGQUIT, so the
+ * pipe must be descriptor 3. The start script keeps the JVM from using that descriptor itself.
  */
 final class QuitPipe implements AutoCloseable {
 

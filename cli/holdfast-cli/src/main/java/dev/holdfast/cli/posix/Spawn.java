@@ -12,7 +12,8 @@ import java.util.Map;
  * The arguments of one {@code posix_spawnp} call. Strings have one character per byte, so that
  * bytes that are not valid text survive. Bit N - 1 of a signal set stands for signal N.
  *
- * @param descriptors maps each descriptor of the child to ours; all others are closed
+ * @param descriptors maps each of the child's file descriptors to one of this process; the child's
+ *     other descriptors are closed
  * @param ignoredSignals signals that are not reset to their default action
  */
 record Spawn(
@@ -36,8 +37,8 @@ record Spawn(
   private static final int STRUCTURE_BYTES = 1_024;
 
   /**
-   * How many descriptors above the highest open one are closed too, because other threads may open
-   * more before the spawn.
+   * The child also closes this many descriptors above the highest open one, because other threads
+   * may open more before the spawn.
    */
   private static final int DESCRIPTOR_MARGIN = 128;
 

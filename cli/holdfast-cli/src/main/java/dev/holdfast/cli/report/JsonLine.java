@@ -10,7 +10,9 @@ public final class JsonLine {
 
   private static final char FIRST_UNESCAPED = 0x20;
 
-  /** JSON is UTF-8, so only ASCII can be written to streams in another encoding. */
+  /**
+   * JSON must be UTF-8, so non-ASCII characters are escaped if the platform uses another encoding.
+   */
   private static final char LAST_UNESCAPED =
       "UTF-8".equals(System.getProperty("native.encoding")) ? Character.MAX_VALUE : '~';
 

@@ -86,6 +86,7 @@ public final class JsonNotices implements Notices {
   private static String reasonText(LossReason reason) {
     return switch (reason) {
       case EXPIRED -> "its validity ran out";
+      // The store reported that the lease no longer exists.
       case STORE_SAID -> "the store knows nothing of it any more";
       case TAKEN -> "another client holds it";
       case REVOKED -> "an operator has taken it away";

@@ -48,7 +48,9 @@ public interface Notices {
     failed(lock, exitCode, message);
   }
 
-  /** A warning that the lock excludes fewer processes than intended; shown even when quiet. */
+  /**
+   * A warning that the lock may not protect what the user intends. Shown even with {@code --quiet}.
+   */
   default void exclusionWarning(String message) {
     log(System.Logger.Level.WARNING, message);
   }

@@ -27,8 +27,8 @@ public final class Printable {
       Pattern.compile("(://[^\\s:/\\[]*:)(?!\\d{1,5}/)\\S+(?=@)");
 
   /**
-   * Matches a password option in a URL, excluding any closing quote that a message puts after the
-   * URL.
+   * Matches a password option in a URL. If a message quotes the URL, the match stops before the
+   * closing quote.
    */
   private static final Pattern OPTION_PASSWORD =
       Pattern.compile("(?i)([?&]\\w*password=)\\S+?(?=('[,.:;]?)?(\\s|$))");
@@ -105,7 +105,8 @@ public final class Printable {
   /** Masks passwords and quotes the text as one shell argument on one line. */
   public static String shellQuoted(String original) {
     String text = maskPasswords(original);
-    if (!text(text).equals(text)) {
+    boolean hasControlCharacters = !text(text).equals(text);
+    if (hasControlCharacters) {
       StringBuilder quoted = new StringBuilder("$'");
       for (byte b : text.getBytes(StandardCharsets.UTF_8)) {
         boolean needsNoEscape = b >= ' ' && b <= '~' && b != '\'' && b != '\\';

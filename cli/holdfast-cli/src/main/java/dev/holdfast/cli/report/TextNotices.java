@@ -55,7 +55,9 @@ public final class TextNotices implements Notices {
     if (!view.holders().isEmpty()) {
       LockView.Holder holder = view.holders().get(0);
       Instant since = holder.since();
-      text.append("; held by ").append(Printable.text(holder.party().toString()));
+      LockView.Party holderProcess = holder.party();
+      text.append("; held by ").append(Printable.text(holderProcess.toString()));
+      // The epoch means that the store does not record the time.
       if (!since.equals(Instant.EPOCH)) {
         text.append(" since ")
             .append(DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT).format(local(since)))

@@ -37,8 +37,8 @@ public final class ViewJson {
   }
 
   /**
-   * Adds the number of permits or shares requested. It is omitted for exclusive requests, where it
-   * has no meaning.
+   * Adds the requested units: the permits for a semaphore, or 1 for a read lock. Omits them for an
+   * exclusive lock.
    */
   private static void putUnits(Map<String, Object> fields, int units) {
     if (units != LockView.ALL_UNITS) {
@@ -54,13 +54,13 @@ public final class ViewJson {
     return fields;
   }
 
-  private static Map<String, Object> processFields(LockView.Party party) {
+  private static Map<String, Object> processFields(LockView.Party process) {
     Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("client", party.client());
-    fields.put("host", party.host());
-    fields.put("pid", party.pid());
-    fields.put("thread", party.thread());
-    fields.put("note", party.note());
+    fields.put("client", process.client());
+    fields.put("host", process.host());
+    fields.put("pid", process.pid());
+    fields.put("thread", process.thread());
+    fields.put("note", process.note());
     return fields;
   }
 

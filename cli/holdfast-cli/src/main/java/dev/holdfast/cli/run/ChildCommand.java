@@ -64,8 +64,8 @@ final class ChildCommand {
   }
 
   /**
-   * Sends TERM to the command and its descendants, except those in {@code scope}, which have
-   * received it directly from its sender.
+   * Sends TERM to the command and its descendants. Skips the processes in {@code scope}, because
+   * they have already received it from the original sender.
    */
   void terminate(SignalScope scope) {
     scanDescendants();

@@ -38,8 +38,8 @@ final class CommandEnvironment {
   }
 
   /**
-   * The fencing tokens with which enclosing {@code holdfast run} processes acquired a lock of this
-   * name, in any store.
+   * Returns the fencing tokens of the enclosing {@code holdfast run} processes that acquired a lock
+   * of this name, in any store.
    */
   static List<String> enclosingTokens(Map<String, String> environment, String name) {
     String prefix = escape(name) + "=";

@@ -16,17 +16,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Supervises the running command while the lock is held, and releases the lock only after the
- * command has ended. The start script searches class lists for this class's name.
+ * command has ended. Do not rename this class: the start script looks for it in the JVM's list of
+ * loaded classes.
  *
- * <pre>
- *   RUNNING --TERM received and forwarded--> TERMINATING --second TERM--> KILLED
- *   RUNNING, TERMINATING --lease expiring or lost, TERM sent--> LOSING --deadline--> KILLED
- *   any --command has ended--> lock released --> exit: 79 after LOSING, else the command's code
- *   any --other signals: forwarded, except CONT--> same state
- * </pre>
+ * <ul>
+ *   <li>The first TERM is forwarded to the command. A second TERM kills the command.
+ *   <li>Other signals are forwarded, except CONT.
+ *   <li>If the lease is lost or about to expire, the command receives TERM, and KILL at the
+ *       deadline that the {@link LeaseMonitor} sets. The exit code is then 79 instead of the
+ *       command's.
+ * </ul>
  *
- * <p>TERM and KILL go to the command's whole process tree. Once either was sent, or a signal has
- * ended the command, the release waits for the whole tree. A normal exit leaves the tree alone.
+ * <p>TERM and KILL go to the command's whole process tree. If either was sent, or a signal ended
+ * the command, the lock is released only after the whole tree has ended. After a normal exit,
+ * remaining descendants keep running.
  *
  * <p>Runs on the main thread, one event at a time. Each iteration checks the lease before it
  * handles the event, because the lease may have expired during a pause (SIGSTOP or a system
@@ -116,11 +119,7 @@ final class CommandSupervisor {
           && hasElapsed(TERM_HANDLER_WAIT, endedNanos)) {
         terminate(relay.scopeOf(Signal.TERM, endedNanos));
       }
-      if (killSent
-          || (termSent
-              && commandEnded != null
-              && hasElapsed(killAfter, endedNanos)
-              && hasElapsed(killAfter, termSentNanos))) {
+      if (killSent || descendantsOutlivedGracePeriod()) {
         kill();
       }
       command.scanDescendants();
@@ -145,10 +144,20 @@ final class CommandSupervisor {
     return signal > 0 && signal <= SIGNAL_MAX && signal != SIGPIPE;
   }
 
+  /** Whether {@code --kill-after} has passed since both the TERM and the command's exit. */
+  private boolean descendantsOutlivedGracePeriod() {
+    return termSent
+        && commandEnded != null
+        && hasElapsed(killAfter, endedNanos)
+        && hasElapsed(killAfter, termSentNanos);
+  }
+
   private boolean mayRelease(int exitCode) {
     if (termSent || endedBySignal(exitCode) || relay.isPending(Signal.TERM)) {
       return command.treeHasEnded();
     }
+    // Descendants may outlive a normal exit. If there are any, first wait for a TERM that may still
+    // be on its way.
     return command.pids().isEmpty()
         || (hasElapsed(TERM_HANDLER_WAIT, endedNanos) && events.isEmpty());
   }

@@ -14,9 +14,15 @@ import java.util.function.Consumer;
 
 /**
  * Starts the command of {@code holdfast run} so that its descendants can be found and ended. It
- * sets up the marker that they inherit, the watchdog that kills them if the CLI dies, and two idle
- * "witness" processes that show whether a signal was sent to other processes too. This happens
- * before the lock is requested, so that it does not use up the lease.
+ * first sets up the following, before the lock is requested so that the setup does not use up the
+ * lease:
+ *
+ * <ul>
+ *   <li>a {@link ProcessMarker}, which the descendants inherit;
+ *   <li>a {@link Watchdog}, which kills them if the CLI dies;
+ *   <li>two idle {@link SignalWitness} processes, which show whether a signal to the CLI was also
+ *       sent to other processes.
+ * </ul>
  */
 final class Launcher implements AutoCloseable {
 
@@ -37,8 +43,8 @@ final class Launcher implements AutoCloseable {
       watchdog.start();
     }
     this.posix = posix;
-    groupWitness = new SignalWitness(posix, false);
-    outsideWitness = new SignalWitness(posix, true);
+    groupWitness = new SignalWitness(posix, /* ownProcessGroup= */ false);
+    outsideWitness = new SignalWitness(posix, /* ownProcessGroup= */ true);
   }
 
   /**

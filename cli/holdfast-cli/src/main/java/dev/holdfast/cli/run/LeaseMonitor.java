@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides from the lease's validity when the command must receive TERM and when KILL, so that it
- * ends before another client can acquire the lock.
+ * Decides when to send TERM and KILL to the command, based on the lease's remaining validity. The
+ * command must end before another client can acquire the lock.
  *
  * <pre>
  *   SAFE --lost, or only the grace period remains--> TERMINATING --deadline--> KILL is due
@@ -15,14 +15,15 @@ import java.util.concurrent.TimeUnit;
  *   SUSPEND_SUSPECTED --lost, or no confirmation within a second--> TERMINATING
  * </pre>
  *
- * <p>The grace period is {@code --kill-after}, capped at a third of the session TTL or of a shorter
- * lease time. A session's validity falls below two thirds only if renewal fails, so a healthy lease
- * never enters the grace period.
+ * <p>The grace period is {@code --kill-after}, capped at a third of the session TTL, or at a third
+ * of the lease time if that is shorter. A session's validity falls below two thirds only if renewal
+ * fails, so a healthy lease never enters the grace period.
  *
- * <p>A revoked lease is released only when its loss callback returns, and that waits for the
- * command to end. The command therefore gets its grace period, limited by the last observed expiry.
- * It gets only {@link #MIN_GRACE} if the lease was never observed as held, since it may already be
- * released, or if the lease is then revoked by force, which this class polls for.
+ * <p>A revoked lease stays held until its loss callback returns, and the callback waits for the
+ * command to end. The command therefore gets its grace period, but not beyond the lease's last
+ * observed expiry. In two cases it gets only {@link #MIN_GRACE}: if the lease was never observed as
+ * held, because it may already be released; and if a forced revocation follows. This class polls
+ * for the latter.
  *
  * <p>Used by the main thread only. The caller supplies the time.
  */
@@ -82,6 +83,8 @@ final class LeaseMonitor {
       state = State.SAFE;
       return Action.NONE;
     }
+    // No validity left but no loss reported: the lease is in doubt after a suspected system
+    // suspend.
     if (remainingNanos == 0 && lease.lossReason().isEmpty()) {
       if (state == State.SAFE) {
         state = State.SUSPEND_SUSPECTED;
@@ -113,6 +116,7 @@ final class LeaseMonitor {
   }
 
   private Action checkTerminating(long remainingNanos, long nowNanos) {
+    // The lease is gone, so bring KILL forward.
     if (remainingNanos == 0 && !(isRevoked() && observedHeld)) {
       long earliestKillNanos = termSentNanos + MIN_GRACE.toNanos();
       if (killDueNanos - earliestKillNanos > 0) {

@@ -50,7 +50,8 @@ final class LockWait {
   Result await(DistributedLock lock, RunOptions options, String store) throws InterruptedException {
     WaitProgress progress =
         new WaitProgress(lock.name(), lock::inspect, events, notices, System.nanoTime());
-    CompletableFuture<Lease> request = lock.acquireAsync(options.acquireTimeout().orElse(NO_TIMEOUT));
+    CompletableFuture<Lease> request =
+        lock.acquireAsync(options.acquireTimeout().orElse(NO_TIMEOUT));
     CompletableFuture<Boolean> unused = request.handle(this::postResult);
     while (true) {
       RunEvent event =

@@ -10,16 +10,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Detects a {@code holdfast run} that requests a lock which an enclosing {@code holdfast run}
- * holds. Waiting for that lock would deadlock.
+ * Detects that an enclosing {@code holdfast run} already holds the requested lock. Waiting for that
+ * lock would deadlock.
  */
 final class NestedRun {
 
   private NestedRun() {}
 
   /**
-   * The reason why the lock must not be requested; empty if it may be. The environment alone is not
-   * conclusive: the enclosing run may use another store, or may have ended.
+   * Returns an error message if an enclosing run holds the lock, and empty otherwise. The
+   * environment alone is not conclusive: the enclosing run may use another store, or may have
+   * ended.
    */
   static Optional<String> rejectionReason(
       DistributedLock lock, boolean mayWait, Map<String, String> environment) {
@@ -40,6 +41,7 @@ final class NestedRun {
                     .formatted(lock.name(), holder.fencingToken()));
   }
 
+  /** Tries the cheap read of the first holders and waiters before a full inspection. */
   private static List<LockView.Holder> holders(DistributedLock lock) {
     return lock.tryInspectHead().map(QueueHead::view).orElseGet(lock::inspect).holders();
   }

@@ -10,9 +10,10 @@ import java.util.Map;
  * Makes the kernel kill the command when the CLI dies, even by KILL. The util-linux program {@code
  * setpriv --pdeathsig KILL} sets the parent-death signal and then executes the command.
  *
- * <p>Linux treats the <em>thread</em> that started the child as its parent, so that must be the
- * main thread, which lives until exit. Not covered: the command's own children, set-user-ID
- * programs (for which the kernel clears the signal), and the moment before setpriv has set it.
+ * <p>Linux sends the signal when the <em>thread</em> that started the child ends. The child must
+ * therefore be started by the main thread, which lives until exit. Not covered: the command's own
+ * children, set-user-ID programs (for which the kernel clears the signal), and the moment before
+ * setpriv has set it.
  */
 public final class ParentDeathSignal {
 

@@ -27,8 +27,8 @@ public final class Run {
   private static final String CLIENT_NAME = "holdfast-run";
 
   /**
-   * The minimum connect timeout, however short {@code --wait} is: a driver starts slowly on a busy
-   * machine.
+   * The minimum connect timeout, even with a shorter {@code --wait}, because a store's client
+   * library starts slowly on a busy machine.
    */
   private static final Duration CONNECT_WAIT_MIN = Duration.ofSeconds(15);
 
@@ -38,8 +38,8 @@ public final class Run {
   private final BlockingQueue<RunEvent> events = new LinkedBlockingQueue<>();
 
   /**
-   * Whether the lock was requested, after which signals go to the event queue instead of exiting at
-   * once. Guarded by this, so that no request is sent after an exit has begun.
+   * Whether the lock has been requested. Until then, a signal exits the JVM at once; afterwards, it
+   * goes to the event queue. Guarded by this, so that no request is sent after an exit has begun.
    */
   private boolean lockRequested;
 
@@ -137,8 +137,7 @@ public final class Run {
       return fail(new Failure(problem.code(), problem.message()));
     }
     Duration ttl = client.sessionTtl();
-    Duration fullValidity =
-        options.leaseTime().filter(time -> time.compareTo(ttl) < 0).orElse(ttl);
+    Duration fullValidity = options.leaseTime().filter(time -> time.compareTo(ttl) < 0).orElse(ttl);
     LeaseMonitor monitor = new LeaseMonitor(lease, options.killAfter(), fullValidity);
     return new CommandSupervisor(lease, command, monitor, events, notices, options.killAfter())
         .superviseAndRelease();
@@ -146,8 +145,8 @@ public final class Run {
 
   /**
    * The value of {@code HOLDFAST_EXPIRES_IN}. If the lease time exceeds the session TTL, {@code
-   * remaining()} reflects only the session, which will be renewed. The lease time less 1% for clock
-   * drift is reported instead.
+   * remaining()} reflects only the session, which will be renewed. In that case this returns the
+   * lease time, minus 1% for clock drift.
    */
   private Optional<Duration> expiresIn(Lease lease, LockClient client) {
     return options

@@ -53,8 +53,8 @@ final class RunStore implements AutoCloseable {
   }
 
   /**
-   * Keeps the embedded server's data for the minimum hold time, because the server stops when its
-   * last user exits.
+   * Keeps the embedded server's data for the minimum hold time. Otherwise the lock would be deleted
+   * when the last process that uses the server exits.
    */
   void retainFor(Duration time) {
     if (embedded != null && !time.isZero()) {

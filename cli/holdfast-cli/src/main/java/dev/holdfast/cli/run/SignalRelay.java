@@ -76,7 +76,7 @@ final class SignalRelay {
     while (nanosUntilNext(nowNanos) <= 0) {
       Arrival arrival = pending.remove();
       SignalScope scope = scopeOf(arrival.signal(), arrival.nanos());
-      // We get two copies of a signal that is sent to our pid and to our group.
+      // A signal that is sent both to our pid and to our group arrives twice. Deliver it once.
       if (scope == SignalScope.PID || !isRecent(delivered, arrival.signal(), arrival.nanos())) {
         delivered.put(arrival.signal(), arrival.nanos());
         receiver.accept(arrival.signal(), scope);
@@ -85,8 +85,8 @@ final class SignalRelay {
   }
 
   /**
-   * Returns which processes have received this signal, counting from {@link #WINDOW_NANOS} before
-   * the given time.
+   * Returns which other processes have received this signal. Ignores signals that the witnesses saw
+   * more than {@link #WINDOW_NANOS} before the given time.
    */
   SignalScope scopeOf(Signal signal, long nanos) {
     if (isRecent(seenInGroup, signal, nanos)) {

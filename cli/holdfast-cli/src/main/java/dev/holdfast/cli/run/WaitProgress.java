@@ -86,7 +86,8 @@ final class WaitProgress {
   private static OptionalInt queuePosition(List<LockView.Waiter> queue) {
     long pid = ProcessHandle.current().pid();
     for (int i = 0; i < queue.size(); i++) {
-      if (queue.get(i).party().pid() == pid) {
+      LockView.Party waiterProcess = queue.get(i).party();
+      if (waiterProcess.pid() == pid) {
         return OptionalInt.of(i + 1);
       }
     }

@@ -15,8 +15,9 @@ public final class Ancestors {
   private Ancestors() {}
 
   /**
-   * Whether this process descends from a process that matches the predicate, and is not one of its
-   * background jobs. A shell without job control starts background jobs with INT ignored.
+   * Whether this process is a foreground descendant of a process whose pid matches the predicate. A
+   * background job is recognized by ignoring SIGINT although the ancestor does not, because a shell
+   * without job control starts background jobs that way.
    */
   public static boolean runsInForegroundOf(LongPredicate isAncestorPid) {
     ProcessHandle self = ProcessHandle.current();

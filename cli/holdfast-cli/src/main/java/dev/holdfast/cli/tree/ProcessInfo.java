@@ -53,7 +53,8 @@ record ProcessInfo(long pid, long startTime, long parent, long group) {
       return Optional.empty();
     }
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-    // The state is that of the main thread, which may exit before the others.
+    // Z is a zombie and X is dead. The state describes only the main thread, which may exit before
+    // the others.
     if ("ZX".contains(fields[STATE]) && Long.parseLong(fields[THREADS]) <= 1) {
       return Optional.empty();
     }

@@ -11,10 +11,10 @@ import java.util.concurrent.TimeUnit;
  * A random number that a command's descendants inherit, which identifies them after their parent
  * has ended.
  *
- * <p>The number is passed in two ways, because either copy can be lost. An environment variable
- * survives a nested {@code holdfast run}, which overwrites the limit. The soft {@code RLIMIT_LOCKS}
- * limit, which Linux does not enforce, survives {@code env -i} and programs that overwrite their
- * environment with a process title.
+ * <p>The number is passed in two ways, because either copy can be lost. The first is an environment
+ * variable, which {@code env -i} removes and some programs overwrite with a process title. The
+ * second is the soft {@code RLIMIT_LOCKS} resource limit, which Linux does not enforce; a nested
+ * {@code holdfast run} overwrites it.
  *
  * @param id the random number
  * @param cliStartTime the start time of the CLI in clock ticks since boot; older processes need not
@@ -52,8 +52,8 @@ public record ProcessMarker(long id, long cliStartTime) {
   }
 
   /**
-   * The arguments to prepend to a command to store the number in {@code RLIMIT_LOCKS}; empty if
-   * this system does not allow it.
+   * Returns a command prefix that stores the number in {@code RLIMIT_LOCKS}; empty if this system
+   * does not allow it.
    */
   public List<String> commandPrefix() throws InterruptedException {
     List<String> prefix = List.of(UtilLinux.path("prlimit"), "--locks=" + id + ":", "--");

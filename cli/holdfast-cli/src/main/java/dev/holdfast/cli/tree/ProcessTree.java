@@ -48,7 +48,8 @@ public final class ProcessTree {
   private final ProcessMarker marker;
 
   /**
-   * By pid, parents first: a shell must be signalled before it sees its child exit and continues.
+   * Keyed by pid, with parents first. A shell must be signalled before its child, or it would see
+   * the child exit and run its next command.
    */
   private Map<Long, TrackedProcess> trackedProcesses = new LinkedHashMap<>();
 
@@ -115,6 +116,7 @@ public final class ProcessTree {
    * second TERM.
    */
   public void terminateExcept(long alreadySignalled, SignalScope scope) {
+    // A nested run is recognized as the parent of a watchdog. The second loop adds its descendants.
     Set<Long> nestedRunPids = new HashSet<>();
     for (TrackedProcess tracked : trackedProcesses.values()) {
       if (tracked.role() == Role.WATCHDOG
@@ -143,7 +145,10 @@ public final class ProcessTree {
     }
   }
 
-  /** Kills and scans until no process is left, including any that we may not signal. */
+  /**
+   * Kills and rescans until no process is left. Also waits for processes that we have no permission
+   * to signal.
+   */
   public void killAndAwait() throws InterruptedException {
     for (long pauseMillis = 0; !hasEnded(); pauseMillis++) {
       kill();
@@ -176,7 +181,10 @@ public final class ProcessTree {
     }
   }
 
-  /** A scan that may miss processes which are forking, for when the lease is about to end. */
+  /**
+   * A fast single-pass scan for when the lease is about to end. It may miss a process that is being
+   * forked.
+   */
   public void scanOnce() {
     new ScanPass().run();
   }
@@ -229,6 +237,7 @@ public final class ProcessTree {
       }
     }
 
+    /** Returns null if the process does not belong to the tree. */
     private @Nullable Role roleOf(ProcessInfo process) {
       TrackedProcess previous = trackedProcesses.get(process.pid());
       Role role =
@@ -246,6 +255,7 @@ public final class ProcessTree {
     }
   }
 
+  /** Recognizes the watchdog and the embedded Redis supervisor script of a nested run. */
   private static Role roleByCommandLine(ProcessInfo process) {
     String commandLine = process.read("cmdline");
     if (commandLine.startsWith(String.join("\0", Watchdog.COMMAND))) {

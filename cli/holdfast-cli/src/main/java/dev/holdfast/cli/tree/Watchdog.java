@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 public final class Watchdog implements AutoCloseable {
 
   /**
-   * Contains neither "holdfast" nor "java", so that killing the CLI by name spares the watchdog.
+   * The watchdog's command line. It contains neither "holdfast" nor "java", so that killing the CLI
+   * by name spares the watchdog.
    */
   static final List<String> COMMAND = List.of("/bin/sh", "-c", "eval \"$SCRIPT\"", "lock-watchdog");
 

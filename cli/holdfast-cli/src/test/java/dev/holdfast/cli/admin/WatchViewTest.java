@@ -49,7 +49,8 @@ class WatchViewTest {
 
   @Test
   void everyWindowSizeIsRespected() {
-    WatchSnapshot locks = WatchSnapshot.of(Stream.of(lock("한글".repeat(60), 7), lock("a\n\033[2J", 1)), 9);
+    WatchSnapshot locks =
+        WatchSnapshot.of(Stream.of(lock("한글".repeat(60), 7), lock("a\n\033[2J", 1)), 9);
     WatchSnapshot outage = new WatchSnapshot(Instant.EPOCH, List.of(), 0, "no answer\n".repeat(20));
 
     for (int columns = 1; columns < 130; columns++) {

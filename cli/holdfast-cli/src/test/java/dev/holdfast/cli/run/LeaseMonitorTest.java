@@ -1,9 +1,9 @@
 package dev.holdfast.cli.run;
 
-import static dev.holdfast.cli.run.LeaseMonitor.Action.WAIT;
 import static dev.holdfast.cli.run.LeaseMonitor.Action.KILL;
 import static dev.holdfast.cli.run.LeaseMonitor.Action.NONE;
 import static dev.holdfast.cli.run.LeaseMonitor.Action.TERMINATE;
+import static dev.holdfast.cli.run.LeaseMonitor.Action.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LossReason;

@@ -15,9 +15,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * The child processes of a demo, and their temporary folder. They are killed and the folder is
- * deleted on close or by a shutdown hook. On Linux they are also killed if this JVM dies, which
- * requires that they are started by the main thread.
+ * The child processes of a demo, and their temporary folder. {@link #close} or a shutdown hook
+ * kills the processes and deletes the folder. On Linux the kernel also kills them if this JVM dies,
+ * provided that the main thread started them.
  *
  * <p>Where possible they run in their own session, so that Ctrl-C reaches only this JVM. Otherwise
  * their exit could be mistaken for a failure.

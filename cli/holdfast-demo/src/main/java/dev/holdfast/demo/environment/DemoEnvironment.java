@@ -19,9 +19,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store, database and workers for one variant of a demo, that is, for one lock implementation.
- * All but the database are child processes, and all are stopped on close. Used by the main thread
- * only.
+ * The store, database and workers for running a demo with one lock implementation (a variant). The
+ * database runs in this JVM; the servers and workers are child processes. Closing stops all of
+ * them. Used by the main thread only.
  */
 public final class DemoEnvironment implements AutoCloseable {
 
@@ -89,7 +89,7 @@ public final class DemoEnvironment implements AutoCloseable {
   /** The temporary primary, which is started on the first call. */
   public RedisNode primary() throws IOException, InterruptedException {
     if (redis == null) {
-      redis = startNode(0);
+      redis = startNode(RedisNode.NO_PRIMARY);
     }
     return redis;
   }
@@ -113,7 +113,7 @@ public final class DemoEnvironment implements AutoCloseable {
   }
 
   /**
-   * Starts polling a store for the lock's holder, which is drawn in the given lane (row) of the
+   * Starts polling a store for the lock's holder, and records it in the given lane (row) of the
    * timeline.
    */
   public void pollHolder(String lane, String uri) {

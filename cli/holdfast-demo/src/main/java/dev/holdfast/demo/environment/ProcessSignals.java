@@ -13,6 +13,7 @@ final class ProcessSignals {
 
   private static final long POLL_MILLIS = 2;
   private static final int POLLS_MAX = 2_000;
+  private static final char STATE_STOPPED = 'T';
 
   private ProcessSignals() {}
 
@@ -50,7 +51,7 @@ final class ProcessSignals {
   private static boolean areStopped(Path threads) {
     try (DirectoryStream<Path> folders = Files.newDirectoryStream(threads)) {
       for (Path thread : folders) {
-        if (state(thread.resolve("stat")) != 'T') {
+        if (state(thread.resolve("stat")) != STATE_STOPPED) {
           return false;
         }
       }
@@ -66,7 +67,7 @@ final class ProcessSignals {
       String line = Files.readString(stat, StandardCharsets.ISO_8859_1);
       return line.charAt(line.lastIndexOf(')') + 2);
     } catch (NoSuchFileException e) {
-      return 'T';
+      return STATE_STOPPED; // A thread that has exited no longer runs either.
     }
   }
 }

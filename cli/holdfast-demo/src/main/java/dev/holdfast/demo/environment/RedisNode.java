@@ -14,6 +14,8 @@ import java.util.function.BooleanSupplier;
 /** A temporary redis-server on a free loopback port. */
 public final class RedisNode {
 
+  static final int NO_PRIMARY = 0;
+
   private static final String HOST = "127.0.0.1";
   private static final long POLL_MILLIS = 10;
   private static final int POLLS_MAX = 1_500;
@@ -36,7 +38,7 @@ public final class RedisNode {
   /**
    * Starts a server and waits until it responds.
    *
-   * @param primaryPort the port of the primary to replicate; 0 to start a primary
+   * @param primaryPort the port of the primary to replicate; {@link #NO_PRIMARY} to start a primary
    */
   static RedisNode start(ChildProcesses children, Path folder, String password, int primaryPort)
       throws IOException, InterruptedException {
@@ -62,7 +64,7 @@ public final class RedisNode {
                 "repl-diskless-sync yes",
                 "repl-diskless-sync-delay 0",
                 "repl-ping-replica-period 1"));
-    if (primaryPort != 0) {
+    if (primaryPort != NO_PRIMARY) {
       lines.add("replicaof " + HOST + " " + primaryPort);
     }
     Path file = Files.write(folder.resolve("redis.conf"), lines);

@@ -71,6 +71,26 @@ public final class WorkerProcess {
     }
   }
 
+  /** Makes the worker increment the counter under the lock, working for the given time. */
+  public void increment(long workMillis) {
+    send("round " + workMillis);
+  }
+
+  /** Like {@link #increment}, but the worker does not write until {@link #allowWrite}. */
+  public void incrementWithBlockedWrite(long workMillis) {
+    send("round " + workMillis + " wait");
+  }
+
+  /** Lets the worker perform the write that {@link #incrementWithBlockedWrite} has blocked. */
+  public void allowWrite() {
+    send("go");
+  }
+
+  /** Makes the worker clean up after a restart. A naive worker deletes the lock. */
+  public void cleanUpAfterRestart() {
+    send("clear");
+  }
+
   /** Sends a command to the worker's standard input. */
   public void send(String command) {
     try {

@@ -46,7 +46,7 @@ public final class EventLog {
   }
 
   /**
-   * Waits for an event of one of the given types in a lane, that is, from one process or server.
+   * Waits until the process or server named by {@code lane} has an event of one of the given types.
    *
    * @throws DemoFailedException on timeout
    */

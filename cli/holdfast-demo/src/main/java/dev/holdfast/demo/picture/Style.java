@@ -5,7 +5,8 @@ package dev.holdfast.demo.picture;
  * dark pages.
  *
  * <p>The classes {@code waits}, {@code assumed-held}, {@code stopped} and {@code holderN} style
- * bars. {@code overlap} shades a period with two holders. Those with a white outline mark events.
+ * bars. {@code overlap} shades a period with two holders. The classes with a white outline style
+ * the dots that mark events.
  */
 final class Style {
 

@@ -169,10 +169,13 @@ public final class SvgPicture {
   private void drawLegend(double top) {
     double x = 10;
     x = drawLegendBar(x, top, "assumed-held", "believes that it has the lock");
+    // The next entry shows all holder colours: narrow stripes for B and C, then a bar for A.
     for (int i = 1; i < Style.HOLDER_COLOURS; i++) {
       svg.rect(x + 8 * (i - 1), top - 9, 7, 11, "holder" + ('A' + i) % Style.HOLDER_COLOURS);
     }
-    x = drawLegendBar(x + 16, top, "holder" + 'A' % Style.HOLDER_COLOURS, "holder, per lock store");
+    x =
+        drawLegendBar(
+            x + 16, top, "holder" + 'A' % Style.HOLDER_COLOURS, "holder recorded in the store");
     x = drawLegendBar(x, top, "stopped", "process stopped");
     drawLegendBar(x, top, "overlap", "two holders at once");
     x = drawLegendMark(10, top + 20, "writes", "write");

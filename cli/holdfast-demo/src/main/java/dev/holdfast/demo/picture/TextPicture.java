@@ -33,10 +33,12 @@ public final class TextPicture {
   /** Explains the symbols. */
   public static List<String> legend() {
     return List.of(
-        "  . waits   = believes that it has the lock   z stopped   (server) A: A has the lock",
-        "  W writes   D overwrites an unseen update   R refused   L notified of the loss",
-        "  N not granted   C removes the lock   X killed   P promoted to primary",
-        "  ! two believe that they have it   (server) a: A again has the lock");
+        "  Workers: . waiting   = believes that it holds the lock   z paused   X killed",
+        "           W write   D write that causes a lost update   R write rejected",
+        "           L lease lost   N lock not granted   C deletes the lock on restart",
+        "  Servers: A, B, C holder recorded in the store   a restarted A is the holder",
+        "           X killed   P promoted to primary",
+        "  Overlap: ! two workers believe that they hold the lock");
   }
 
   private static int column(Timeline timeline, double time) {
@@ -80,10 +82,16 @@ public final class TextPicture {
     }
     for (Bar bar : lane.bars()) {
       if (bar.kind() == Bar.Kind.HOLDER && bar.covers(time)) {
-        return bar.label().contains(" ") ? 'a' : bar.label().charAt(0);
+        return holderSymbol(bar.label());
       }
     }
     return lane.isIn(Bar.Kind.WAITING, time) ? '.' : ' ';
+  }
+
+  /** The initial of the worker's name, in lower case for a restarted worker ("A again"). */
+  private static char holderSymbol(String worker) {
+    boolean restarted = worker.endsWith(" again");
+    return restarted ? Character.toLowerCase(worker.charAt(0)) : worker.charAt(0);
   }
 
   private static String overlaps(Timeline timeline) {

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * The drawable model of one variant of a demo, that is, of its run with one lock implementation.
+ * The timeline of one demo variant. A variant is a run with one lock implementation.
  *
  * @param title the variant's title
  * @param verdict a summary of the outcome

@@ -106,6 +106,10 @@ public final class TimelineBuilder {
     return new Bar(kind, now, now, label);
   }
 
+  /**
+   * Ends the bar, if one is open, and adds it to the list. Returns null to clear the caller's
+   * variable.
+   */
   private static @Nullable Bar closeBar(List<Bar> bars, @Nullable Bar bar, double now) {
     if (bar != null) {
       bars.add(new Bar(bar.kind(), bar.from(), now, bar.label()));
@@ -119,11 +123,12 @@ public final class TimelineBuilder {
 
   private Mark mark(Event event, double now) {
     return switch (event.type()) {
-      case WROTE ->
-          new Mark(
-              isStaleWrite.test(event.number(0)) ? Mark.Kind.STALE_WRITE : Mark.Kind.WRITE,
-              now,
-              "writes " + event.number(2));
+      case WROTE -> {
+        long writeNumber = event.number(0);
+        long writtenValue = event.number(2);
+        Mark.Kind kind = isStaleWrite.test(writeNumber) ? Mark.Kind.STALE_WRITE : Mark.Kind.WRITE;
+        yield new Mark(kind, now, "writes " + writtenValue);
+      }
       case WRITE_REJECTED -> new Mark(Mark.Kind.WRITE_REJECTED, now, "refused");
       case LOST -> new Mark(Mark.Kind.LOST, now, "lease lost");
       case NOT_GRANTED -> new Mark(Mark.Kind.NOT_GRANTED, now, "not granted");

@@ -16,8 +16,7 @@ import java.util.List;
  * lock, assuming that it is left over from the crash, although another worker holds it by then.
  *
  * <p>The "restarted" process is started in advance, so that the picture does not depend on JVM
- * startup time. The worker command {@code round N} increments the counter under the lock, working
- * for N ms; with {@code wait}, the write is delayed until {@code go}.
+ * startup time.
  */
 final class CrashScenario implements FailureScenario {
 
@@ -54,21 +53,21 @@ final class CrashScenario implements FailureScenario {
     env.pollHolder("store", env.store());
     onStart.run();
 
-    a.send("round 60000");
+    a.increment(60_000);
     a.await(READ);
-    b.send("round 1000 wait");
+    b.incrementWithBlockedWrite(1_000);
     env.sleep(Duration.ofMillis(400));
     a.kill();
 
     b.await(READ);
     env.sleep(Duration.ofMillis(200));
     env.recordStart(RESTARTED_A);
-    restarted.send("clear");
-    restarted.send("round 300");
-    // Even on a slow machine, B writes only after the restarted A has read (naive) or requested the
-    // lock.
+    restarted.cleanUpAfterRestart();
+    restarted.increment(300);
+    // Fixes the order even on a slow machine. Before B writes, the restarted A must have read the
+    // counter (naive lock) or requested the lock (Holdfast).
     restarted.await(env.variant().isNaive() ? READ : REQUESTED);
-    b.send("go");
+    b.allowWrite();
     b.await(DONE);
     restarted.await(DONE);
   }

@@ -61,7 +61,8 @@ final class EventPrinter {
       case RESUMED -> "resumes (SIGCONT)";
       case KILLED -> "is killed (SIGKILL)";
       case PROMOTED -> "is promoted to primary";
-      case HOLDER_CHANGED -> event.detail().isEmpty() ? "nobody holds it" : event.detail() + " holds it";
+      case HOLDER_CHANGED ->
+          event.detail().isEmpty() ? "nobody holds it" : event.detail() + " holds it";
       case NOTE -> event.detail();
       case READY, DONE -> "";
     };
@@ -69,11 +70,12 @@ final class EventPrinter {
 
   private String describeWrite(Event event) {
     long readValue = event.number(1);
-    String description = "writes " + event.number(2);
+    long writtenValue = event.number(2);
+    String description = "writes " + writtenValue;
     if (readValue != counterValue) {
       description += ", OVER A " + counterValue + " THAT IT HAS NEVER SEEN";
     }
-    counterValue = event.number(2);
+    counterValue = writtenValue;
     return description;
   }
 }

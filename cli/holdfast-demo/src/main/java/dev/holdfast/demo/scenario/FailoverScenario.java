@@ -20,9 +20,6 @@ import java.util.List;
 /**
  * The primary dies before the lock is replicated, and the replica is promoted. The holder A
  * reconnects to the new primary later than B, since real clients never all reconnect at once.
- *
- * <p>The worker command {@code round N} increments the counter under the lock, working for N ms;
- * with {@code wait}, the write is delayed until {@code go}.
  */
 final class FailoverScenario implements FailureScenario {
 
@@ -80,9 +77,9 @@ final class FailoverScenario implements FailureScenario {
     env.recordNote(REPLICA, "is disconnected from the primary: locks are no longer replicated");
     replication.disconnect();
     primary.awaitReplicas(0);
-    a.send("round 2000 wait");
+    a.incrementWithBlockedWrite(2_000);
     boolean granted = a.await(READ, NOT_GRANTED).type() == READ;
-    b.send("round 2000");
+    b.increment(2_000);
     env.sleep(Duration.ofMillis(400));
 
     primary.kill();
@@ -100,7 +97,7 @@ final class FailoverScenario implements FailureScenario {
       // Even on a slow machine, A writes only after B has read.
       b.await(READ);
     }
-    a.send("go");
+    a.allowWrite();
     if (granted) {
       a.await(WROTE, WRITE_REJECTED, LOST);
     }

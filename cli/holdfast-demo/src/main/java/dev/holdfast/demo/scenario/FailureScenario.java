@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** The script of a failure demo. It is run once per variant, that is, per lock implementation. */
+/** The steps of a failure demo. They run once for each lock implementation (variant). */
 interface FailureScenario {
 
   /** The scenario's name on the command line. */

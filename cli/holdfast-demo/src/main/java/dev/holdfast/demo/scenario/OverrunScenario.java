@@ -12,8 +12,7 @@ import java.util.List;
 
 /**
  * The work takes three times the TTL, so a lock without renewal expires while its holder is still
- * working. The worker command {@code round N} increments the counter under the lock, working for N
- * ms.
+ * working.
  */
 final class OverrunScenario implements FailureScenario {
 
@@ -48,11 +47,11 @@ final class OverrunScenario implements FailureScenario {
     env.pollHolder("store", env.store());
     onStart.run();
 
-    a.send("round " + ttl().multipliedBy(3).toMillis());
+    a.increment(ttl().multipliedBy(3).toMillis());
     a.await(READ);
-    b.send("round 800");
+    b.increment(800);
     env.sleep(Duration.ofMillis(300));
-    c.send("round 800");
+    c.increment(800);
     a.await(DONE);
     b.await(DONE);
     c.await(DONE);

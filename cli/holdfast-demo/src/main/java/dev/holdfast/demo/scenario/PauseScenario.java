@@ -13,9 +13,6 @@ import java.util.List;
 /**
  * The holder is paused between checking the lock and writing. It resumes after its lease has
  * expired, and writes without noticing the pause.
- *
- * <p>The worker command {@code round N} increments the counter under the lock, working for N ms;
- * with {@code wait}, the write is delayed until {@code go}.
  */
 final class PauseScenario implements FailureScenario {
 
@@ -48,13 +45,13 @@ final class PauseScenario implements FailureScenario {
     env.pollHolder("store", env.store());
     onStart.run();
 
-    a.send("round 400 wait");
+    a.incrementWithBlockedWrite(400);
     a.await(ABOUT_TO_WRITE);
     a.pause();
-    b.send("round 600");
+    b.increment(600);
     b.await(DONE);
     env.sleep(Duration.ofMillis(300));
-    a.send("go");
+    a.allowWrite();
     a.resume();
     a.await(DONE);
   }

@@ -65,8 +65,8 @@ final class HoldfastDemoLock implements DemoLock {
     if (!refusalReported) {
       refusalReported = true;
       String message = String.valueOf(refused.getMessage()).lines().findFirst().orElse("");
-      // The demo's only refusal concerns minReplicas. Skip the lock's name and the address that
-      // precede that word.
+      // In the demos, the store refuses a request only because of minReplicas. Cut off the lock
+      // name and address at the start of the message.
       int reasonStart = Math.max(0, message.indexOf("minReplicas"));
       reporter.report(EventType.NOT_GRANTED, message.substring(reasonStart));
     }

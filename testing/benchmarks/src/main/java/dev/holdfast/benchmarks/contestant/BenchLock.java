@@ -10,8 +10,8 @@ public interface BenchLock {
   void release() throws Exception;
 
   /**
-   * Waits until the store has applied the last release, if {@link #release} does not. Returns false
-   * if the lock is known to be held after that.
+   * Waits until the store has applied the last release, for libraries that release asynchronously.
+   * Returns false if the lock is then still held.
    */
   default boolean awaitRelease() {
     return true;

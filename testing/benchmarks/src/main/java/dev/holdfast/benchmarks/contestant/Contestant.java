@@ -18,7 +18,7 @@ public interface Contestant extends AutoCloseable {
     throw new UnsupportedOperationException("This contestant has no multi-lock");
   }
 
-  /** Creates a semaphore, of which each cycle acquires one permit. */
+  /** Creates a semaphore. The returned lock acquires one permit at a time. */
   default BenchLock semaphore(String name, int permits) {
     throw new UnsupportedOperationException("This contestant has no semaphore");
   }

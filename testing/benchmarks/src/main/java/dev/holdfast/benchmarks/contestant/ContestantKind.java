@@ -127,8 +127,8 @@ public enum ContestantKind {
   }
 
   /**
-   * The contestant whose JVMs are used to run this contestant. A fair lock or an option reuses the
-   * JVMs of the default, which have already compiled most of its code.
+   * The contestant whose JVMs run this one. A variant of a library, such as its fair lock, reuses
+   * the JVMs of that library's default lock, because they are already warmed up.
    */
   public ContestantKind jvmOwner() {
     return switch (this) {

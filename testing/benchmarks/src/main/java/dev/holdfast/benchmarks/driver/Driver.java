@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * prepare CONTESTANT URI PRIMITIVE THREADS NAMES KEY HOLD PAUSE
  *                       connect unless connected to URI, and set the {@link Workload}
- * run CONTESTANT START END HOLDS
+ * run CONTESTANT START END FILE
  *                       acquire and release from START to END (monotonic times), and write
- *                       the times of each hold to the file HOLDS unless it is "-"; the
+ *                       the times of each hold to FILE unless it is "-"; the
  *                       result is a {@link SliceResult}
  * warm ...              the same, without holding or pausing
  * connect URI           connect a {@link HoldingClient}
@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>CONTESTANT is the lock implementation, and PRIMITIVE the kind of lock. NAMES is the {@link
- * NameStrategy}, and KEY is the name or prefix that they share. HOLD and PAUSE are the nanoseconds
- * before and after each release.
+ * NameStrategy}, and KEY is the lock name or name prefix that the threads share. HOLD is how long
+ * each lock is held, and PAUSE is the wait after each release, both in nanoseconds.
  *
  * <p>On an error it replies {@code failed}, with the exception messages on the same line, and
  * exits. Nothing else is written to standard output.
@@ -124,11 +124,13 @@ public final class Driver {
 
   private static String runSlice(SliceRunner runner, String[] args) throws IOException {
     boolean warmUp = args[0].equals("warm");
-    boolean logHolds = !args[4].equals("-");
-    SliceRunner.Outcome outcome =
-        runner.run(warmUp, Long.parseLong(args[2]), Long.parseLong(args[3]), logHolds);
+    long startNanos = Long.parseLong(args[2]);
+    long endNanos = Long.parseLong(args[3]);
+    String holdLogFile = args[4];
+    boolean logHolds = !holdLogFile.equals("-");
+    SliceRunner.Outcome outcome = runner.run(warmUp, startNanos, endNanos, logHolds);
     if (logHolds) {
-      HoldLog.write(outcome.holds(), Path.of(args[4]));
+      HoldLog.write(outcome.holds(), Path.of(holdLogFile));
     }
     return outcome.result().encode();
   }

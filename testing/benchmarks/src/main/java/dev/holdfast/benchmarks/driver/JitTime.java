@@ -10,8 +10,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * How long this JVM's JIT compilers have been busy. The JVM counts a compilation only when it ends,
- * which can take seconds under load, so Linux's scheduler statistics are preferred.
+ * How long this JVM's JIT compilers have been busy. Uses Linux's scheduler statistics if they are
+ * available. The JVM's own counter includes a compilation only after it ends, which can take
+ * seconds under load.
  */
 final class JitTime {
 

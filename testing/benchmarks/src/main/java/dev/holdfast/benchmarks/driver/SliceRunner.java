@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
 /**
- * Runs a benchmark workload in time slices, the short periods in which one lock library is
+ * Runs a benchmark workload in slices. A slice is a short period in which one lock library is
  * measured. Each slice uses new threads but the same locks.
  */
 final class SliceRunner {

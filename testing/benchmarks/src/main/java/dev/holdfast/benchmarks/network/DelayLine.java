@@ -12,9 +12,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data in flight on all connections of a {@link DelayProxy}. All of it has the same delay, so
- * one FIFO queue is also ordered by due time. The proxy's reader thread adds to it, and its writer
- * thread delivers, never early.
+ * The data in flight on all connections of a {@link DelayProxy}. All data has the same delay, so a
+ * FIFO queue keeps it ordered by due time. The proxy's reader thread adds data, and its writer
+ * thread delivers the data once it is due.
  */
 final class DelayLine {
 
@@ -42,7 +42,7 @@ final class DelayLine {
     return new ProxyUsage(cpuNanos, delivered.get(), totalDelayNanos.get());
   }
 
-  /** Queues bytes for a socket; null closes it after the earlier ones. */
+  /** Queues bytes for a socket. Null closes the socket after its queued bytes are delivered. */
   void add(SocketChannel target, byte @Nullable [] bytes) {
     try {
       chunks.put(

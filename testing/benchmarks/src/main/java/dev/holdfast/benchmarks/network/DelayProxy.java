@@ -23,11 +23,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A TCP proxy for servers on the loopback address that adds a delay to each round trip, half in
- * each direction. Data is delayed from its own arrival, so pipelined requests stay pipelined.
+ * each direction. Each chunk of data is delayed independently, so pipelined requests stay
+ * pipelined.
  *
  * <p>The test fixtures' {@code TcpProxy} has four threads per connection, which would take CPU time
  * from clients with many connections. Here one thread reads all sockets, and a {@link DelayLine}
- * writes them. The methods are for one controlling thread.
+ * writes them. Only one controlling thread may call the methods.
  */
 public final class DelayProxy implements AutoCloseable {
 
@@ -52,14 +53,15 @@ public final class DelayProxy implements AutoCloseable {
     selector = Selector.open();
     threads =
         List.of(
-            new Thread(this::readLoop, "proxy-reader"), new Thread(line::deliverLoop, "proxy-writer"));
+            new Thread(this::readLoop, "proxy-reader"),
+            new Thread(line::deliverLoop, "proxy-writer"));
     for (Thread thread : threads) {
       thread.setDaemon(true);
       thread.start();
     }
   }
 
-  /** Returns the address with each loopback endpoint replaced by one of this proxy. */
+  /** Rewrites the URI so that each loopback server is reached through this proxy. */
   public String route(String uri) {
     if (!ENDPOINT.matcher(uri).find()) {
       throw new IllegalArgumentException("Only servers on " + HOST + " can be delayed");
@@ -69,7 +71,7 @@ public final class DelayProxy implements AutoCloseable {
         .replaceAll(endpoint -> HOST + ":" + route(Integer.parseInt(endpoint.group(1))));
   }
 
-  /** Returns the port of this proxy that leads to a server's port. */
+  /** Returns the proxy port that forwards to the given server port. */
   int route(int serverPort) {
     return proxyPortByServerPort.computeIfAbsent(serverPort, this::listen);
   }

@@ -8,7 +8,7 @@ import java.time.Duration;
 import org.HdrHistogram.Histogram;
 
 /**
- * The measured times for one byte to reach a local socket and come back, without other traffic.
+ * The measured round-trip times of one byte over an otherwise idle loopback connection.
  *
  * @param direct without the proxy
  * @param delayed through a {@link DelayProxy}

@@ -14,8 +14,8 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Formats the results of one benchmark case as text, with a row per contestant (lock
- * implementation). A cycle is one acquire and one release. "begin-entry" and "end-entry" are the
- * times from the start and the end of a release to the next holder's acquisition.
+ * implementation). A cycle is one acquire and one release. Handoff latency is measured from both
+ * the start and the end of a release to the next holder's acquisition.
  */
 public final class CaseReport {
 
@@ -23,7 +23,7 @@ public final class CaseReport {
       List.of(
           "",
           "cycles/s",
-          "rounds",
+          "min-max",
           "acquire p50",
           "p99",
           "release p50",
@@ -36,7 +36,14 @@ public final class CaseReport {
           "JIT %");
   private static final List<String> HANDOFF_HEADER =
       List.of(
-          "", "handoffs/s", "begin-entry p50", "p99", "mean", "end-entry p50", "p99", "overlaps");
+          "",
+          "handoffs/s",
+          "from release start p50",
+          "p99",
+          "mean",
+          "from release end p50",
+          "p99",
+          "overlaps");
 
   private final BenchCase benchCase;
   private final List<ContestantResult> results;

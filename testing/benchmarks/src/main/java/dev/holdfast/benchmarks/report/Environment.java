@@ -92,7 +92,7 @@ public final class Environment {
             .map(time -> "for " + time.toMillis() + " ms")
             .orElse("until the JIT is idle");
     lines.add(
-        "turns     %d of %d ms for each (%d ms for one thread with a delay), after warming up %s"
+        "rounds    %d, with slices of %d ms (%d ms for one thread with a delay); warm-up %s"
             .formatted(
                 settings.rounds(),
                 settings.slice().toMillis(),

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The measured throughput of Holdfast relative to a peer, that is, another lock library.
+ * The measured throughput of Holdfast relative to another lock library (the peer).
  *
  * @param holdfast Holdfast's median rate, in the comparison's metric
  * @param peer the peer's median rate

@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * Draws each ratio of Holdfast's throughput to another library's (the peer's) as a bar that starts
- * at 1 on a logarithmic axis, which all sections share. The chart has its own background, because
- * an embedded image cannot detect whether the page around it is light or dark.
+ * Draws Holdfast's throughput relative to other lock libraries (peers). Each ratio is a bar that
+ * starts at 1, and all sections share one logarithmic axis. The chart has its own background,
+ * because an embedded image cannot detect whether the page around it is light or dark.
  */
 final class RatioChart {
 

@@ -87,6 +87,7 @@ public final class Summary {
     return peerRows.computeIfAbsent(section, key -> new ArrayList<>());
   }
 
+  /** Fills a cell of the table that compares stores, if the case's workload has a column there. */
   private void addStoreFigure(BenchCase benchCase, List<ContestantResult> results) {
     Stream<Round> holdfastRounds =
         ContestantResult.validRounds(ContestantKind.HOLDFAST, results).stream();

@@ -37,7 +37,8 @@ interface BenchServer extends AutoCloseable {
   ServerUsage usage();
 
   /**
-   * Starts counting client commands, by default from {@link #usage}. This may slow the server down.
+   * Starts counting the commands that clients send, which may slow the server down. The default
+   * implementation compares two samples of {@link #usage}.
    */
   default CommandCounter countCommands() throws IOException {
     ServerUsage before = usage();

@@ -31,14 +31,14 @@ import org.jspecify.annotations.Nullable;
 final class ContestantRun {
 
   /**
-   * The extra time allowed after a slice for all threads to finish their last cycle, which a lost
-   * notification can delay.
+   * How long threads may take to finish their last cycle after a slice ends. A lost release
+   * notification can delay that cycle.
    */
   private static final Duration DRAIN_WAIT_MAX = Duration.ofSeconds(45);
 
   private static final Duration START_DELAY = Duration.ofMillis(30);
 
-  /** Allows for the timer and the round trip that release a cached lock. */
+  /** Extra time for the cache expiry timer to fire and for the release to reach the store. */
   private static final Duration CACHE_RELEASE_MARGIN = Duration.ofMillis(20);
 
   private static final Duration WARM_UP_STEP = Duration.ofSeconds(1);
@@ -113,7 +113,8 @@ final class ContestantRun {
     setDelay(Duration.ZERO);
     List<SliceResult> steps = new ArrayList<>();
     int idleSteps = 0;
-    while (remaining.toNanos() > 0 && (fixedDuration.isPresent() || idleSteps < IDLE_STEPS_REQUIRED)) {
+    while (remaining.toNanos() > 0
+        && (fixedDuration.isPresent() || idleSteps < IDLE_STEPS_REQUIRED)) {
       SliceResult step =
           runSlice("warm", Collections.min(List.of(remaining, WARM_UP_STEP))).clients();
       steps.add(step);

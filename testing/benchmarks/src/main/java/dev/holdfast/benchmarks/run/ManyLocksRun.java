@@ -54,6 +54,7 @@ public final class ManyLocksRun {
               .distinct()
               .mapToObj(index -> other.lock(PREFIX + index))
               .toList();
+      // Warms up the other client, and creates its own keys before the keys are counted.
       acquireAll(sample).forEach(Lease::close);
       holder.call("connect", HoldfastContestant.address(server.uri()));
       long keysBefore = server.keys();

@@ -29,7 +29,7 @@ final class MonitorCommandCounter implements BenchServer.CommandCounter {
   private static final Pattern LINE =
       Pattern.compile("\\+[0-9.]+ \\[[0-9]+ (?<client>[^]]+)\\] \"(?<command>[^\"]*)\".*");
 
-  /** Sent by the benchmark itself, and by the idle connections of other contestants. */
+  /** Commands that the benchmark itself or the idle connections of other libraries send. */
   private static final Set<String> IGNORED = Set.of("info", "ping");
 
   /** Counting stops at the first command that contains this text. */

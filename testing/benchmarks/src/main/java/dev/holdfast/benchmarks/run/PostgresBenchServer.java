@@ -4,7 +4,10 @@ import dev.holdfast.benchmarks.measure.ServerUsage;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.util.Map;
 
-/** PostgreSQL with its default cache size. It tracks statements only while they are counted. */
+/**
+ * PostgreSQL with its default cache size. Statement tracking is enabled only during {@link
+ * #countCommands}.
+ */
 final class PostgresBenchServer extends SqlBenchServer {
 
   private static final String STATEMENTS = "SELECT coalesce(sum(calls), 0) FROM pg_stat_statements";

@@ -28,6 +28,7 @@ public final class RecoveryRun {
     String uri = HoldfastContestant.address(testbed.server(store).uri());
     List<CompletableFuture<Duration>> recoveries = new ArrayList<>();
     try (LockClient waiter = LockClient.connect(uri)) {
+      // Warms up the waiter.
       waiter.lock("recovery").acquire().close();
       for (int round = 0; round < rounds; round++) {
         try (DriverProcess holder =

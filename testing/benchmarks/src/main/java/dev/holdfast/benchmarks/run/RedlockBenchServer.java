@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Five independent redis-servers. A single-server contestant uses the first. */
+/** Five independent redis-servers. A contestant that needs only one server uses the first. */
 final class RedlockBenchServer implements BenchServer {
 
   private static final int NODES = 5;

@@ -21,8 +21,8 @@ import org.springframework.jdbc.datasource.init.ScriptUtils;
 abstract class SqlBenchServer implements BenchServer {
 
   /**
-   * With fewer digits, PostgreSQL rounds the time of a release up. ShedLock then finds a free lock
-   * busy, and waits for its next attempt.
+   * The timestamps have microsecond precision. With less, PostgreSQL would round the release time
+   * up, and ShedLock would treat a free lock as held until its next attempt.
    */
   private static final String SHEDLOCK_TABLE =
       "CREATE TABLE shedlock (name VARCHAR(64) PRIMARY KEY, lock_until TIMESTAMP(6) NOT NULL,"

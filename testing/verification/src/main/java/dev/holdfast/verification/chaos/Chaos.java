@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 /**
  * The command line of {@code dev/chaos}, which runs lock clients under injected faults and checks
  * their logs. With {@code --plant}, the run contains a deliberate bug (see {@link PlantedBug}) and
- * must fail. Leftovers are lock keys that remain in the store after the run.
+ * must fail.
  */
 @Command(
     name = "dev/chaos",
@@ -28,8 +28,8 @@ import picocli.CommandLine.Option;
     usageHelpWidth = 100,
     description = {
       "Runs processes that contend for locks, read-write locks, multi-locks and a semaphore while",
-      "processes, networks and servers fail. Then checks exclusion, fencing tokens, guarded writes",
-      "and leftovers. See docs/internals/testing.md.",
+      "processes, networks and servers fail. Then checks mutual exclusion, fencing tokens, guarded",
+      "writes and leftover lock keys. See docs/internals/testing.md.",
       "",
       "dev/chaos spring runs another workload: instances of a Spring Boot JPA service move money",
       "between accounts under @Locked(fenced = true). For its options, see dev/chaos spring --help.",
@@ -138,9 +138,10 @@ public final class Chaos implements Callable<Integer> {
       paramLabel = "FAULT",
       defaultValue = "none",
       description =
-          "Plants a bug that the checks must find, and injects only the faults that expose it: deaf,"
-              + " split, forged-token, unlocked-read, extra-permit, partial-multi, close-on-term"
-              + " or unfenced.")
+          "Adds a deliberate bug that the checks must find, and injects only the faults that"
+              + " expose it. One of: deaf (ignores lease loss), split (one process uses another key"
+              + " prefix), forged-token, unlocked-read, extra-permit, partial-multi (locks only one"
+              + " member), close-on-term (releases during work) or unfenced.")
   private PlantedBug plantedBug = PlantedBug.NONE;
 
   @Option(names = "--keep-logs", description = "Keep the logs of a successful run too.")

@@ -69,13 +69,14 @@ public record ChaosOptions(
     };
   }
 
-  /** Whether the run injects a fault, provided that it applies to the store. */
+  /** Whether these options allow the given fault. The store must support it too. */
   boolean injects(FaultKind kind) {
     // This fault pauses a holder until another process has acquired its lock, so it needs at least
     // two processes.
     if (kind == FaultKind.PAUSE_BEFORE_WRITE && processes == 1) {
       return false;
     }
+    // A run with a deliberate bug injects only the faults that are needed to expose it.
     return switch (plantedBug) {
       case NONE -> true;
       case CLOSE_ON_TERM -> kind == FaultKind.TERM;

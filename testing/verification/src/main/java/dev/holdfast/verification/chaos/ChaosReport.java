@@ -61,7 +61,7 @@ record ChaosReport(
     }
     leftovers.forEach(key -> failures.add("LEFT_OVER: " + key));
     problems.forEach(problem -> failures.add("PROBLEM: " + problem));
-    missingEvidence().forEach(missing -> failures.add("VACUOUS: no " + missing));
+    missingEvidence().forEach(missing -> failures.add("VACUOUS: " + missing));
     return failures;
   }
 
@@ -69,27 +69,28 @@ record ChaosReport(
     List<String> missing = new ArrayList<>();
     for (Primitive primitive : options.primitives()) {
       if (!history.checked().containsKey(primitive)) {
-        missing.add(label(primitive) + " lease was checked");
+        missing.add("no " + label(primitive) + " lease was checked");
       }
     }
     injected.forEach(
         (kind, count) -> {
           if (kind.isRequired() && count == 0) {
-            missing.add(label(kind) + " fault was completed");
+            missing.add("no " + label(kind) + " fault was completed");
           }
         });
     if (injected.containsKey(FaultKind.PAUSE_BEFORE_WRITE) && writes.rejected() == 0) {
-      missing.add("stale write was rejected");
+      missing.add("no stale write was rejected");
     }
     if (options.usesLockCache() && workerStats.get(WorkerStats.CACHE_HITS) == 0) {
-      missing.add("cached grant was reused; try more --names or a longer --pace");
+      missing.add("no cached grant was reused; try more --names or a longer --pace");
     }
     return missing;
   }
 
   /**
-   * The run's statistics. Exempt leases are those that the exclusion check skipped because of a
-   * revoked session or a clock step. The last three lines are a Markdown table.
+   * The run's statistics. "Held through" counts the leases that stayed valid throughout a fault.
+   * "Exempt" counts the leases that the mutual exclusion check skipped because a session was
+   * revoked or a clock jumped. The last three lines are a Markdown table.
    */
   List<String> lines() {
     Map<FaultKind, Long> leasesHeldThroughFault = new EnumMap<>(FaultKind.class);

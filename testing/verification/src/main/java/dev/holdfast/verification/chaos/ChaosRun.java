@@ -37,8 +37,8 @@ final class ChaosRun {
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * Added to the TTL when waiting for a killed process's lock requests to expire, to allow for a
-   * slow machine.
+   * After the run, a killed process's lock requests may take a TTL to expire. This is the extra
+   * time allowed on a slow machine.
    */
   private static final Duration ACQUIRE_TIMEOUT_SLACK = Duration.ofSeconds(10);
 
@@ -49,8 +49,8 @@ final class ChaosRun {
   private static final int LEASES_PER_PRIMITIVE_MIN = 3;
 
   /**
-   * Replaces {@link #LEASES_PER_PRIMITIVE_MIN} in a run with a planted (deliberate) bug, because exposing the bug
-   * takes more leases.
+   * Replaces {@link #LEASES_PER_PRIMITIVE_MIN} in a run with a planted (deliberate) bug, because
+   * exposing the bug takes more leases.
    */
   private static final int PLANTED_BUG_LEASES_MIN = 30;
 
@@ -140,10 +140,7 @@ final class ChaosRun {
       long elapsedNanos = System.nanoTime() - startNanos;
       long overtimeNanos = elapsedNanos - options.duration().toNanos();
       if (overtimeNanos > OVERTIME_MAX.toNanos()
-          || (overtimeNanos >= 0
-              && scheduler.missingRequired().isEmpty()
-              && allWorkersCompletedEnoughLeases()
-              && (!options.usesLockCache() || totalStats().get(WorkerStats.CACHE_HITS) > 0))) {
+          || (overtimeNanos >= 0 && hasRequiredCoverage(scheduler))) {
         return;
       }
       if (elapsedNanos >= nextFaultNanos) {
@@ -164,8 +161,16 @@ final class ChaosRun {
     }
   }
 
+  /** Whether the run has exercised all required faults and primitives, and any lock cache. */
+  private boolean hasRequiredCoverage(FaultScheduler scheduler) {
+    return scheduler.missingRequired().isEmpty()
+        && allWorkersCompletedEnoughLeases()
+        && (!options.usesLockCache() || totalStats().get(WorkerStats.CACHE_HITS) > 0);
+  }
+
   private boolean allWorkersCompletedEnoughLeases() {
-    int min = options.plantedBug() == PlantedBug.NONE ? LEASES_PER_PRIMITIVE_MIN : PLANTED_BUG_LEASES_MIN;
+    int min =
+        options.plantedBug() == PlantedBug.NONE ? LEASES_PER_PRIMITIVE_MIN : PLANTED_BUG_LEASES_MIN;
     return slots.stream()
         .map(WorkerSlot::stats)
         .allMatch(

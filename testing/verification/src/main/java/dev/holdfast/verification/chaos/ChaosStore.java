@@ -62,7 +62,7 @@ public enum ChaosStore {
     return this != REDIS_PLAIN && this != REDLOCK;
   }
 
-  /** Whether the store notifies holders of waiters, which lock caching needs. */
+  /** Whether the store tells a holder that another client is waiting. Lock caching needs this. */
   boolean notifiesHolders() {
     return hasQueues() && this != MARIADB;
   }

@@ -60,6 +60,7 @@ final class ClusterServers implements StoreServers {
 
   @Override
   public boolean isHealthy() {
+    // All nodes must also agree on the slot assignment.
     return cluster.isHealthy()
         && cluster.servers().stream()
                 .map(server -> clusterCommand(server, "SLOTS"))
@@ -76,8 +77,10 @@ final class ClusterServers implements StoreServers {
 
   @Override
   public void addFaultSteps(FaultParameters params, FaultSequence fault) {
+    // A shard is a group of Holdfast's keys in one hash slot. Its sessions key identifies the slot.
     ShardKeys shard =
-        ShardKeys.inCluster("hf", ShardKeys.shardOf(params.lock(), ShardKeys.shardCount(true)));
+        ShardKeys.inCluster(
+            "hf", ShardKeys.shardOf(params.lock(), ShardKeys.shardCount(/* cluster= */ true)));
     RedisServer primary = cluster.primaryOf(shard.sessions()).orElseThrow();
     RedisServer replica = cluster.replicasOf(primary).get(0);
     BooleanSupplier promoted = () -> RedisServers.replicationInfo(replica, "role").equals("master");

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A three-member etcd cluster, of which one member at a time may be down. */
+/** A three-member etcd cluster. At most one member is down at a time. */
 final class EtcdServers implements StoreServers {
 
   private static final String SESSIONS = "hf/session/";
@@ -56,6 +56,7 @@ final class EtcdServers implements StoreServers {
 
   @Override
   public void addFaultSteps(FaultParameters params, FaultSequence fault) {
+    // Usually targets the leader.
     EtcdServer member = params.random().nextInt(3) > 0 ? leader : params.pick(cluster.members());
     switch (params.kind()) {
       case SERVER_PAUSE -> fault.applyFor(params.duration(), member::pause, member::resume);

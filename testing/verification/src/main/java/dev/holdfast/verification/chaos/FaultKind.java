@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The faults that a chaos run injects: into worker processes, into their networks and into the
- * servers, in that order. The report prints their names. The number is the relative frequency.
+ * The faults that a chaos run injects. Their order matters: first faults of worker processes, then
+ * of their networks, then of the servers. The report prints their names. The number is the relative
+ * frequency.
  */
 enum FaultKind {
   /** A process is killed and replaced. */
@@ -17,8 +18,8 @@ enum FaultKind {
    */
   TERM(2),
   /**
-   * A process is paused between checking its lease and writing to the protected counter, until
-   * another holder has written.
+   * A process is paused after it has checked its lease and before it writes the protected counter.
+   * It resumes after another holder has written.
    */
   PAUSE_BEFORE_WRITE(6),
   /** A process is paused for longer than its TTL. */
@@ -59,7 +60,9 @@ enum FaultKind {
   SERVER_CRASH(3),
   /** A database ends one or all of its client connections. */
   BACKEND_TERMINATION(4),
-  /** A transaction locks a lock's database row for up to a TTL, as a fencing token check does. */
+  /**
+   * A transaction holds a row lock on a lock's row for up to a TTL, as a fencing token check does.
+   */
   ROW_LOCK(2),
   /** A server is cut off from the other servers, but not from its clients. */
   SERVER_PARTITION(3),

@@ -17,9 +17,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * Chooses random faults and drives them to completion. A blocking fault makes a lock unavailable
- * for about a TTL. A required fault must be completed at least once per run. A breakpoint keeps a
- * worker thread inside its critical section while a fault is injected.
+ * Chooses random faults and drives them to completion. A blocking fault makes a lock unavailable to
+ * all workers for about a TTL. A required fault must be completed at least once per run. A
+ * breakpoint keeps a worker thread inside its critical section while a fault is injected.
  *
  * <p>Confined to one thread, which calls {@link #tick} periodically.
  */
@@ -110,9 +110,10 @@ final class FaultScheduler {
     }
   }
 
-  /** Starts the first fault in the shuffled pending list that is currently possible. */
+  /** Starts the first fault in the shuffled {@link #upcoming} list that can start now. */
   void startNext() {
-    startFirstPossible(upcoming).ifPresentOrElse(upcoming::remove, this::refillIfOnlyPostponedRemain);
+    startFirstPossible(upcoming)
+        .ifPresentOrElse(upcoming::remove, this::refillIfOnlyPostponedRemain);
   }
 
   /** Starts a required fault that is neither completed nor in progress. */
@@ -122,6 +123,7 @@ final class FaultScheduler {
     startFirstPossible(candidates);
   }
 
+  /** Required faults and server faults may be postponed for long, so they do not delay a refill. */
   private void refillIfOnlyPostponedRemain() {
     if (upcoming.stream().allMatch(kind -> kind.isRequired() || kind.isServerFault())) {
       refill();
@@ -129,8 +131,8 @@ final class FaultScheduler {
   }
 
   /**
-   * Refills the pending list. Kinds that are still in it are not added, so that postponed kinds do
-   * not accumulate.
+   * Refills the list of upcoming faults. Kinds that are still in it are not added again, so that
+   * postponed kinds do not accumulate.
    */
   private void refill() {
     List<FaultKind> additional = new ArrayList<>(FaultKind.weighted(applicable));
@@ -179,6 +181,9 @@ final class FaultScheduler {
     };
   }
 
+  /**
+   * The active faults that involve this worker. A server fault does so only through a breakpoint.
+   */
   private Stream<ActiveFault> faultsOn(WorkerSlot slot) {
     return active.stream()
         .filter(running -> running.params().slot() == slot)
@@ -229,8 +234,8 @@ final class FaultScheduler {
       default -> {
         if (kind.isServerFault()) {
           servers.addFaultSteps(params, fault);
-          // Keeps the holder at its breakpoint for half a TTL more, so that it still holds the lock
-          // when the other workers reach the new primary.
+          // Keeps the holder at its breakpoint for another half TTL, so that it still holds the
+          // lock when the other workers reach the new primary.
           fault.delay(usesBreakpoint ? ttl.dividedBy(2) : Duration.ZERO);
         } else {
           NetworkFaults.start(params, fault);

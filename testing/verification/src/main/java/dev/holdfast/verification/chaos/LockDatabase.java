@@ -21,9 +21,9 @@ public final class LockDatabase implements AutoCloseable {
   private static final int NETWORK_TIMEOUT_MILLIS = 60_000;
 
   /**
-   * A row of the resource table.
+   * A row of the resource table, which stores locks, semaphores and latches.
    *
-   * @param name a letter for the kind of resource, then its name
+   * @param name a letter for the kind of resource (such as L for a lock), followed by its name
    * @param state empty if the resource is unused
    */
   public record Resource(String name, String state) {

@@ -36,7 +36,10 @@ public record ProxyNetwork(Map<Integer, TcpProxy> proxies) implements AutoClosea
         ports.collect(Collectors.toMap(port -> port, port -> TcpProxy.ofBytes("127.0.0.1", port))));
   }
 
-  /** Rewrites addresses in replies, so that discovered servers are also reached by proxy. */
+  /**
+   * Creates Redis proxies that rewrite server addresses in replies, so that clients also reach
+   * discovered servers through a proxy.
+   */
   public static ProxyNetwork ofRedis(List<RedisServer> servers) {
     Map<Integer, TcpProxy> proxies = new HashMap<>();
     servers.forEach(

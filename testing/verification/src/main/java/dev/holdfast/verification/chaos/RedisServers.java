@@ -53,8 +53,8 @@ final class RedisServers implements StoreServers {
   }
 
   /**
-   * Returns the keys of lock holders and waiters: the first two patterns match those of the default
-   * locks, and the last one matches single-key locks.
+   * Returns the keys of holders and waiters. The patterns match, in order: the main, queue, waiters
+   * and holders keys of locks; the last three of those for semaphores; and single-key locks.
    */
   static List<String> lockKeys(List<RedisServer> servers) {
     List<String> found = new ArrayList<>();

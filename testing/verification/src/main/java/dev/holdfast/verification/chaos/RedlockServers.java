@@ -92,8 +92,9 @@ final class RedlockServers implements StoreServers {
 
   /**
    * Records a data loss if one is allowed now. Fencing tokens increase only if the quorums of
-   * consecutive leases share a node that kept its data. Only a minority of the nodes may therefore
-   * lose their data within three TTLs, during which later leases restore the nodes' token counters.
+   * consecutive leases share a node that kept its data. Therefore only a minority of the nodes may
+   * lose their data within three TTLs. In that time, new leases restore the token counters on those
+   * nodes.
    */
   private boolean tryReserveDataLoss() {
     long now = System.nanoTime();

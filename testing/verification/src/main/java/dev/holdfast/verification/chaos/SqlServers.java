@@ -33,8 +33,8 @@ final class SqlServers implements StoreServers {
   }
 
   /**
-   * Workers create missing tables, because one with the deliberate bug {@code --plant split} uses a
-   * different table prefix.
+   * Lets workers create missing tables, because {@code --plant split} (a deliberate bug) gives one
+   * worker a different table prefix.
    */
   @Override
   public String addressOptions() {
@@ -95,6 +95,7 @@ final class SqlServers implements StoreServers {
    */
   private boolean tryLockRow(String lock) {
     String mode = database.isPostgres() ? "FOR KEY SHARE" : "LOCK IN SHARE MODE";
+    // A lock's row is named "L" followed by the lock name.
     return !database.resources("name = 'L" + lock + "' " + mode + " SKIP LOCKED").isEmpty();
   }
 

@@ -218,7 +218,7 @@ final class WorkerSlot implements AutoCloseable {
         .orElse(Snapshot.ZERO);
   }
 
-  /** The sum of the counters of this slot's processes, while one is running. */
+  /** The sum of the counters of the running process and all its predecessors. */
   Snapshot stats() {
     return exitedProcessStats.plus(currentProcessStats());
   }

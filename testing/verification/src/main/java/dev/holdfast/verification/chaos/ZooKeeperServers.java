@@ -12,7 +12,7 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooKeeper;
 
-/** Three ZooKeeper servers, of which one at a time may be down or partitioned. */
+/** Three ZooKeeper servers. At most one is down or partitioned at a time. */
 final class ZooKeeperServers implements StoreServers {
 
   private final ZooKeeperEnsemble ensemble = ZooKeeperEnsemble.startPartitionable();
@@ -67,6 +67,7 @@ final class ZooKeeperServers implements StoreServers {
     }
   }
 
+  /** Adds a step that waits for a new leader in a failover, and for a fixed time otherwise. */
   private FaultSequence awaitOutageEnd(
       FaultParameters params, FaultSequence fault, ZooKeeperNode down) {
     return params.kind().isFailover()

@@ -39,7 +39,10 @@ public record Counts(Map<String, Long> values) {
     return new Counts(others);
   }
 
-  /** The entries that exceed those of {@code earlier} by more than a tolerance, as differences. */
+  /**
+   * Returns how much each count has risen since {@code earlier}, omitting rises within the
+   * tolerance.
+   */
   public Counts increaseOver(Counts earlier, long tolerance) {
     Map<String, Long> increases = new TreeMap<>();
     values.forEach((name, value) -> increases.put(name, value - earlier.get(name)));

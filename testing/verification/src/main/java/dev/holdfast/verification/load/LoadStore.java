@@ -27,7 +27,7 @@ public enum LoadStore {
   PGBOUNCER(SqlDeployment::postgresBehindPgBouncer, "", Features.ALL, 2_000, 60),
   MARIADB(SqlDeployment::mariadb, "", Features.ALL, 2_000, 60);
 
-  /** The primitives of a store. Each level includes those before it. */
+  /** The primitives that a store supports. Each level includes the previous levels. */
   public enum Features {
     /** Locks, multi-locks and elections. */
     LOCKS,
@@ -84,7 +84,7 @@ public enum LoadStore {
     return burstSize;
   }
 
-  /** A bandwidth at which a burst takes several command timeouts to send. */
+  /** A bandwidth so low that sending a burst takes several times the command timeout. */
   public long slowBytesPerSecond() {
     return 1_000L * slowKilobytesPerSecond;
   }

@@ -23,6 +23,7 @@ final class RedisDeployment implements Deployment {
   /** Long enough that a busy machine causes no failover. */
   private static final Duration FAILURE_TIMEOUT = Duration.ofMinutes(1);
 
+  /** Matches the keys that belong to a whole shard (a partition of the store), not to one lock. */
   private static final Pattern SHARD_BOOKKEEPING_KEY = Pattern.compile("\\{hf:[\\d.]+}:[sivr]");
 
   /**
@@ -103,8 +104,8 @@ final class RedisDeployment implements Deployment {
     for (RedisServer server : primaries) {
       try (RawRedis raw = server.raw()) {
         for (String key : strings(raw, "KEYS", "*")) {
-          // A key with the prefix twice is not a counter: it records a minimum hold time. It is
-          // removed with its lock, so it counts as a lock key.
+          // A key that repeats the prefix stores a minimum hold time, not a counter. It is removed
+          // with its lock, so it counts as a lock key.
           if (key.startsWith(TOKEN_COUNTER_PREFIX)
               && !key.startsWith(TOKEN_COUNTER_PREFIX.repeat(2))) {
             expiring++;

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One PostgreSQL or MariaDB server, the former optionally behind PgBouncer. */
+/** One database server: PostgreSQL, optionally behind PgBouncer, or MariaDB. */
 final class SqlDeployment implements Deployment {
 
   /**
@@ -82,7 +82,7 @@ final class SqlDeployment implements Deployment {
     return ProxyNetwork.ofBytes(Stream.of(port));
   }
 
-  /** Excludes the statements of this class. */
+  /** Excludes the statements that this class sends. */
   @Override
   public long commands() {
     return database
@@ -92,7 +92,8 @@ final class SqlDeployment implements Deployment {
 
   /**
    * Each row counts as a key. So does each holder or waiter in a row, because it can leak while the
-   * row is still in use. A row's {@code version} is about the time of its last write.
+   * row is still in use. A row's {@code version} approximates the time of its last write, in epoch
+   * microseconds.
    */
   @Override
   public Keys keys() {

@@ -52,7 +52,12 @@ enum Operation {
   ASYNC(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException, ExecutionException {
-      context.client().lock(context.name()).acquireAsync(LONGER_THAN_ANY_RUN).thenCompose(Lease::closeAsync).get();
+      context
+          .client()
+          .lock(context.name())
+          .acquireAsync(LONGER_THAN_ANY_RUN)
+          .thenCompose(Lease::closeAsync)
+          .get();
       return true;
     }
   },
@@ -61,7 +66,8 @@ enum Operation {
   LEASE_TIME(Features.LOCKS) {
     @Override
     boolean run(OperationContext context) throws InterruptedException {
-      try (Lease lease = context.client().lock(context.name()).leaseTime(LONGER_THAN_ANY_RUN).acquire(WAIT_MAX)) {
+      try (Lease lease =
+          context.client().lock(context.name()).leaseTime(LONGER_THAN_ANY_RUN).acquire(WAIT_MAX)) {
         lease.onLost(() -> {});
         return lease.isHeld();
       }
@@ -105,7 +111,8 @@ enum Operation {
     @Override
     boolean run(OperationContext context) throws InterruptedException, ExecutionException {
       try (Lease held = context.otherClient().lock(context.name()).acquire(WAIT_MAX)) {
-        CompletableFuture<Lease> waiter = context.client().lock(held.name()).acquireAsync(LONGER_THAN_ANY_RUN);
+        CompletableFuture<Lease> waiter =
+            context.client().lock(held.name()).acquireAsync(LONGER_THAN_ANY_RUN);
         TimeUnit.MILLISECONDS.sleep(SHORT_WAIT.toMillis());
         if (waiter.cancel(false)) {
           return true;
@@ -196,10 +203,7 @@ enum Operation {
   private static final Duration SHORT_HOLD_TIME = Duration.ofMillis(500);
   private static final Duration WAIT_MAX = Duration.ofSeconds(3);
 
-  /**
-   * Longer than any run, so that objects that the client wrongly keeps until this timeout show up
-   * as a leak.
-   */
+  /** If the client wrongly keeps an object until this timeout, the object shows up as a leak. */
   private static final Duration LONGER_THAN_ANY_RUN = Duration.ofDays(7);
 
   private final Features requiredFeatures;

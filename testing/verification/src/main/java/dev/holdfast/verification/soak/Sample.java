@@ -16,4 +16,9 @@ import java.util.Set;
  *     by design and expire later
  */
 record Sample(
-    int index, Counts operationCounts, Heap heap, long threads, Set<String> keys, long expiringKeys) {}
+    int index,
+    Counts operationCounts,
+    Heap heap,
+    long threads,
+    Set<String> keys,
+    long expiringKeys) {}

@@ -61,8 +61,8 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
     long keys = quarter(2).mapToLong(sample -> sample.keys().size()).max().orElseThrow();
     checkGrowth("old keys", this::countOldKeys, KEYS_TOLERANCE + keys / 4, problems);
     Set<String> types = new TreeSet<>(last().heap().instances().values().keySet());
-    // The JVM keeps resolving string constants for minutes. Leaked strings and byte arrays are
-    // still detected by the heap size.
+    // Ignores strings and byte arrays ("[B"), because the JVM keeps resolving string constants for
+    // minutes. The heap size check still detects a leak of either.
     types.removeAll(Set.of("java.lang.String", "[B"));
     for (String type : types) {
       long tolerance =
@@ -76,9 +76,11 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
     }
     Counts operationCounts = last().operationCounts();
     if (operationCounts.get(Workload.UNEXPECTED) > 0) {
-      problems.add("UNEXPECTED: " + operationCounts.get(Workload.UNEXPECTED) + " undocumented exceptions");
+      problems.add(
+          "UNEXPECTED: " + operationCounts.get(Workload.UNEXPECTED) + " undocumented exceptions");
     }
-    Counts secondHalf = operationCounts.increaseOver(samples.get(SAMPLES / 2 - 1).operationCounts(), 0);
+    Counts secondHalf =
+        operationCounts.increaseOver(samples.get(SAMPLES / 2 - 1).operationCounts(), 0);
     for (Operation operation : Operation.supportedBy(store)) {
       if (secondHalf.get(operation.name()) == 0) {
         problems.add("VACUOUS: no " + operation + " operation completed in the second half");
@@ -104,7 +106,8 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
       return 0;
     }
     long third = minimumInQuarter(3, names);
-    return Math.max(0, Math.max(third - minimumInQuarter(2, names), minimumInQuarter(4, names) - third));
+    return Math.max(
+        0, Math.max(third - minimumInQuarter(2, names), minimumInQuarter(4, names) - third));
   }
 
   private void checkGrowth(
@@ -160,6 +163,10 @@ record SoakReport(LoadStore store, Duration elapsed, int outages, List<Sample> s
   }
 
   private String formatQuarterMinima(ToLongFunction<Sample> metric) {
-    return minimumInQuarter(2, metric) + ", " + minimumInQuarter(3, metric) + ", " + minimumInQuarter(4, metric);
+    return minimumInQuarter(2, metric)
+        + ", "
+        + minimumInQuarter(3, metric)
+        + ", "
+        + minimumInQuarter(4, metric);
   }
 }

@@ -39,7 +39,11 @@ final class SoakRun {
   private final Consumer<String> out;
 
   SoakRun(
-      LoadStore store, Duration duration, Duration meanIdleTime, boolean plantLeak, Consumer<String> out) {
+      LoadStore store,
+      Duration duration,
+      Duration meanIdleTime,
+      boolean plantLeak,
+      Consumer<String> out) {
     this.store = store;
     this.duration = duration;
     this.meanIdleTime = meanIdleTime;

@@ -7,10 +7,10 @@ import java.util.Map;
 
 /**
  * Detects leases that came from the client's lock cache. A fencing token contains the sequence
- * number of the store's grant. A lease is a cache hit if it repeats the previous lease's sequence
- * number although no other thread of the process held or awaited the lock when it was requested.
- * That condition excludes the other two ways to repeat the number: a handoff between threads, and
- * readers that share a grant.
+ * number of the store's grant. A lease is a cache hit if two conditions hold: it has the same
+ * sequence number as the previous lease, and no other thread of the process held or awaited the
+ * lock when it was requested. The second condition excludes handoffs between threads and readers
+ * that share a grant, which also repeat the number.
  *
  * <p>Thread-safe; the fields are guarded by this object.
  */

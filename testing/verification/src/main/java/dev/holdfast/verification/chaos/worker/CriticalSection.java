@@ -12,20 +12,21 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Works under one lease in several steps, checks the lease before each step, and then releases it.
- * The low bits of a fencing token are nonzero if the lock was handed off between threads of one
- * process. Confined to one thread.
+ * Confined to one thread.
  */
 final class CriticalSection {
 
+  /** These bits of a fencing token are nonzero after a handoff between threads of one process. */
   private static final long TOKEN_HANDOFF_MASK = 1_023;
+
   private static final long WORK_PAST_EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
   private static final long LONG_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final long SHORT_WORK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * A work step lasts up to the pace (a thread's mean idle time between requests) divided by this
-   * value, so that a run with longer idle times still has contention.
+   * A thread's mean idle time divided by the maximum length of a work step. Work grows with the
+   * idle time, so that a slower run still has contention.
    */
   private static final int IDLE_TO_WORK_RATIO = 20;
 
@@ -57,7 +58,9 @@ final class CriticalSection {
         Math.min(AcquireStyle.LEASE_MILLIS_MAX, worker.options().ttl().toMillis() / 2);
     boolean outlastsFault = held.remaining().get().toMillis() > shortLeaseMillis;
     Optional<Breakpoint> claimed =
-        outlastsFault ? worker.tryClaimBreakpoint(Location.WORKING, request.names()) : Optional.empty();
+        outlastsFault
+            ? worker.tryClaimBreakpoint(Location.WORKING, request.names())
+            : Optional.empty();
     boolean valid = true;
     while (valid && claimed.isPresent() && !claimed.get().isCleared()) {
       // Each step lasts half a TTL. If a bug releases the lease early, the step then overlaps the
@@ -114,7 +117,8 @@ final class CriticalSection {
    * during the release.
    */
   private void simulateWork() {
-    long usualNanos = SHORT_WORK_NANOS + worker.options().meanIdleTime().toNanos() / IDLE_TO_WORK_RATIO;
+    long usualNanos =
+        SHORT_WORK_NANOS + worker.options().meanIdleTime().toNanos() / IDLE_TO_WORK_RATIO;
     long bound = random.nextInt(400) == 0 ? LONG_WORK_NANOS : usualNanos;
     LockSupport.parkNanos(
         plantedBug.ignoresLoss() ? WORK_PAST_EXPIRY_NANOS : random.nextLong(bound));
@@ -129,6 +133,9 @@ final class CriticalSection {
     }
   }
 
+  /**
+   * The token to present to the fencing check: the real one, unless a deliberate bug replaces it.
+   */
   private long tokenForGuard(long token) {
     return switch (plantedBug) {
       case FORGED_TOKEN -> System.nanoTime();
@@ -143,6 +150,7 @@ final class CriticalSection {
     try {
       held.release().run();
     } catch (LockLostException e) {
+      // The DEAF bug ignores the loss.
       outcome = plantedBug == PlantedBug.DEAF ? ReleaseStatus.RELEASED : ReleaseStatus.LOST;
     } catch (ReleaseUnknownException e) {
       outcome = ReleaseStatus.UNKNOWN;

@@ -71,7 +71,7 @@ public final class GuardedCounter implements AutoCloseable {
     return readNumber("GET", key(lock));
   }
 
-  /** Returns how many writes the guard has accepted. */
+  /** Returns how many writes the guard has accepted, as counted by {@code guarded-counter.lua}. */
   public long accepted(String lock) {
     return readNumber("HGET", key(lock) + ":verdicts", "set done");
   }

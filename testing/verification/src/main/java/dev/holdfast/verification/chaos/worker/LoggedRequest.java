@@ -43,12 +43,14 @@ final class LoggedRequest {
   }
 
   void logFailure(Outcome outcome) {
-    perLockRequests.forEach(perLock -> log.outcome(perLock.name(), perLock.requestNumber(), outcome));
+    perLockRequests.forEach(
+        perLock -> log.outcome(perLock.name(), perLock.requestNumber(), outcome));
   }
 
   void logGrant(HeldLease held) {
     perLockRequests.forEach(
-        perLock -> log.granted(perLock.name(), perLock.requestNumber(), held.token(perLock.name())));
+        perLock ->
+            log.granted(perLock.name(), perLock.requestNumber(), held.token(perLock.name())));
   }
 
   boolean checkAndLogHeld(HeldLease held, BooleanSupplier isHeld) {
@@ -63,7 +65,10 @@ final class LoggedRequest {
     perLockRequests.forEach(
         perLock ->
             log.worked(
-                perLock.name(), perLock.requestNumber(), held.token(perLock.name()), deadlineNanos));
+                perLock.name(),
+                perLock.requestNumber(),
+                held.token(perLock.name()),
+                deadlineNanos));
   }
 
   void logRelease(HeldLease held, long releaseNanos, ReleaseStatus outcome) {

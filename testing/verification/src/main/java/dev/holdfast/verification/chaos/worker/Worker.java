@@ -120,9 +120,8 @@ public final class Worker {
   }
 
   /**
-   * Simulates an application's shutdown hook, which waits for running work to finish. It does not
-   * stop the threads, in order to test that the lock client's own shutdown hook rejects their next
-   * requests.
+   * Simulates an application's shutdown hook, which waits for running work to finish. It leaves the
+   * threads running, to test that the lock client's own shutdown hook rejects their next requests.
    */
   private void finishWorkOnSigterm(List<Thread> threads) {
     sigtermReceived.countDown();

@@ -22,9 +22,9 @@ public final class WorkerStats {
   /**
    * The counts at one moment.
    *
-   * @param counts the counts by key. A key is one of the constants above, a primitive's name
-   *     (counting its completed critical sections), or a fault's name (counting the leases that
-   *     were held throughout the fault and then released)
+   * @param counts the counts by key. A key is one of the constants above, the name of a primitive,
+   *     or the name of a fault. A primitive counts its completed critical sections. A fault counts
+   *     the leases that were held throughout it and then released normally.
    */
   public record Snapshot(Map<String, Long> counts) {
 

@@ -27,7 +27,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class WorkerThread implements Runnable {
 
+  /** The lease time with a bug that ignores lease loss. It is shorter than the work. */
   private static final Duration IGNORED_EXPIRY_LEASE_TIME = Duration.ofMillis(30);
+
   private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int MULTI_LOCK_SIZE_MAX = 3;
 
