@@ -205,7 +205,7 @@ final class ClientLifecycle {
    * its lock held until the TTL expires.
    */
   private void sendQueuedCalls() {
-    sessionManagers.forEach(sessionManager -> sessionManager.flow().calls().removeLimit());
+    sessionManagers.forEach(sessionManager -> sessionManager.flowControl().calls().removeLimit());
   }
 
   /**

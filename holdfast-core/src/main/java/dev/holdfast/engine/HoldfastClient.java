@@ -18,12 +18,12 @@ import dev.holdfast.engine.admin.Diagnosis;
 import dev.holdfast.engine.admin.LockAdmin;
 import dev.holdfast.engine.election.Candidate;
 import dev.holdfast.engine.flow.Backlog;
-import dev.holdfast.engine.flow.DetailReads;
-import dev.holdfast.engine.flow.ShardFlow;
+import dev.holdfast.engine.flow.ErrorDetailLimiters;
+import dev.holdfast.engine.flow.ShardFlowControl;
 import dev.holdfast.engine.latch.EngineLatch;
 import dev.holdfast.engine.latch.LatchRegistry;
 import dev.holdfast.engine.lease.LeaseServices;
-import dev.holdfast.engine.lease.MinimumHolds;
+import dev.holdfast.engine.lease.MinimumHoldWriter;
 import dev.holdfast.engine.lock.EngineLock;
 import dev.holdfast.engine.lock.EngineReadWriteLock;
 import dev.holdfast.engine.multilock.MultiLock;
@@ -76,12 +76,12 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
       Stream.generate(ReentrantLock::new).limit(MUTEX_STRIPES).toList();
   private final long recordTtlNanos;
   private final RequestIds requestIds = new RequestIds();
-  private final DetailReads detailReads = new DetailReads();
+  private final ErrorDetailLimiters errorDetailLimiters = new ErrorDetailLimiters();
   private final Backlog backlog;
   private final LatchRegistry latches;
   private final LostHolds lostHolds = new LostHolds();
   private final ClosingTasks closingTasks = new ClosingTasks();
-  private final MinimumHolds minimumHolds = new MinimumHolds(this);
+  private final MinimumHoldWriter minimumHoldWriter = new MinimumHoldWriter(this);
   private final AsyncReleases asyncReleases;
   private final GrantCache grantCache = new GrantCache();
   private final LockOptions defaultLockOptions;
@@ -303,11 +303,11 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   }
 
   @Override
-  public ShardFlow flow(ResourceId resource) {
+  public ShardFlowControl flowControl(ResourceId resource) {
     // Skip hashing the name if there is only one shard, as in most stores.
     return sessionManagers
         .get(sessionManagers.size() == 1 ? 0 : context.store().shardOf(resource))
-        .flow();
+        .flowControl();
   }
 
   @Override
@@ -326,8 +326,8 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   }
 
   @Override
-  public DetailReads detailReads() {
-    return detailReads;
+  public ErrorDetailLimiters errorDetailLimiters() {
+    return errorDetailLimiters;
   }
 
   @Override
@@ -391,8 +391,8 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   }
 
   @Override
-  public MinimumHolds minimumHolds() {
-    return minimumHolds;
+  public MinimumHoldWriter minimumHoldWriter() {
+    return minimumHoldWriter;
   }
 
   @Override

@@ -72,7 +72,7 @@ final class Campaign {
       acquisition.report();
       elected.complete(Optional.of(term));
     } else {
-      term.release();
+      term.discard();
       acquisition.report(AcquireOutcome.CANCELLED);
       elected.completeExceptionally(cancellation());
     }
@@ -86,7 +86,7 @@ final class Campaign {
   void cancel() {
     LeaseHandle unwantedTerm = candidate.markCancelled(this);
     if (unwantedTerm != null) {
-      unwantedTerm.release();
+      unwantedTerm.discard();
     } else {
       acquisition.withdraw();
     }

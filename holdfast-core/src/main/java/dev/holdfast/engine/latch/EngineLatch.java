@@ -201,7 +201,8 @@ public final class EngineLatch implements DistributedCountDownLatch {
     Runnable onSendDeadline =
         () -> {
           watch.failIfBacklogged(awaiter);
-          timer.schedule(() -> watch.fail(awaiter), client.graceNanos() - client.sendWindowNanos());
+          timer.schedule(
+              () -> watch.failUnanswered(awaiter), client.graceNanos() - client.sendWindowNanos());
         };
     Runnable onDeadline =
         () -> {

@@ -110,7 +110,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
    * Fails a timed-out waiter whose first response did not arrive within the extra time allowed
    * after its deadline.
    */
-  void fail(LatchAwaiter awaiter) {
+  void failUnanswered(LatchAwaiter awaiter) {
     driver.transition(
         effects -> {
           if (waiters.contains(awaiter)) {

@@ -87,7 +87,7 @@ public abstract class Acquisition {
         phase = Phase.RESPONDING;
         deadlineNanos += client.graceNanos() - client.sendWindowNanos();
       }
-      case RESPONDING -> queue.fail(waiter());
+      case RESPONDING -> queue.failUnanswered(waiter());
     }
   }
 

@@ -35,7 +35,7 @@ public final class AsyncAcquisition<T> {
       AcquireSpec spec,
       Function<EngineLease, T> handleFactory) {
     this.client = client;
-    this.callbackExecutor = client::deliver;
+    this.callbackExecutor = client::deliverResult;
     this.resource = resource;
     this.spec = spec;
     this.handleFactory = handleFactory;
@@ -61,8 +61,8 @@ public final class AsyncAcquisition<T> {
     if (waiter.state() == Waiter.State.GRANTED) {
       var unused =
           client
-              .minimumHolds()
-              .store(waiter.lease())
+              .minimumHoldWriter()
+              .write(waiter.lease())
               .thenAccept(failure -> callbackExecutor.execute(() -> onGranted(failure)));
     } else if (waiter.state() == Waiter.State.WITHDRAWN) {
       acquisition.report();

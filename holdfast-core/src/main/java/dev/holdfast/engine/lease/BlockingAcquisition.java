@@ -64,7 +64,7 @@ public final class BlockingAcquisition extends Acquisition {
   private void storeMinimumHold(LocalQueue queue, boolean interruptible)
       throws InterruptedException {
     CompletableFuture<Optional<HoldfastException>> stored =
-        client.minimumHolds().store(waiter.lease());
+        client.minimumHoldWriter().write(waiter.lease());
     Optional<HoldfastException> failure;
     try {
       failure = interruptible ? stored.get() : stored.join();

@@ -51,7 +51,7 @@ public final class LeaseHandle implements Lease, StoreLease {
   @Override
   public boolean isHeld() {
     long nowNanos = client.nanos();
-    return lease.held(nowNanos) && CloseDeadline.remainingNanos(closeDeadline, nowNanos) > 0;
+    return lease.isHeld(nowNanos) && CloseDeadline.remainingNanos(closeDeadline, nowNanos) > 0;
   }
 
   @Override
@@ -108,7 +108,7 @@ public final class LeaseHandle implements Lease, StoreLease {
       // Replaced or closed before the timer was published.
       next.cancel();
     }
-    lease.cancelAtEnd(this::cancelDeadline);
+    lease.cancelWhenEnded(this::cancelDeadline);
     return true;
   }
 
@@ -154,14 +154,14 @@ public final class LeaseHandle implements Lease, StoreLease {
 
   @Override
   public CompletableFuture<Void> closeAsync() {
-    return CallbackFutures.ofRelease(startClose(), callbacks());
+    return CallbackFutures.ofRelease(startAsyncClose(), callbacks());
   }
 
   /**
    * Like {@link #closeAsync}, but completes on a store or timer thread instead of the callback
    * executor.
    */
-  public CompletableFuture<Void> startClose() {
+  public CompletableFuture<Void> startAsyncClose() {
     return markClosed()
         ? LeaseRelease.start(client, lease)
         : CompletableFuture.completedFuture(null);
@@ -183,14 +183,14 @@ public final class LeaseHandle implements Lease, StoreLease {
 
   @Override
   public boolean holdAtLeast(Duration minimum) {
-    return client.minimumHolds().replace(lease, minimum);
+    return client.minimumHoldWriter().replace(lease, minimum);
   }
 
   /**
    * Starts the release. Returns a task that awaits the release and throws what {@link #close}
    * would.
    */
-  public Runnable beginClose() {
+  public Runnable startBlockingClose() {
     if (!markClosed()) {
       return () -> {};
     }
@@ -209,7 +209,7 @@ public final class LeaseHandle implements Lease, StoreLease {
   }
 
   /** Releases the lease without awaiting confirmation. */
-  public void release() {
+  public void discard() {
     if (markClosed()) {
       MinimumHold.discard(lease);
       var unused = lease.queue().release(lease);

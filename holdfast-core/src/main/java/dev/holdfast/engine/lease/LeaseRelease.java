@@ -119,7 +119,7 @@ public final class LeaseRelease {
           Blocking.await(finished, untilNanos - time.nanos(), time);
           finished.complete(true);
         };
-    client.context().callbacks().awaitRelease(wait);
+    client.context().callbacks().runReleaseWait(wait);
   }
 
   /** Waits for a release; returns false on timeout. */

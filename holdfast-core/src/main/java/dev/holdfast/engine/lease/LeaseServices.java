@@ -21,7 +21,7 @@ public interface LeaseServices extends SessionServices {
   /** The resource's local queue; null if this client is not using the resource. */
   @Nullable LocalQueue queue(ResourceId resource);
 
-  MinimumHolds minimumHolds();
+  MinimumHoldWriter minimumHoldWriter();
 
   Duration defaultWait();
 

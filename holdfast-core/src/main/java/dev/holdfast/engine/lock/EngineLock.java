@@ -139,7 +139,7 @@ public final class EngineLock extends AbstractLock {
 
   @Override
   public Optional<Lease> currentLease() {
-    return ownership.lease().map(LeaseView::ofThread);
+    return ownership.lease().map(UncloseableLease::ofThread);
   }
 
   // ---- lease handles --------------------------------------------------------------------------
@@ -182,7 +182,7 @@ public final class EngineLock extends AbstractLock {
 
   @Override
   public void discard(Lease lease) {
-    ((LeaseHandle) lease).release();
+    ((LeaseHandle) lease).discard();
   }
 
   // ---- queries --------------------------------------------------------------------------------
@@ -235,8 +235,8 @@ public final class EngineLock extends AbstractLock {
       return ownership.heldLease();
     }
     LocalQueue queue = client.queue(resource);
-    EngineLease lease = queue == null ? null : queue.current();
-    return lease != null && lease.held(client.nanos()) ? lease : null;
+    EngineLease lease = queue == null ? null : queue.exclusiveLease();
+    return lease != null && lease.isHeld(client.nanos()) ? lease : null;
   }
 
   // ---- acquisition parameters -----------------------------------------------------------------

@@ -63,7 +63,7 @@ public final class ThreadOwnership {
 
   private @Nullable EngineLease heldLease(@Nullable ThreadHold hold) {
     EngineLease lease = hold == null ? null : hold.lease();
-    return lease != null && lease.held(client.nanos()) ? lease : null;
+    return lease != null && lease.isHeld(client.nanos()) ? lease : null;
   }
 
   /**
@@ -222,7 +222,7 @@ public final class ThreadOwnership {
    * error, because another thread may close the handle.
    */
   public void warnBeforeWait(AcquireSpec spec) {
-    if (spec.unlimited()) {
+    if (spec.untimed()) {
       warnIfOwnHandle(spec);
     }
   }
@@ -237,7 +237,7 @@ public final class ThreadOwnership {
   private void warnIfOwnHandle(AcquireSpec spec) {
     LocalQueue queue = client.queue(resource);
     EngineLease lease = queue == null ? null : queue.blockingHandle(spec);
-    if (lease != null && lease.held(client.nanos())) {
+    if (lease != null && lease.isHeld(client.nanos())) {
       LOGGER.log(
           Level.WARNING,
           "Thread {0} cannot acquire ''{1}'' until its own handle to that lock is closed",
@@ -319,7 +319,7 @@ public final class ThreadOwnership {
   }
 
   private NotHeldException notHeld(@Nullable LocalQueue queue) {
-    EngineLease lease = queue == null ? null : queue.current();
+    EngineLease lease = queue == null ? null : queue.exclusiveLease();
     String owner =
         lease == null
             ? "This client does not hold it."

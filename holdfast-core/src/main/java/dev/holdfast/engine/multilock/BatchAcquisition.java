@@ -30,12 +30,12 @@ final class BatchAcquisition {
    * The result of a batch.
    *
    * @param granted the attempts before the first one that was not granted, in order
-   * @param stoppedAt the member that was not granted; null if all were
+   * @param failedMember the member that was not granted; null if all were
    * @param failure the cause, if that member failed; null if it was busy
    */
   record Result(
       List<PendingAcquisition> granted,
-      @Nullable MemberRequest stoppedAt,
+      @Nullable MemberRequest failedMember,
       @Nullable HoldfastException failure) {}
 
   private final List<MemberRequest> members;
@@ -133,13 +133,13 @@ final class BatchAcquisition {
     if (grantedCount == waiters.size()) {
       return new Result(granted, null, null);
     }
-    int stoppedAt = Math.max(grantedCount, batch.stoppedAt());
+    int failedIndex = Math.max(grantedCount, batch.refusedIndex());
     HoldfastException failure = waiters.get(grantedCount).failure();
     if (!callerWaits) {
       attempts
-          .get(stoppedAt)
+          .get(failedIndex)
           .report(failure == null ? AcquireOutcome.NOT_ACQUIRED : AcquireOutcome.FAILED);
     }
-    return new Result(granted, members.get(stoppedAt), failure);
+    return new Result(granted, members.get(failedIndex), failure);
   }
 }

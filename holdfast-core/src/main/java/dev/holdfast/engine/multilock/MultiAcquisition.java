@@ -43,12 +43,12 @@ final class MultiAcquisition {
    * The result of an attempt.
    *
    * @param leases the leases of all members, in order; empty unless all were granted
-   * @param stoppedAt the member that was not granted; null if all were
+   * @param failedMember the member that was not granted; null if all were
    * @param failure the cause, if that member failed; null if it was busy
    */
   record Result(
       List<EngineLease> leases,
-      @Nullable MemberRequest stoppedAt,
+      @Nullable MemberRequest failedMember,
       @Nullable HoldfastException failure) {}
 
   private enum Status {
@@ -200,7 +200,7 @@ final class MultiAcquisition {
       MemberRequest request,
       EngineLease lease,
       CompletableFuture<Optional<HoldfastException>> result) {
-    Futures.forward(() -> request.member().client().minimumHolds().store(lease), result);
+    Futures.forward(() -> request.member().client().minimumHoldWriter().write(lease), result);
     var unused =
         result.thenAccept(
             failure ->
@@ -226,11 +226,11 @@ final class MultiAcquisition {
   }
 
   /** Runs {@code next} after a rollback, unless the wait has timed out. */
-  private void continueIfTimeLeft(MemberRequest stoppedAt, Runnable next) {
-    if (DeadlockBackoff.hasTimeLeft(stoppedAt)) {
+  private void continueIfTimeLeft(MemberRequest failedMember, Runnable next) {
+    if (DeadlockBackoff.hasTimeLeft(failedMember)) {
       next.run();
     } else {
-      finishUnsuccessful(stoppedAt, null);
+      finishUnsuccessful(failedMember, null);
     }
   }
 
@@ -277,21 +277,21 @@ final class MultiAcquisition {
   }
 
   private void onAttemptEnded(BatchAcquisition.Result batchResult) {
-    MemberRequest stoppedAt = batchResult.stoppedAt();
-    addGrants(batchResult.granted(), stoppedAt != null);
-    if (stoppedAt == null || stoppedAt.spec().mayWait() || isCancelled()) {
+    MemberRequest failedMember = batchResult.failedMember();
+    addGrants(batchResult.granted(), failedMember != null);
+    if (failedMember == null || failedMember.spec().mayWait() || isCancelled()) {
       advance();
     } else {
-      finishUnsuccessful(stoppedAt, batchResult.failure());
+      finishUnsuccessful(failedMember, batchResult.failure());
     }
   }
 
-  private void addGrants(List<PendingAcquisition> granted, boolean stopped) {
+  private void addGrants(List<PendingAcquisition> granted, boolean batchIncomplete) {
     granted.forEach(request -> request.lease().setAwaitingOtherLocks(true));
     mutex.lock();
     try {
       withdrawAction = null;
-      requestNextAlone = stopped;
+      requestNextAlone = batchIncomplete;
       acquired.addAll(granted);
     } finally {
       mutex.unlock();
@@ -383,7 +383,7 @@ final class MultiAcquisition {
     ended.complete(new Result(leases, null, null));
   }
 
-  private void finishUnsuccessful(MemberRequest stoppedAt, @Nullable HoldfastException failure) {
+  private void finishUnsuccessful(MemberRequest failedMember, @Nullable HoldfastException failure) {
     markEnded();
     rollBack();
     rolledBack.complete(true);
@@ -396,7 +396,9 @@ final class MultiAcquisition {
             .thenApply(
                 unconfirmed ->
                     new Result(
-                        List.of(), stoppedAt, failure == null ? unconfirmed.orElse(null) : failure))
+                        List.of(),
+                        failedMember,
+                        failure == null ? unconfirmed.orElse(null) : failure))
             .thenAccept(ended::complete);
   }
 

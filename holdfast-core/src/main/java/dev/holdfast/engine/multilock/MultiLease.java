@@ -3,7 +3,7 @@ package dev.holdfast.engine.multilock;
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.lease.LeaseHandle;
-import dev.holdfast.engine.lock.LeaseView;
+import dev.holdfast.engine.lock.UncloseableLease;
 import dev.holdfast.engine.session.CallbackFutures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ final class MultiLease implements Lease {
 
   @Override
   public List<Lease> members() {
-    return leases.stream().map(LeaseView::ofMember).toList();
+    return leases.stream().map(UncloseableLease::ofMember).toList();
   }
 
   @Override
@@ -112,7 +112,7 @@ final class MultiLease implements Lease {
   public void close() {
     List<Runnable> releaseWaits = new ArrayList<>();
     for (int i = leases.size() - 1; i >= 0; i--) {
-      releaseWaits.add(leases.get(i).beginClose());
+      releaseWaits.add(leases.get(i).startBlockingClose());
     }
     MultiRelease.awaitAll(releaseWaits);
   }
@@ -121,7 +121,7 @@ final class MultiLease implements Lease {
   public CompletableFuture<Void> closeAsync() {
     List<CompletableFuture<Void>> releases = new ArrayList<>();
     for (int i = leases.size() - 1; i >= 0; i--) {
-      releases.add(leases.get(i).startClose());
+      releases.add(leases.get(i).startAsyncClose());
     }
     return CallbackFutures.ofRelease(
         MultiRelease.awaitAllAsync(releases), leases.get(0).callbacks());
@@ -129,7 +129,7 @@ final class MultiLease implements Lease {
 
   /** Releases the members without their minimum hold times, and without awaiting confirmation. */
   void discard() {
-    leases.forEach(LeaseHandle::release);
+    leases.forEach(LeaseHandle::discard);
   }
 
   @Override

@@ -13,7 +13,7 @@ import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.lease.Rollback;
 import dev.holdfast.engine.lock.AbstractLock;
 import dev.holdfast.engine.lock.EngineLock;
-import dev.holdfast.engine.lock.LeaseView;
+import dev.holdfast.engine.lock.UncloseableLease;
 import dev.holdfast.engine.multilock.MultiAcquisition.MemberRequest;
 import dev.holdfast.engine.multilock.MultiAcquisition.Result;
 import dev.holdfast.engine.queue.LockOptions;
@@ -129,7 +129,7 @@ public final class MultiLock extends AbstractLock {
 
   private boolean isAcquired(Result result) {
     throwFailure(result);
-    return result.stoppedAt() == null;
+    return result.failedMember() == null;
   }
 
   /** Unlocks every member, even if some fail. Unlocks none if a member was never locked. */
@@ -153,7 +153,7 @@ public final class MultiLock extends AbstractLock {
     List<LeaseHandle> leases =
         members.stream().flatMap(member -> member.ownership().lease().stream()).toList();
     return leases.size() == members.size()
-        ? Optional.of(LeaseView.ofThread(new MultiLease(name(), leases)))
+        ? Optional.of(UncloseableLease.ofThread(new MultiLease(name(), leases)))
         : Optional.empty();
   }
 
@@ -162,7 +162,7 @@ public final class MultiLock extends AbstractLock {
   @Override
   public Lease acquire(Duration wait) throws InterruptedException {
     Result result = acquireHandle(Waits.checkedNanos(wait));
-    MemberRequest busy = result.stoppedAt();
+    MemberRequest busy = result.failedMember();
     if (busy != null) {
       EngineLock member = busy.member();
       throw notAcquired(busy, FailureDetails.head(member.client(), member.resource()));
@@ -173,7 +173,7 @@ public final class MultiLock extends AbstractLock {
   @Override
   public Optional<Lease> tryAcquire(Duration wait) throws InterruptedException {
     Result result = acquireHandle(Waits.checkedNanos(wait));
-    return result.stoppedAt() == null ? Optional.of(toLease(result)) : Optional.empty();
+    return result.failedMember() == null ? Optional.of(toLease(result)) : Optional.empty();
   }
 
   private Result acquireHandle(long waitNanos) throws InterruptedException {
@@ -204,11 +204,11 @@ public final class MultiLock extends AbstractLock {
   }
 
   private CompletableFuture<Lease> toAsyncResult(Result result) {
-    MemberRequest stoppedAt = result.stoppedAt();
-    if (stoppedAt == null) {
+    MemberRequest failedMember = result.failedMember();
+    if (failedMember == null) {
       return CompletableFuture.completedFuture(toLease(result));
     }
-    EngineLock member = stoppedAt.member();
+    EngineLock member = failedMember.member();
     HoldfastException failure = result.failure();
     if (failure != null) {
       return CompletableFuture.failedFuture(Failures.forCaller(failure, member.resource()));
@@ -216,7 +216,7 @@ public final class MultiLock extends AbstractLock {
     return FailureDetails.headAsync(member.client(), member.resource())
         .thenApply(
             head -> {
-              throw new CompletionException(notAcquired(stoppedAt, head));
+              throw new CompletionException(notAcquired(failedMember, head));
             });
   }
 
@@ -311,7 +311,7 @@ public final class MultiLock extends AbstractLock {
       throws InterruptedException {
     requests.forEach(current -> current.member().ownership().warnBeforeWait(current.spec()));
     Result result = acquireAll(requests, interruptible);
-    MemberRequest busy = result.stoppedAt();
+    MemberRequest busy = result.failedMember();
     if (busy != null && result.failure() == null) {
       busy.member().ownership().warnAfterTimeout(busy.spec());
     }
@@ -347,9 +347,9 @@ public final class MultiLock extends AbstractLock {
 
   private static void throwFailure(Result result) {
     HoldfastException failure = result.failure();
-    MemberRequest stoppedAt = result.stoppedAt();
-    if (failure != null && stoppedAt != null) {
-      throw Failures.forCaller(failure, stoppedAt.member().resource());
+    MemberRequest failedMember = result.failedMember();
+    if (failure != null && failedMember != null) {
+      throw Failures.forCaller(failure, failedMember.member().resource());
     }
   }
 

@@ -76,7 +76,7 @@ final class MultiOwnership {
 
   /** Records that this multi-lock has locked each member once. */
   void onLocked() {
-    holds().forEach(held -> held.hold().multiLockCounts().increment(key));
+    holds().forEach(memberHold -> memberHold.hold().multiLockCounts().increment(key));
   }
 
   boolean observeHeld() {
@@ -95,11 +95,11 @@ final class MultiOwnership {
    */
   private static @Nullable MemberHold observeLosses(List<MemberHold> holds) {
     MemberHold unobservedLoss = null;
-    for (MemberHold held : holds) {
-      if (held.lost()
-          && !held.member().ownership().observeLoss(held.hold())
+    for (MemberHold memberHold : holds) {
+      if (memberHold.lost()
+          && !memberHold.member().ownership().observeLoss(memberHold.hold())
           && unobservedLoss == null) {
-        unobservedLoss = held;
+        unobservedLoss = memberHold;
       }
     }
     return unobservedLoss;
@@ -107,22 +107,24 @@ final class MultiOwnership {
 
   private void releaseRemainingMembers(List<MemberHold> holds) {
     boolean firstReport = false;
-    for (MemberHold held : holds) {
-      firstReport |= held.lost() && held.hold().multiLockCounts().reportLoss(key);
+    for (MemberHold memberHold : holds) {
+      firstReport |= memberHold.lost() && memberHold.hold().multiLockCounts().reportLoss(key);
     }
     if (!firstReport) {
       return;
     }
-    for (MemberHold held : holds) {
-      while (!held.lost() && isLockedByThisMultiLock(held) && held.member().getHoldCount() > 0) {
-        held.hold().multiLockCounts().decrement(key);
-        held.member().ownership().undoReentry();
+    for (MemberHold memberHold : holds) {
+      while (!memberHold.lost()
+          && isLockedByThisMultiLock(memberHold)
+          && memberHold.member().getHoldCount() > 0) {
+        memberHold.hold().multiLockCounts().decrement(key);
+        memberHold.member().ownership().undoReentry();
       }
     }
   }
 
-  private boolean isLockedByThisMultiLock(MemberHold held) {
-    return held.hold().multiLockCounts().count(key) > 0;
+  private boolean isLockedByThisMultiLock(MemberHold memberHold) {
+    return memberHold.hold().multiLockCounts().count(key) > 0;
   }
 
   void unlock() {
@@ -131,12 +133,12 @@ final class MultiOwnership {
     boolean lost =
         ownHolds.stream().anyMatch(MemberHold::lost)
             && members.stream().noneMatch(member -> member.ownership().awaitsRelease());
-    List<EngineLock> held =
+    List<EngineLock> toUnlock =
         lost ? ownHolds.stream().map(MemberHold::member).toList() : membersToUnlock();
     ownHolds.forEach(memberHold -> memberHold.hold().multiLockCounts().decrement(key));
     List<Runnable> releaseWaits = new ArrayList<>();
-    for (int i = held.size() - 1; i >= 0; i--) {
-      releaseWaits.add(held.get(i).ownership().beginUnlock());
+    for (int i = toUnlock.size() - 1; i >= 0; i--) {
+      releaseWaits.add(toUnlock.get(i).ownership().beginUnlock());
     }
     MultiRelease.awaitAll(releaseWaits);
   }

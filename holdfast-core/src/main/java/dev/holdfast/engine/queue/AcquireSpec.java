@@ -47,15 +47,15 @@ public record AcquireSpec(
   }
 
   /** A copy that is sent in a batch and does not wait. */
-  public AcquireSpec inBatch(BatchRequest.Part slot) {
-    return new AcquireSpec(units, 0, deadlineNanos, options, owner, caller, threadName, slot);
+  public AcquireSpec inBatch(BatchRequest.Part part) {
+    return new AcquireSpec(units, 0, deadlineNanos, options, owner, caller, threadName, part);
   }
 
   public boolean mayWait() {
     return waitNanos > 0;
   }
 
-  public boolean unlimited() {
+  public boolean untimed() {
     return waitNanos >= Waits.NANOS_MAX;
   }
 

@@ -27,7 +27,7 @@ public final class BatchRequest {
   // Guarded by mutex: the parts that have neither been submitted nor left.
   private int outstandingParts;
   // Written once, before the responses are delivered.
-  private volatile int stoppedAt = -1;
+  private volatile int refusedIndex = -1;
 
   /** One of the requests. */
   public final class Part {
@@ -90,8 +90,8 @@ public final class BatchRequest {
   }
 
   /** The index of the request that was not granted, once all have a response; -1 if unknown. */
-  public int stoppedAt() {
-    return stoppedAt;
+  public int refusedIndex() {
+    return refusedIndex;
   }
 
   private void send() {
@@ -104,7 +104,7 @@ public final class BatchRequest {
       }
     }
     if (session == null || requests.size() < parts.size()) {
-      stoppedAt = firstMissing();
+      refusedIndex = firstMissing();
       deliver(List.of(), null);
       return;
     }
@@ -133,8 +133,8 @@ public final class BatchRequest {
 
   private void deliver(@Nullable List<RequestAnswer> answers, @Nullable Throwable failure) {
     if (answers != null && !answers.isEmpty()) {
-      boolean stopped = answers.get(answers.size() - 1) instanceof RequestAnswer.Refused;
-      stoppedAt = stopped ? answers.size() - 1 : -1;
+      boolean lastRefused = answers.get(answers.size() - 1) instanceof RequestAnswer.Refused;
+      refusedIndex = lastRefused ? answers.size() - 1 : -1;
     }
     for (int i = 0; i < parts.size(); i++) {
       CompletableFuture<RequestAnswer> response = parts.get(i).response;

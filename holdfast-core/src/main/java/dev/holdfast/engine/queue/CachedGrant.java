@@ -43,7 +43,7 @@ public final class CachedGrant {
    */
   public static LongPredicate tokensOf(@Nullable LocalQueue queue) {
     CachedGrant grant = queue == null ? null : queue.read(() -> queue.lockState().cachedGrant());
-    return token -> grant != null && grant.request.budget().sequence() == Token.sequence(token);
+    return token -> grant != null && grant.request.grantSequence() == Token.sequence(token);
   }
 
   /** Releases the grant of a lease if it has been cached. Acquires the mutex. */
@@ -63,7 +63,7 @@ public final class CachedGrant {
     return lease.spec().options().isCacheable()
         && lease.allowsHandoff()
         && request.handoffAllowed(handoffs, nowNanos)
-        && request.pendingRelease().cachedGrant().tryCache(lease.spec(), handoffs, nowNanos);
+        && request.releaseState().cachedGrant().tryCache(lease.spec(), handoffs, nowNanos);
   }
 
   private boolean tryCache(AcquireSpec spec, int handoffsSoFar, long nowNanos) {
@@ -86,7 +86,7 @@ public final class CachedGrant {
     return spec.units() == request.spec().units()
         && spec.options().equals(request.spec().options())
         && request.state() == RequestState.GRANTED
-        && !request.pendingRelease().hasMinimumHold()
+        && !request.releaseState().hasMinimumHold()
         && !request.budget().contended()
         && !request.failing()
         && request.remainingNanos(nowNanos) > 0

@@ -89,7 +89,7 @@ public final class ClosingReleases {
         (session, requests) ->
             sessionCloses.put(
                 session,
-                session.closeHolding(
+                session.closeAndRelease(
                     () ->
                         requests.stream()
                             .map(held -> new Known(held.id(), held.resource(), true))

@@ -116,7 +116,7 @@ public final class EngineLease {
 
   /** The fencing token. */
   public long token() {
-    return Token.of(request.budget().sequence(), handoffs);
+    return Token.of(request.grantSequence(), handoffs);
   }
 
   /** When the lease was created, on the monotonic clock. */
@@ -162,7 +162,7 @@ public final class EngineLease {
   }
 
   /** Whether the lease is known to be valid now. */
-  public boolean held(long nowNanos) {
+  public boolean isHeld(long nowNanos) {
     return remainingNanos(nowNanos) > 0 && !request.session().mayHaveBeenSuspended();
   }
 
@@ -203,7 +203,7 @@ public final class EngineLease {
 
   /** The failure of the last release call; null if none has failed. */
   public @Nullable HoldfastException releaseFailure() {
-    return queue().read(request::pendingRelease).failure();
+    return queue().read(request::releaseState).failure();
   }
 
   /** Runs an action when the lease is lost, or immediately if it already is. */
@@ -296,7 +296,7 @@ public final class EngineLease {
    * Registers the timer of a {@code closeAfter} call, to be cancelled when the lease ends. Cancels
    * it now if the lease has already ended.
    */
-  public void cancelAtEnd(Timer scheduledClose) {
+  public void cancelWhenEnded(Timer scheduledClose) {
     queue()
         .transition(
             effects -> {

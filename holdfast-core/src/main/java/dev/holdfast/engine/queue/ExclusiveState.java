@@ -32,14 +32,14 @@ final class ExclusiveState extends ModeState {
    * The current lease, if there are no waiters, thread holds or pending request; otherwise null.
    */
   @Nullable EngineLease soleLease() {
-    return super.idle() && waiters.pending() == null ? current : null;
+    return super.idle() && waiters.coalescedRequest() == null ? current : null;
   }
 
   /**
    * Clears {@link LocalQueue#handingOff}, and returns whether there is no waiter yet but another
    * handoff would be allowed. Only then does the caller gain by yielding the CPU.
    */
-  boolean clearHintAndCheckHandoff() {
+  boolean shouldYieldToPreviousHolder() {
     queue.handingOff = false;
     return current != null
         && waiters.isEmpty()
@@ -75,12 +75,13 @@ final class ExclusiveState extends ModeState {
    */
   boolean busy() {
     EngineLease lease = current;
-    if (lease != null && lease.held(queue.client().nanos())) {
+    if (lease != null && lease.isHeld(queue.client().nanos())) {
       return true;
     }
-    StoreRequest pending = waiters.pending();
+    StoreRequest coalescedRequest = waiters.coalescedRequest();
     return waiters.anyCoalesced()
-        && (pending == null || !(pending.firstResponsePending() || pending.failing()));
+        && (coalescedRequest == null
+            || !(coalescedRequest.firstResponsePending() || coalescedRequest.failing()));
   }
 
   /**
@@ -100,7 +101,10 @@ final class ExclusiveState extends ModeState {
     EngineLease lease = current;
     // Wait for a likely handoff. If it does not happen, the release sends the next request.
     boolean handoffLikely = lease != null && lease.isOpen() && lease.allowsHandoff();
-    if (head != null && waiters.pending() == null && !handoffLikely && !queue.client().closed()) {
+    if (head != null
+        && waiters.coalescedRequest() == null
+        && !handoffLikely
+        && !queue.client().closed()) {
       sendCoalescedRequest(head, effects);
     }
   }
@@ -128,7 +132,7 @@ final class ExclusiveState extends ModeState {
           || CachedGrant.tryCache(lease, lease.handoffs(), nowNanos)) {
         return CompletableFuture.completedFuture(ReleaseOutcome.HANDED_OFF);
       }
-      released = lease.request().pendingRelease().begin(effects);
+      released = lease.request().releaseState().begin(effects);
     } else {
       releaseLostGrant(lease, effects);
     }
@@ -223,8 +227,8 @@ final class ExclusiveState extends ModeState {
       grantLease(dedicatedWaiter, request, 0, effects);
       return;
     }
-    if (request == waiters.pending()) {
-      waiters.setPending(null);
+    if (request == waiters.coalescedRequest()) {
+      waiters.setCoalescedRequest(null);
       Waiter head = waiters.head();
       if (head != null && leaseTimeMatches(request, head)) {
         waiters.remove(head);

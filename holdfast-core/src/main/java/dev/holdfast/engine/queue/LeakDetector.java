@@ -32,7 +32,7 @@ public final class LeakDetector {
 
   private void scan() {
     for (LocalQueue queue : queues) {
-      for (ThreadHold hold : queue.leaked()) {
+      for (ThreadHold hold : queue.findLeakedHolds()) {
         LOGGER.log(
             Level.WARNING,
             "Thread {0} has ended without unlocking ''{1}''. The lock stays held until its client"

@@ -233,7 +233,7 @@ public final class LocalQueue {
    * Fails a waiter whose request got no response from the store within the grace period after its
    * deadline.
    */
-  public void fail(Waiter waiter) {
+  public void failUnanswered(Waiter waiter) {
     transition(effects -> lockState().stateFor(waiter.spec()).fail(waiter, effects));
   }
 
@@ -340,7 +340,7 @@ public final class LocalQueue {
   }
 
   /** This client's current exclusive lease, if any. */
-  public @Nullable EngineLease current() {
+  public @Nullable EngineLease exclusiveLease() {
     return read(() -> lockState().exclusive().current());
   }
 
@@ -375,8 +375,8 @@ public final class LocalQueue {
   }
 
   /** The holds of threads that terminated without unlocking; each is returned once. */
-  public List<ThreadHold> leaked() {
-    return read(() -> lockState == null ? List.of() : lockState.leaked());
+  public List<ThreadHold> findLeakedHolds() {
+    return read(() -> lockState == null ? List.of() : lockState.findLeakedHolds());
   }
 
   /** Decrements a thread's hold count, and releases the lease at zero. */
@@ -396,7 +396,7 @@ public final class LocalQueue {
    */
   @SuppressWarnings("ThreadPriorityCheck") // Only throughput depends on it.
   public void yieldToPreviousHolder() {
-    if (handingOff && read(() -> lockState().exclusive().clearHintAndCheckHandoff())) {
+    if (handingOff && read(() -> lockState().exclusive().shouldYieldToPreviousHolder())) {
       Thread.yield();
     }
   }

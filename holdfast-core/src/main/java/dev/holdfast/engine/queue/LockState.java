@@ -146,7 +146,7 @@ final class LockState {
   }
 
   /** The holds of threads that terminated without unlocking; each is returned once. */
-  List<ThreadHold> leaked() {
+  List<ThreadHold> findLeakedHolds() {
     List<ThreadHold> leaked = exclusive.holds.findLeaked(queue.context());
     if (shared != null) {
       leaked.addAll(shared.holds.findLeaked(queue.context()));

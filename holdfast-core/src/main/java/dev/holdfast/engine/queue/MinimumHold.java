@@ -44,7 +44,7 @@ public final class MinimumHold {
   }
 
   /** Sets or replaces the minimum hold time of a lease. Acquires the queue's mutex. */
-  public static CompletableFuture<HoldAnswer> store(EngineLease lease, Duration minimumHoldTime) {
+  public static CompletableFuture<HoldAnswer> set(EngineLease lease, Duration minimumHoldTime) {
     return lease
         .queue()
         .transitionAndGet(
@@ -57,7 +57,7 @@ public final class MinimumHold {
               lease.request().modeState().serveWaiters(effects);
               return lease
                   .request()
-                  .pendingRelease()
+                  .releaseState()
                   .minimumHold()
                   .replace(lease, minimumHoldTime, effects);
             });
@@ -73,7 +73,7 @@ public final class MinimumHold {
         .transitionAndGet(
             effects -> {
               if (lease.isOpen()) {
-                lease.request().pendingRelease().minimumHold().committed = true;
+                lease.request().releaseState().minimumHold().committed = true;
               }
               return lease.isOpen();
             });
@@ -83,9 +83,7 @@ public final class MinimumHold {
    * Marks the minimum hold time for removal when the lease is released. Acquires the queue's mutex.
    */
   public static void discard(EngineLease lease) {
-    lease
-        .queue()
-        .transition(effects -> lease.request().pendingRelease().discardMinimumHoldOf(lease));
+    lease.queue().transition(effects -> lease.request().releaseState().discardMinimumHoldOf(lease));
   }
 
   void discard() {

@@ -56,7 +56,7 @@ abstract class ModeState {
   /** Sends the pending request, which serves all waiters without a dedicated one. */
   final void sendCoalescedRequest(Waiter head, Effects effects) {
     StoreRequest request = newRequest(head);
-    waiters.setPending(request);
+    waiters.setCoalescedRequest(request);
     request.advance(effects);
   }
 
@@ -132,11 +132,11 @@ abstract class ModeState {
       return;
     }
     waiters.remove(waiter);
-    StoreRequest pending = waiters.pending();
-    if (!waiters.anyCoalesced() && pending != null) {
-      waiters.setPending(null);
-      pending.withdraw(effects);
-      waiter.addWithdrawal(pending.released());
+    StoreRequest coalescedRequest = waiters.coalescedRequest();
+    if (!waiters.anyCoalesced() && coalescedRequest != null) {
+      waiters.setCoalescedRequest(null);
+      coalescedRequest.withdraw(effects);
+      waiter.addWithdrawal(coalescedRequest.released());
     }
   }
 
@@ -266,8 +266,8 @@ abstract class ModeState {
 
   /** Removes and returns the waiters of a request. */
   private List<Waiter> detachWaiters(StoreRequest request) {
-    if (request == waiters.pending()) {
-      waiters.setPending(null);
+    if (request == waiters.coalescedRequest()) {
+      waiters.setCoalescedRequest(null);
       return waiters.drain();
     }
     Waiter dedicated = waiters.removeDedicated(request);
@@ -296,7 +296,7 @@ abstract class ModeState {
       return;
     }
     for (Waiter waiter : waiters.waitersOf(request)) {
-      if (waiter.spec().unlimited()) {
+      if (waiter.spec().untimed()) {
         fail(waiter, effects);
       }
     }
@@ -311,8 +311,8 @@ abstract class ModeState {
 
   /** Replaces a request that ended without a usable grant, for the waiters that remain. */
   private void replaceRequest(StoreRequest request, Effects effects) {
-    if (request == waiters.pending()) {
-      waiters.setPending(null);
+    if (request == waiters.coalescedRequest()) {
+      waiters.setCoalescedRequest(null);
     }
     Waiter dedicated = waiters.removeDedicated(request);
     if (dedicated != null && dedicated.timedOut()) {

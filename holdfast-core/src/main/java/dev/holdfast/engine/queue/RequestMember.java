@@ -54,7 +54,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
     queue()
         .transition(
             effects ->
-                request.pendingRelease().revocations().revoke(revocation, acknowledge, effects));
+                request.releaseState().revocations().revoke(revocation, acknowledge, effects));
   }
 
   @Override
@@ -80,7 +80,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
           .transition(
               effects -> {
                 if (processChanged && !request.firstResponsePending()) {
-                  request.pendingRelease().onServerProcessChanged();
+                  request.releaseState().onServerProcessChanged();
                 }
                 request.advance(effects);
               });

@@ -61,7 +61,7 @@ final class RevocationHandler {
   }
 
   private void lose(EngineLease lease, Revocation revocation, Effects effects) {
-    request.pendingRelease().discardMinimumHold();
+    request.releaseState().discardMinimumHold();
     effects.add(() -> log(lease, revocation));
     if (revocation.force()) {
       request.withdraw(effects);

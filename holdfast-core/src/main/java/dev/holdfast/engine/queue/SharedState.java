@@ -55,11 +55,11 @@ final class SharedState extends ModeState {
     } else if (!waiter.spec().mayWait() && lockState.exclusive().busy()) {
       waiter.refuse(effects);
     } else if (!mayShareGrant(waiter)) {
-      splitPendingRequest(effects);
+      splitCoalescedRequest(effects);
       sendDedicatedRequest(waiter, effects);
     } else if (!tryJoinGrant(waiter, effects)) {
       waiters.addCoalesced(waiter);
-      if (waiters.pending() == null) {
+      if (waiters.coalescedRequest() == null) {
         sendCoalescedRequest(waiter, effects);
       }
     }
@@ -112,19 +112,19 @@ final class SharedState extends ModeState {
    */
   void stopSharing(Effects effects) {
     joinableRequest = null;
-    splitPendingRequest(effects);
+    splitCoalescedRequest(effects);
   }
 
   /** Gives the readers of the pending request one request each, in their order of arrival. */
-  private void splitPendingRequest(Effects effects) {
-    if (waiters.dedicatePendingToHead()) {
+  private void splitCoalescedRequest(Effects effects) {
+    if (waiters.dedicateCoalescedRequestToHead()) {
       serveWaiters(effects);
     }
   }
 
   @Override
   void serveWaiters(Effects effects) {
-    if (waiters.pending() == null && waiters.anyCoalesced()) {
+    if (waiters.coalescedRequest() == null && waiters.anyCoalesced()) {
       for (Waiter waiter : waiters.drain()) {
         if (!tryJoinGrant(waiter, effects)) {
           sendDedicatedRequest(waiter, effects);
@@ -136,7 +136,7 @@ final class SharedState extends ModeState {
   /** Whether any shared lease is valid. */
   boolean anyHeld() {
     long nowNanos = queue.client().nanos();
-    return leases().anyMatch(lease -> lease.held(nowNanos));
+    return leases().anyMatch(lease -> lease.isHeld(nowNanos));
   }
 
   boolean hasLeases() {
@@ -205,7 +205,7 @@ final class SharedState extends ModeState {
       if (lease.stopUsingGrant()) {
         return joinable && CachedGrant.tryCache(lease, joinCount, nowNanos)
             ? CompletableFuture.completedFuture(ReleaseOutcome.HANDED_OFF)
-            : lease.request().pendingRelease().begin(effects);
+            : lease.request().releaseState().begin(effects);
       }
     }
     releaseLostGrant(lease, effects);
@@ -275,8 +275,8 @@ final class SharedState extends ModeState {
 
   @Override
   void deliverGrant(StoreRequest request, Effects effects) {
-    if (request == waiters.pending()) {
-      waiters.dedicatePendingToHead();
+    if (request == waiters.coalescedRequest()) {
+      waiters.dedicateCoalescedRequestToHead();
     }
     Waiter waiter = waiters.removeDedicated(request);
     if (waiter == null) {

@@ -50,7 +50,7 @@ final class StoreRequest extends RequestDriver {
   private volatile long lastSentNanos;
   private volatile boolean sent;
   // Created on first use, which for most requests is their release.
-  private @Nullable PendingRelease pendingRelease;
+  private @Nullable ReleaseState releaseState;
 
   // Whether the request had to queue in the store. If so, its lease time starts at the grant rather
   // than at the first call.
@@ -96,6 +96,11 @@ final class StoreRequest extends RequestDriver {
     return budget;
   }
 
+  /** The number that the store gave the grant. Constant once granted, so it needs no mutex. */
+  long grantSequence() {
+    return budget.sequence();
+  }
+
   ModeState modeState() {
     return shared ? queue.lockState().shared() : queue.lockState().exclusive();
   }
@@ -112,18 +117,18 @@ final class StoreRequest extends RequestDriver {
 
   /** The units left after partial releases; {@link Request#ALL} if there were none. */
   int unitsKept() {
-    return pendingRelease != null && pendingRelease.hasPartialRelease() ? units : Request.ALL;
+    return releaseState != null && releaseState.hasPartialRelease() ? units : Request.ALL;
   }
 
-  PendingRelease pendingRelease() {
-    if (pendingRelease == null) {
-      pendingRelease = new PendingRelease(queue, this);
+  ReleaseState releaseState() {
+    if (releaseState == null) {
+      releaseState = new ReleaseState(queue, this);
     }
-    return pendingRelease;
+    return releaseState;
   }
 
   CompletableFuture<ReleaseOutcome> released() {
-    return pendingRelease().done();
+    return releaseState().done();
   }
 
   /** How many leases use the grant. A revoked lease counts until its holder releases it. */
@@ -240,7 +245,7 @@ final class StoreRequest extends RequestDriver {
     } else if (call == Call.CANCEL && alwaysRefused()) {
       finish(ReleaseOutcome.RELEASED, effects);
     } else if (call == Call.SHRINK || call == Call.RELEASE || call == Call.CANCEL) {
-      pendingRelease().onFailure(failure, effects);
+      releaseState().onFailure(failure, effects);
       retry();
     } else if (state == RequestState.SHRINKING || state == RequestState.RELEASING) {
       retry();
@@ -264,10 +269,10 @@ final class StoreRequest extends RequestDriver {
   // ---- acquiring ---------------------------------------------------------------------------
 
   private void sendRequest(Call call, Effects effects) {
-    boolean first = !reachedStore();
+    boolean firstCall = !reachedStore();
     // Only the first call carries the lease time: see leaseTimeStartsAtFirstSend.
-    Request request = spec.toRequest(id(), resource(), first ? leaseTime() : Optional.empty());
-    BatchRequest.Part part = first ? spec.batchPart() : null;
+    Request request = spec.toRequest(id(), resource(), firstCall ? leaseTime() : Optional.empty());
+    BatchRequest.Part part = firstCall ? spec.batchPart() : null;
     ClientSession session = session();
     send(
         call,
@@ -275,7 +280,7 @@ final class StoreRequest extends RequestDriver {
         sentNanos -> {
           sent = true;
           lastSentNanos = sentNanos;
-          if (first) {
+          if (firstCall) {
             firstSentNanos = sentNanos;
             recordRefreshedNanos = sentNanos;
           }
@@ -375,8 +380,8 @@ final class StoreRequest extends RequestDriver {
   }
 
   void releaseIfCached(Effects effects) {
-    if (pendingRelease != null) {
-      pendingRelease.endCaching(effects);
+    if (releaseState != null) {
+      releaseState.endCaching(effects);
     }
   }
 
@@ -436,9 +441,9 @@ final class StoreRequest extends RequestDriver {
 
   private void sendRelease(Effects effects) {
     Call call = everGranted ? Call.RELEASE : Call.CANCEL;
-    boolean direct = !pendingRelease().hasMinimumHold();
-    var release = pendingRelease().nextCall(effects);
-    send(call, direct, sentNanos -> release.get(), this::onReleased, effects);
+    boolean usesSlot = !releaseState().hasMinimumHold();
+    var release = releaseState().nextCall(effects);
+    send(call, usesSlot, sentNanos -> release.get(), this::onReleased, effects);
   }
 
   /**
@@ -446,17 +451,17 @@ final class StoreRequest extends RequestDriver {
    * mutex.
    */
   <T> CompletableFuture<T> submit(Priority priority, Supplier<CompletionStage<T>> call) {
-    return flow().calls().submit(priority, call);
+    return flowControl().calls().submit(priority, call);
   }
 
   /** Whether the release may be left to the end of the session. */
   boolean canDeferRelease() {
     // Semaphores are excluded because stores do not report their waiters, who would then not be
-    // notified. A non-null pendingRelease indicates a minimum hold time or a downgrade.
+    // notified. A non-null releaseState indicates a minimum hold time or a downgrade.
     return state == RequestState.GRANTED
         && idle()
         && leaseCount <= 1
-        && pendingRelease == null
+        && releaseState == null
         && !budget.waiterReported()
         && resource().kind() == ResourceKind.LOCK;
   }
@@ -474,7 +479,7 @@ final class StoreRequest extends RequestDriver {
 
   private void onReleased(ReleaseAnswer answer, Effects effects) {
     boolean mayHaveOtherHolders = units != Request.ALL || resource().kind() != ResourceKind.LOCK;
-    finish(pendingRelease().outcome(answer, mayHaveOtherHolders), effects);
+    finish(releaseState().outcome(answer, mayHaveOtherHolders), effects);
     if (answer.outcome() == ReleaseAnswer.Outcome.GONE) {
       onSessionGone(effects);
     }
@@ -491,12 +496,12 @@ final class StoreRequest extends RequestDriver {
     state = RequestState.SHRINKING;
     cancelUnsent();
     advance(effects);
-    return pendingRelease().beginPartial(remainingUnits);
+    return releaseState().beginPartial(remainingUnits);
   }
 
   private void onShrunk(ShrinkAnswer answer, int remainingUnits, Effects effects) {
     if (answer == ShrinkAnswer.SHRUNK) {
-      pendingRelease().confirmPartial(remainingUnits, effects);
+      releaseState().confirmPartial(remainingUnits, effects);
     }
     if (state == RequestState.SHRINKING && answer == ShrinkAnswer.NOT_HOLDING) {
       onMissingInStore(effects);
@@ -530,7 +535,7 @@ final class StoreRequest extends RequestDriver {
   private void finish(ReleaseOutcome outcome, Effects effects) {
     state = RequestState.DONE;
     leaveSession();
-    pendingRelease().finish(outcome, effects);
+    releaseState().finish(outcome, effects);
     queue.onRequestFinished();
   }
 

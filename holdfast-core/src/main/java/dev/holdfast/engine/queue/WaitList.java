@@ -25,7 +25,7 @@ final class WaitList {
   private Set<Waiter> timedOut = Collections.emptySet();
 
   private Map<StoreRequest, Waiter> dedicated = Collections.emptyMap();
-  private @Nullable StoreRequest pending;
+  private @Nullable StoreRequest coalescedRequest;
   private int dedicatedWaitingCount;
 
   boolean isEmpty() {
@@ -77,23 +77,23 @@ final class WaitList {
     return all;
   }
 
-  @Nullable StoreRequest pending() {
-    return pending;
+  @Nullable StoreRequest coalescedRequest() {
+    return coalescedRequest;
   }
 
-  void setPending(@Nullable StoreRequest request) {
-    pending = request;
+  void setCoalescedRequest(@Nullable StoreRequest request) {
+    coalescedRequest = request;
   }
 
   /** Makes the pending request the first waiter's dedicated request; false if there is none. */
-  boolean dedicatePendingToHead() {
-    if (pending == null) {
+  boolean dedicateCoalescedRequestToHead() {
+    if (coalescedRequest == null) {
       return false;
     }
     Waiter head = Objects.requireNonNull(head());
     remove(head);
-    addDedicated(pending, head);
-    pending = null;
+    addDedicated(coalescedRequest, head);
+    coalescedRequest = null;
     return true;
   }
 
@@ -129,13 +129,13 @@ final class WaitList {
   }
 
   Stream<StoreRequest> requests() {
-    return Stream.concat(dedicated.keySet().stream(), Stream.ofNullable(pending));
+    return Stream.concat(dedicated.keySet().stream(), Stream.ofNullable(coalescedRequest));
   }
 
   /** The request that serves a waiter; null if there is none. */
   @Nullable StoreRequest requestOf(Waiter waiter) {
     StoreRequest match = waiter.dedicatedRequest();
-    return match != null ? match : pending;
+    return match != null ? match : coalescedRequest;
   }
 
   /**
@@ -143,12 +143,12 @@ final class WaitList {
    * without scanning the others.
    */
   List<Waiter> timedOutOrDedicated(StoreRequest request) {
-    return request == pending ? List.copyOf(timedOut) : waitersOf(request);
+    return request == coalescedRequest ? List.copyOf(timedOut) : waitersOf(request);
   }
 
   /** The waiters that a request serves. */
   List<Waiter> waitersOf(StoreRequest request) {
-    if (request == pending) {
+    if (request == coalescedRequest) {
       return coalesced.snapshot();
     }
     Waiter match = dedicated.get(request);

@@ -57,7 +57,7 @@ public final class FailureDetails {
     return await(
         client,
         client
-            .detailReads()
+            .errorDetailLimiters()
             .views()
             .read(resource, context.scheduler(), () -> context.store().inspect(resource)),
         context.store().commandTimeout());
@@ -67,7 +67,7 @@ public final class FailureDetails {
       SessionServices client, ResourceId resource, Object sharingKey) {
     EngineContext context = client.context();
     return client
-        .detailReads()
+        .errorDetailLimiters()
         .heads()
         .read(sharingKey, context.scheduler(), () -> context.store().inspectHead(resource));
   }

@@ -6,7 +6,7 @@ import dev.holdfast.engine.flow.CallQueue;
 import dev.holdfast.engine.flow.NotSentException;
 import dev.holdfast.engine.flow.Priority;
 import dev.holdfast.engine.flow.QueuedCall;
-import dev.holdfast.engine.flow.ShardFlow;
+import dev.holdfast.engine.flow.ShardFlowControl;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.Jitter;
@@ -135,11 +135,11 @@ public abstract class RequestDriver {
 
   /** Whether the call is still waiting in the call queue even though the store is responsive. */
   public final boolean backlogged() {
-    return queued != null && !failing() && flow().calls().isQueued(queued);
+    return queued != null && !failing() && flowControl().calls().isQueued(queued);
   }
 
-  protected final ShardFlow flow() {
-    return client.flow(resource());
+  protected final ShardFlowControl flowControl() {
+    return client.flowControl(resource());
   }
 
   /** Sends the next call, unless one is in flight. */
@@ -193,14 +193,14 @@ public abstract class RequestDriver {
       LongFunction<CompletionStage<T>> start,
       BiConsumer<T, Effects> onResponse,
       Effects effects) {
-    ShardFlow flow = flow();
+    ShardFlowControl flowControl = flowControl();
     StoreSession store = session().store();
     LongFunction<CompletionStage<T>> checked =
-        reachedStore() ? start : sentNanos -> startFirstCall(flow, store, start, sentNanos);
+        reachedStore() ? start : sentNanos -> startFirstCall(flowControl, store, start, sentNanos);
     QueuedCall<T> next =
         new QueuedCall<>(call.priority, usesSlot, checked, beginCall(call, onResponse));
     queued = next;
-    effects.add(() -> flow.calls().submit(next));
+    effects.add(() -> flowControl.calls().submit(next));
   }
 
   /**
@@ -208,9 +208,12 @@ public abstract class RequestDriver {
    * no release when its caller times out.
    */
   private <T> CompletionStage<T> startFirstCall(
-      ShardFlow flow, StoreSession store, LongFunction<CompletionStage<T>> start, long sentNanos) {
+      ShardFlowControl flowControl,
+      StoreSession store,
+      LongFunction<CompletionStage<T>> start,
+      long sentNanos) {
     Optional<HoldfastException> failure =
-        store.unavailable(resource().name()).or(flow.inDoubt()::failureIfFull);
+        store.unavailable(resource().name()).or(flowControl.inDoubtLimiter()::failureIfFull);
     return failure.isPresent()
         ? CompletableFuture.failedFuture(new NotSentException(failure.get()))
         : start.apply(sentNanos);
@@ -226,7 +229,7 @@ public abstract class RequestDriver {
 
   /** Drops the call in flight if it has not been sent, because it is no longer needed. */
   protected final void cancelUnsent() {
-    if (inFlight == Call.OPEN_SESSION || (queued != null && flow().calls().cancel(queued))) {
+    if (inFlight == Call.OPEN_SESSION || (queued != null && flowControl().calls().cancel(queued))) {
       discardCall();
     }
   }
@@ -270,7 +273,7 @@ public abstract class RequestDriver {
         && (delivery == Delivery.NOT_SENT || delivery == Delivery.REFUSED)) {
       delivery = failure instanceof StoreRefusedException ? Delivery.REFUSED : Delivery.IN_DOUBT;
       if (delivery == Delivery.IN_DOUBT) {
-        flow().inDoubt().add(failure);
+        flowControl().inDoubtLimiter().add(failure);
       }
     }
     return failure;
@@ -285,7 +288,7 @@ public abstract class RequestDriver {
 
   private void setDelivery(Delivery next) {
     if (delivery == Delivery.IN_DOUBT) {
-      flow().inDoubt().remove();
+      flowControl().inDoubtLimiter().remove();
     }
     delivery = next;
   }
@@ -300,7 +303,7 @@ public abstract class RequestDriver {
    */
   protected final void retry() {
     if (!hasJoinedSession() || session().connected()) {
-      flow()
+      flowControl()
           .retries()
           .add(
               failures,

@@ -58,7 +58,8 @@ public final class RetryingQuery<T> {
           sent.set(true);
           return call.get();
         };
-    CompletableFuture<T> result = client.flow(resource).calls().submit(Priority.REQUEST, start);
+    CompletableFuture<T> result =
+        client.flowControl(resource).calls().submit(Priority.REQUEST, start);
     if (!sent.get()) {
       Runnable failIfUnsent =
           () -> {

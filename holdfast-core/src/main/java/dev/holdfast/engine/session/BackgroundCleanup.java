@@ -90,7 +90,7 @@ final class BackgroundCleanup {
   }
 
   /** Like {@link #close}, and also frees the given locks, which the session still holds. */
-  CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) {
+  CompletableFuture<Boolean> closeAndRelease(Iterable<Known> unreleased) {
     return closeAfterReleases(() -> store.closeHolding(unreleased));
   }
 

@@ -52,7 +52,7 @@ public final class CallbackFutures {
             && started
                 .handle((value, cause) -> Futures.cause(cause) instanceof ClientOverloadedException)
                 .join();
-    return overloaded ? Runnable::run : client::deliver;
+    return overloaded ? Runnable::run : client::deliverResult;
   }
 
   /**

@@ -101,7 +101,7 @@ public final class Callbacks {
   }
 
   /** Waits for a release on one of the client's own threads. */
-  public void awaitRelease(Runnable wait) {
+  public void runReleaseWait(Runnable wait) {
     ownExecutors.releases().execute(wait);
   }
 

@@ -172,7 +172,7 @@ public final class ClientSession implements SessionListener {
    * suspended. If so, starts a renewal; new leases must be withheld until it succeeds.
    */
   public boolean isSuspect(long nowNanos) {
-    if (!clock.stale(nowNanos) && !clock.mayHaveBeenSuspended()) {
+    if (!clock.isRenewalOverdue(nowNanos) && !clock.mayHaveBeenSuspended()) {
       return false;
     }
     verifySoon();
@@ -184,7 +184,7 @@ public final class ClientSession implements SessionListener {
     return new ClientStatus.Session(
         store.id(),
         connected,
-        clock.stale(nowNanos) || clock.mayHaveBeenSuspended(),
+        clock.isRenewalOverdue(nowNanos) || clock.mayHaveBeenSuspended(),
         store.ttl(),
         Duration.ofNanos(Math.max(0, remainingNanos(nowNanos))));
   }
@@ -297,12 +297,12 @@ public final class ClientSession implements SessionListener {
    *
    * @return completes with whether the store has confirmed
    */
-  public CompletableFuture<Boolean> closeHolding(Iterable<Known> unreleased) {
+  public CompletableFuture<Boolean> closeAndRelease(Iterable<Known> unreleased) {
     if (!finalState.compareAndSet(null, FinalState.CLOSED)) {
       return CompletableFuture.completedFuture(false);
     }
     stop();
-    return cleanup.closeHolding(unreleased);
+    return cleanup.closeAndRelease(unreleased);
   }
 
   /** Ends the requests that remain after closing. Their responses no longer matter. */
@@ -335,7 +335,7 @@ public final class ClientSession implements SessionListener {
       lose(LossReason.EXPIRED);
       return;
     }
-    long delay = isSuspect(nowNanos) ? remainingNanos : clock.staleInNanos(nowNanos);
+    long delay = isSuspect(nowNanos) ? remainingNanos : clock.nanosUntilOverdue(nowNanos);
     expiryTimer.schedule(this::checkExpiry, delay);
   }
 

@@ -68,12 +68,14 @@ final class LeaseClock {
   }
 
   /** Whether no renewal has been confirmed for half of the TTL. */
-  boolean stale(long nowNanos) {
-    return staleInNanos(nowNanos) <= 0;
+  boolean isRenewalOverdue(long nowNanos) {
+    return nanosUntilOverdue(nowNanos) <= 0;
   }
 
-  /** Nanoseconds until {@link #stale} becomes true; zero or negative if it already is. */
-  long staleInNanos(long nowNanos) {
+  /**
+   * Nanoseconds until {@link #isRenewalOverdue} becomes true; zero or negative if it already is.
+   */
+  long nanosUntilOverdue(long nowNanos) {
     return last.sentNanos() + ttlNanos / 2 - nowNanos;
   }
 

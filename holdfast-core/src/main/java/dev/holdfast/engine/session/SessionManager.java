@@ -2,7 +2,7 @@ package dev.holdfast.engine.session;
 
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.ClientStatus;
-import dev.holdfast.engine.flow.ShardFlow;
+import dev.holdfast.engine.flow.ShardFlowControl;
 import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.Optional;
@@ -20,7 +20,7 @@ public final class SessionManager {
   private final EngineContext context;
   private final int shard;
   private final Duration ttl;
-  private final ShardFlow flow;
+  private final ShardFlowControl flowControl;
 
   private final ReentrantLock mutex = new ReentrantLock();
   // Written under mutex; read without it on the fast path.
@@ -32,12 +32,13 @@ public final class SessionManager {
     this.context = context;
     this.shard = shard;
     this.ttl = ttl;
-    this.flow =
-        new ShardFlow(context.time(), context.scheduler(), context.store().commandTimeout(), ttl);
+    this.flowControl =
+        new ShardFlowControl(
+            context.time(), context.scheduler(), context.store().commandTimeout(), ttl);
   }
 
-  public ShardFlow flow() {
-    return flow;
+  public ShardFlowControl flowControl() {
+    return flowControl;
   }
 
   /**
@@ -69,7 +70,8 @@ public final class SessionManager {
       mutex.unlock();
     }
     var unused =
-        ClientSession.open(context, shard, ttl, flow.calls(), attempt -> clearIfCurrent(opening))
+        ClientSession.open(
+                context, shard, ttl, flowControl.calls(), attempt -> clearIfCurrent(opening))
             .whenComplete(
                 (session, failure) -> {
                   if (failure != null) {

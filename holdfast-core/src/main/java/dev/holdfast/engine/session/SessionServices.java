@@ -3,8 +3,8 @@ package dev.holdfast.engine.session;
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.engine.flow.Backlog;
-import dev.holdfast.engine.flow.DetailReads;
-import dev.holdfast.engine.flow.ShardFlow;
+import dev.holdfast.engine.flow.ErrorDetailLimiters;
+import dev.holdfast.engine.flow.ShardFlowControl;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
@@ -24,14 +24,14 @@ public interface SessionServices {
   CompletableFuture<ClientSession> session(ResourceId resource);
 
   /** The flow control of the resource's shard: its call queue and retry scheduling. */
-  ShardFlow flow(ResourceId resource);
+  ShardFlowControl flowControl(ResourceId resource);
 
   /** Counts and limits the pending acquisitions and latch waits. */
   Backlog backlog();
 
   AsyncReleases asyncReleases();
 
-  DetailReads detailReads();
+  ErrorDetailLimiters errorDetailLimiters();
 
   /** The requested TTL; a store may grant a different one. */
   Duration sessionTtl();
@@ -69,7 +69,7 @@ public interface SessionServices {
   }
 
   /** Completes one of the application's futures, on the callback executor. */
-  default void deliver(Runnable completion) {
+  default void deliverResult(Runnable completion) {
     context().callbacks().run(backlog().countUntilStarted(completion));
   }
 

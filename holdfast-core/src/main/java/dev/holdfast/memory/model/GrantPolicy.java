@@ -46,7 +46,7 @@ final class GrantPolicy {
     long free = lock.freeUnits();
     long sequencesLeft = Token.SEQUENCE_MAX - nextSequence(now, highestSeenSequence) + 1;
     List<RequestRecord> toGrant = new ArrayList<>();
-    boolean noneBlocked = true;
+    boolean noWaiterAhead = true;
     for (RequestRecord waiter : lock.waiters()) {
       if (waiter != requester && !waiter.request.fair() && !waiter.session.listening) {
         continue;
@@ -55,7 +55,7 @@ final class GrantPolicy {
         toGrant.add(waiter);
         free -= waiter.units();
       } else {
-        noneBlocked = false;
+        noWaiterAhead = false;
         break;
       }
     }
@@ -66,7 +66,7 @@ final class GrantPolicy {
             waiter.session.id, waiter.request.id(), lock.resource, grantOf(lock, waiter));
       }
     }
-    return noneBlocked;
+    return noWaiterAhead;
   }
 
   /** Grants a request. The caller has checked that enough units are free. */

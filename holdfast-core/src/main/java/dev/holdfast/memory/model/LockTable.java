@@ -65,7 +65,7 @@ final class LockTable {
       Moment now, SessionRecord session, long highestSeenSequence, Request request) {
     policy.checkSequenceAvailable(now, highestSeenSequence);
     LockRecord lock = locks.computeIfAbsent(request.resource(), LockRecord::new);
-    boolean noneBlocked =
+    boolean noWaiterAhead =
         policy.grantWaiters(now, highestSeenSequence, lock, lock.find(request.id()));
     RequestRecord entry = lock.find(request.id());
     RequestAnswer refusal = lock.holder(request.id()) == null ? refusal(lock, request) : null;
@@ -83,7 +83,7 @@ final class LockTable {
       if (wantsAllFree) {
         entry.setUnits((int) Math.max(1, lock.freeUnits()));
       }
-      if (noneBlocked && entry.units() <= lock.freeUnits()) {
+      if (noWaiterAhead && entry.units() <= lock.freeUnits()) {
         policy.grant(now, highestSeenSequence, lock, entry);
         RequestRecord grantedEntry = entry;
         request.leaseTime().ifPresent(leaseTime -> grantedEntry.startLeaseTime(now, leaseTime));
@@ -101,10 +101,10 @@ final class LockTable {
   }
 
   boolean wouldBeGranted(Moment now, long highestSeenSequence, LockRecord lock, Request request) {
-    boolean noneBlocked = policy.grantWaiters(now, highestSeenSequence, lock, null);
+    boolean noWaiterAhead = policy.grantWaiters(now, highestSeenSequence, lock, null);
     boolean holds = lock.holder(request.id()) != null;
     boolean granted =
-        holds || (noneBlocked && refusal(lock, request) == null && fits(lock, request));
+        holds || (noWaiterAhead && refusal(lock, request) == null && fits(lock, request));
     dropUnused(lock);
     return granted;
   }

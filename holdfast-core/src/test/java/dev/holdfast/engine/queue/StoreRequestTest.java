@@ -8,8 +8,8 @@ import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.flow.Backlog;
-import dev.holdfast.engine.flow.DetailReads;
-import dev.holdfast.engine.flow.ShardFlow;
+import dev.holdfast.engine.flow.ErrorDetailLimiters;
+import dev.holdfast.engine.flow.ShardFlowControl;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.session.Callbacks;
@@ -102,7 +102,7 @@ class StoreRequestTest {
     EngineLease lease = acquire();
     time.advance(TTL.multipliedBy(2));
     assertThat(store.requested).hasSizeGreaterThan(3);
-    assertThat(lease.held(time.nanos())).isTrue();
+    assertThat(lease.isHeld(time.nanos())).isTrue();
     assertThat(store.released).isEmpty();
   }
 
@@ -120,11 +120,11 @@ class StoreRequestTest {
         .addWaiter(waiterAwaitingRenewal);
 
     time.advance(Duration.ofMillis(1));
-    assertThat(lease.held(time.nanos())).isFalse();
+    assertThat(lease.isHeld(time.nanos())).isFalse();
     assertThat(waiterAwaitingRenewal.state()).isEqualTo(Waiter.State.WAITING);
 
     time.advance(TTL.dividedBy(2));
-    assertThat(lease.held(time.nanos())).isTrue();
+    assertThat(lease.isHeld(time.nanos())).isTrue();
     assertThat(waiterAwaitingRenewal.state()).isEqualTo(Waiter.State.GRANTED);
   }
 
@@ -155,10 +155,10 @@ class StoreRequestTest {
     store.renewal = new CompletableFuture<>();
 
     store.listener.onAttached(sentNanos, false, Set.of());
-    assertThat(lease.held(time.nanos())).isFalse();
+    assertThat(lease.isHeld(time.nanos())).isFalse();
 
     store.renewal.complete(RenewAnswer.RENEWED);
-    assertThat(lease.held(time.nanos())).as("after a renewal").isTrue();
+    assertThat(lease.isHeld(time.nanos())).as("after a renewal").isTrue();
   }
 
   @Test
@@ -172,9 +172,9 @@ class StoreRequestTest {
         lease
             .request()
             .session()
-            .closeHolding(
+            .closeAndRelease(
                 () -> {
-                  heldAtStoreCall.add(lease.held(time.nanos()));
+                  heldAtStoreCall.add(lease.isHeld(time.nanos()));
                   return List.<Known>of().iterator();
                 });
     CompletableFuture<ReleaseOutcome> release = queue.release(lease);
@@ -205,7 +205,7 @@ class StoreRequestTest {
     EngineLease lease = acquire();
     LockState before = queue.read(queue::lockState);
     assertThat(queue.read(queue::lockState)).isNotSameAs(before);
-    assertThat(queue.current()).isSameAs(lease);
+    assertThat(queue.exclusiveLease()).isSameAs(lease);
 
     store.listener.onDetached();
     assertThat(queue.read(() -> queue.outage().isAvailable())).isFalse();
@@ -214,7 +214,7 @@ class StoreRequestTest {
     queue.addWaiter(next);
 
     assertThat(queue.release(lease)).isCompletedWithValue(ReleaseOutcome.HANDED_OFF);
-    assertThat(queue.current()).isSameAs(next.lease());
+    assertThat(queue.exclusiveLease()).isSameAs(next.lease());
   }
 
   @ParameterizedTest
@@ -247,8 +247,9 @@ class StoreRequestTest {
                   yieldHints.add(
                       queue.handingOff
                           && queue.read(
-                              () -> queue.lockState().exclusive().clearHintAndCheckHandoff()))));
-      assertThat(queue.release(queue.current())).isCompletedWithValue(ReleaseOutcome.HANDED_OFF);
+                              () -> queue.lockState().exclusive().shouldYieldToPreviousHolder()))));
+      assertThat(queue.release(queue.exclusiveLease()))
+          .isCompletedWithValue(ReleaseOutcome.HANDED_OFF);
     }
 
     assertThat(yieldHints).hasSize(16).containsOnlyOnce(false).endsWith(false);
@@ -280,9 +281,9 @@ class StoreRequestTest {
     store.answer = other;
     time.advance(TTL.dividedBy(2));
     assertThat(lease.lossReason()).isEqualTo(LossReason.STORE_SAID);
-    assertThat(lease.held(time.nanos())).isFalse();
+    assertThat(lease.isHeld(time.nanos())).isFalse();
     assertThat(store.released).containsExactly(store.requested.get(0));
-    assertThat(queue.current()).isNull();
+    assertThat(queue.exclusiveLease()).isNull();
   }
 
   @ParameterizedTest
@@ -387,7 +388,7 @@ class StoreRequestTest {
 
   private final class FakeQueueServices implements QueueServices {
 
-    private final DetailReads detailReads = new DetailReads();
+    private final ErrorDetailLimiters errorDetailLimiters = new ErrorDetailLimiters();
     private final Backlog backlog = new Backlog(100, "");
     private final AtomicLong ids = new AtomicLong();
 
@@ -402,8 +403,8 @@ class StoreRequestTest {
     }
 
     @Override
-    public ShardFlow flow(ResourceId resource) {
-      return sessionManager.flow();
+    public ShardFlowControl flowControl(ResourceId resource) {
+      return sessionManager.flowControl();
     }
 
     @Override
@@ -417,8 +418,8 @@ class StoreRequestTest {
     }
 
     @Override
-    public DetailReads detailReads() {
-      return detailReads;
+    public ErrorDetailLimiters errorDetailLimiters() {
+      return errorDetailLimiters;
     }
 
     @Override

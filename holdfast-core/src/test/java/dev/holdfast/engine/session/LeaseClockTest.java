@@ -54,11 +54,11 @@ class LeaseClockTest {
   @Test
   void halfOfTheTtlWithoutConfirmation_isStale() {
     time.advance(TTL.dividedBy(2).minusNanos(1));
-    assertThat(clock.stale(time.nanos())).isFalse();
+    assertThat(clock.isRenewalOverdue(time.nanos())).isFalse();
     time.advance(Duration.ofNanos(1));
-    assertThat(clock.stale(time.nanos())).isTrue();
+    assertThat(clock.isRenewalOverdue(time.nanos())).isTrue();
     clock.confirm(time.nanos(), time.wallMillis());
-    assertThat(clock.stale(time.nanos())).isFalse();
+    assertThat(clock.isRenewalOverdue(time.nanos())).isFalse();
   }
 
   @Test

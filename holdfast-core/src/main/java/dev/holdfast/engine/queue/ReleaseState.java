@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * only some units (some permits, or a writer's exclusivity on a downgrade). Futures complete on a
  * store or timer thread. Mutable fields are guarded by the queue's mutex.
  */
-final class PendingRelease {
+final class ReleaseState {
 
-  private static final Logger LOGGER = System.getLogger(PendingRelease.class.getName());
+  private static final Logger LOGGER = System.getLogger(ReleaseState.class.getName());
 
   private record PartialRelease(int remainingUnits, CompletableFuture<ReleaseOutcome> done) {}
 
@@ -37,7 +37,7 @@ final class PendingRelease {
   private int attempts;
   private boolean serverProcessChanged;
 
-  PendingRelease(LocalQueue queue, StoreRequest request) {
+  ReleaseState(LocalQueue queue, StoreRequest request) {
     this.queue = queue;
     this.request = request;
   }

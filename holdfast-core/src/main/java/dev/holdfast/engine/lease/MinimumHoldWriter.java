@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
  * keeps a lock held for at least that long, even if its holder releases it or crashes. Thread-safe.
  * The returned futures complete on threads of the store or the timer.
  */
-public final class MinimumHolds {
+public final class MinimumHoldWriter {
 
-  private static final Logger LOGGER = System.getLogger(MinimumHolds.class.getName());
+  private static final Logger LOGGER = System.getLogger(MinimumHoldWriter.class.getName());
 
   private final SessionServices client;
   private final AtomicBoolean unsupportedWarningLogged = new AtomicBoolean();
 
-  public MinimumHolds(SessionServices client) {
+  public MinimumHoldWriter(SessionServices client) {
     this.client = client;
   }
 
@@ -39,7 +39,7 @@ public final class MinimumHolds {
    * Stores the minimum hold time that a lease was requested with; completes with the failure, if
    * any.
    */
-  public CompletableFuture<Optional<HoldfastException>> store(EngineLease lease) {
+  public CompletableFuture<Optional<HoldfastException>> write(EngineLease lease) {
     if (lease.spec().options().atLeast().isZero()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
@@ -68,7 +68,7 @@ public final class MinimumHolds {
    */
   private CompletableFuture<Boolean> send(EngineLease lease, Duration minimum) {
     CompletableFuture<HoldAnswer> call =
-        RetryingQuery.run(client, () -> MinimumHold.store(lease, minimum));
+        RetryingQuery.run(client, () -> MinimumHold.set(lease, minimum));
     return Rollback.whenDoneOrTimedOut(
             client, call.handle((answer, failure) -> true), client.graceNanos())
         .thenApply(

@@ -9,9 +9,10 @@ import dev.holdfast.QueueHead;
  * @param heads limits reads of a lock's first holders and waiters
  * @param views limits the more expensive reads of all its holders and waiters
  */
-public record DetailReads(RateLimitedReads<QueueHead> heads, RateLimitedReads<LockView> views) {
+public record ErrorDetailLimiters(
+    RateLimitedReads<QueueHead> heads, RateLimitedReads<LockView> views) {
 
-  public DetailReads() {
+  public ErrorDetailLimiters() {
     this(new RateLimitedReads<>(4, 64), new RateLimitedReads<>(1, 4));
   }
 }

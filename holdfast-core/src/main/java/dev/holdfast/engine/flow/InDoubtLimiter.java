@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * has stopped waiting. To bound their number, new requests are rejected once {@link #MAX_REQUESTS}
  * is reached. Thread-safe.
  */
-public final class RequestsInDoubt {
+public final class InDoubtLimiter {
 
   static final int MAX_REQUESTS = 1000;
 

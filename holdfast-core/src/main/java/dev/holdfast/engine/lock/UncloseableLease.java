@@ -16,14 +16,14 @@ import java.util.concurrent.CompletableFuture;
  * @param lease the wrapped lease
  * @param howToRelease the end of the error message for an attempt to close it
  */
-public record LeaseView(Lease lease, String howToRelease) implements Lease, StoreLease {
+public record UncloseableLease(Lease lease, String howToRelease) implements Lease, StoreLease {
 
   public static Lease ofThread(Lease lease) {
-    return new LeaseView(lease, "is owned by a thread: release it with unlock()");
+    return new UncloseableLease(lease, "is owned by a thread: release it with unlock()");
   }
 
   public static Lease ofMember(Lease lease) {
-    return new LeaseView(lease, "belongs to a multi-lock: close the multi-lock's lease");
+    return new UncloseableLease(lease, "belongs to a multi-lock: close the multi-lock's lease");
   }
 
   @Override
