@@ -3,7 +3,8 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link LockClient} was closed or is shutting down: before the call, or while it waited.
+ * The {@link LockClient} was closed or began to shut down, either before the call or while the call
+ * was waiting.
  *
  * <p>Nothing of the request remains in the store.
  */

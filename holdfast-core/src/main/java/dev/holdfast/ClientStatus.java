@@ -80,7 +80,7 @@ public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session>
   /**
    * The waiters for one name.
    *
-   * @param kind what is waited for
+   * @param kind the kind of primitive
    * @param name its name
    * @param waiters how many threads and futures of this client wait for it
    */

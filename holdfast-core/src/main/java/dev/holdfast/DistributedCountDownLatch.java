@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
  * counting down does nothing. Set the count before anything awaits it. A nonzero count stays in the
  * store until it reaches zero or is deleted; the record of a completed round expires.
  *
- * <p>Thread-safe. Instances with the same name are the same latch. An instance remembers the round
- * that its {@link #trySetCount} started, and awaits that round until it ends.
+ * <p>Thread-safe. Instances with the same name are the same latch. If {@link #trySetCount} starts a
+ * round, later awaits on the same instance wait for that round.
  *
  * <p>Unless stated otherwise, methods throw {@link StoreUnavailableException} if the store is
  * unreachable, {@link StoreRefusedException} if it returns an error, {@link ClientClosedException}

@@ -11,7 +11,7 @@ import java.util.concurrent.locks.Lock;
 /**
  * A lock shared by all threads and processes that use the same store and name.
  *
- * <p>It has two styles of use, which exclude each other like any two requests:
+ * <p>It can be used in two ways. A holder of either kind blocks holders of the other kind:
  *
  * <ul>
  *   <li><b>As a {@link Lock}</b>: reentrant, owned by the locking thread, and released by that
@@ -27,8 +27,8 @@ import java.util.concurrent.locks.Lock;
  *
  * <p><b>Ordering.</b> Requests queue in the store in FIFO order, except with plain Redis locks and
  * Redlock, which have no queue. A released lock may be handed off directly to a waiting thread of
- * the same client, a bounded number of times while other clients wait. {@link #fair()} disables
- * this local handoff.
+ * the same client. While other clients wait, the number of such handoffs is limited. {@link
+ * #fair()} disables this local handoff.
  *
  * <p><b>Waiting.</b> With a zero wait, or a negative one in the methods of {@link Lock}, a request
  * neither queues nor overtakes waiters. A negative {@link Duration} is rejected, and waits are
@@ -95,10 +95,10 @@ public interface DistributedLock extends Lock {
   }
 
   /**
-   * Returns a view that caches its grant, whatever the {@linkplain LockClientBuilder#lockCache
-   * client's default}. After a release with nobody waiting, the client keeps the lock in the store
-   * for this long. Its next acquisition in the same mode and with the same options then needs no
-   * round trip, and gets a higher fencing token.
+   * Returns a view that caches the lock after its release, overriding the {@linkplain
+   * LockClientBuilder#lockCache client's default}. After a release with nobody waiting, the client
+   * keeps the lock in the store for this long. Its next acquisition in the same mode and with the
+   * same options then needs no round trip, and gets a higher fencing token.
    *
    * <p>To other clients a cached lock is held: their {@link #tryLock()} fails, and if this process
    * crashes they wait for its session TTL. The lock is released in the store as soon as another
@@ -116,9 +116,9 @@ public interface DistributedLock extends Lock {
   }
 
   /**
-   * Returns a view with a note that operators see beside the holder or waiter. Holdfast appends a
-   * {@linkplain LockView.Holder#minimumHoldUntil minimum hold} to the note in square brackets, so
-   * text that imitates that suffix is shown in parentheses instead.
+   * Returns a view with a note that operators see beside the holder or waiter. Holdfast shows a
+   * {@linkplain LockView.Holder#minimumHoldUntil minimum hold} as a suffix of the note, in square
+   * brackets. If the note itself contains such text, its brackets are replaced with parentheses.
    *
    * @param note the text, at most 256 characters
    * @return a view with the option set
@@ -135,9 +135,10 @@ public interface DistributedLock extends Lock {
    * {@link Error} from every locking method, as with {@link
    * java.util.concurrent.locks.ReentrantLock}.
    *
-   * <p>After a loss, the thread acquires a new lease if it has observed the loss, through {@link
-   * #isHeldByCurrentThread} or a {@link LockLostException}, or if its lease time has run out. An
-   * {@link #unlock} of the lost hold still throws.
+   * <p>If the thread has lost the lock, this method acquires a new lease, provided that the lease
+   * time ran out or the thread has already observed the loss. A thread observes a loss through
+   * {@link #isHeldByCurrentThread} or a {@link LockLostException}. An {@link #unlock} of the lost
+   * hold still throws.
    *
    * @throws LockLostException once, if the calling thread lost the lock and has not observed the
    *     loss: the enclosing critical section is no longer protected
@@ -287,8 +288,8 @@ public interface DistributedLock extends Lock {
    * the command timeout for the store to confirm the lease.
    *
    * <p>Once this returns false, the hold never becomes valid again, so the thread may skip {@link
-   * #unlock} and lock again later. Because that unlock may never come, a multi-lock that has lost
-   * one of its locks releases the others when this method returns false.
+   * #unlock} and lock again later. For that reason, if a multi-lock has lost one of its locks, this
+   * method also releases the others.
    *
    * @return true while the hold is protected; false if there is none or it was lost
    */
@@ -407,8 +408,8 @@ public interface DistributedLock extends Lock {
    *
    * @param wait the longest wait, not negative; zero means not to wait
    * @return a future that completes with the lease, or exceptionally with what {@link
-   *     #acquire(Duration)} would throw: also {@link ReentrantWaitException}, at once, if the
-   *     calling thread owns the lock through {@code lock()} and the wait is not zero. Dependent
+   *     #acquire(Duration)} would throw. It fails at once with {@link ReentrantWaitException} if
+   *     the calling thread owns the lock through {@code lock()} and the wait is not zero. Dependent
    *     actions run on the client's callback executor. Cancelling it withdraws the request; a grant
    *     that races with the cancellation is released
    * @throws IllegalArgumentException if the wait is negative
@@ -422,8 +423,9 @@ public interface DistributedLock extends Lock {
    * @param wait the longest wait, not negative
    * @param action the work
    * @throws X what the action threw
-   * @throws LockLostException if the lease was lost before the action ended: its effects happened,
-   *     the last of them perhaps unprotected. Added as suppressed to an exception of the action
+   * @throws LockLostException if the lease was lost before the action ended: the action has run,
+   *     but part of it may have been unprotected. If the action also threw, this is added as a
+   *     suppressed exception
    * @throws LockNotAcquiredException if the lock stayed busy
    * @throws InterruptedException if the thread was interrupted while it waited
    * @throws StoreUnavailableException if the store could not be reached during the wait

@@ -10,9 +10,9 @@ import java.util.concurrent.locks.ReadWriteLock;
  * together. To prevent writer starvation, a new reader queues behind a waiting writer, even if
  * other threads in its JVM are reading.
  *
- * <p>Overlapping readers of one client share a grant until the client is notified of a waiting
- * writer. They appear as one holder and are revoked together. A reader with a zero wait or any
- * option, such as {@link DistributedLock#fair}, has its own grant.
+ * <p>Overlapping readers of one client share a single request in the store until the client is
+ * notified of a waiting writer. They appear as one holder and are revoked together. A reader with a
+ * zero wait or any option, such as {@link DistributedLock#fair}, sends its own request.
  *
  * <p><b>Reentrancy.</b> Both locks are reentrant without a round trip.
  *
@@ -32,8 +32,9 @@ import java.util.concurrent.locks.ReadWriteLock;
  * exceeds those of all earlier holders. Concurrent readers are unordered, so a guard must check
  * every token but store only <em>writers'</em> tokens.
  *
- * <p>{@link DistributedLock#isLocked} and {@link DistributedLock#remaining} count only a writer on
- * the write lock. On the read lock they count readers and writers, since a writer may read.
+ * <p>On the write lock, {@link DistributedLock#isLocked} and {@link DistributedLock#remaining}
+ * consider only a writer. On the read lock they consider readers and writers, since a writer may
+ * read.
  *
  * <p>Immutable and thread-safe.
  */

@@ -7,7 +7,7 @@ import java.time.Instant;
  *
  * @param candidate the leader's identity: the string given to {@link LockClient#election}, or the
  *     name of its client; {@code unknown} if the store does not record it
- * @param party where the leader runs: its client, host, process and thread
+ * @param party the leader's client, host, process and thread
  * @param since when the term of leadership began, by the store's clock
  * @param fencingToken the token of the term, unique within the election
  */

@@ -27,8 +27,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p><b>Guarantees</b> are those of {@link Lease}: while {@link #isLeader()} is true, no other
  * candidate leads. A partitioned leader is notified through {@link Lease#onLost} before the store
- * elects another. The margin is 1% of the session TTL, plus 5% or half a second, whichever is less.
- * A paused process cannot know that its term has ended; only the resource can reject it, by
+ * elects another. The safety margin is 6% of the session TTL, or 1% plus half a second if that is
+ * less. A paused process cannot know that its term has ended; only the resource can reject it, by
  * checking the token.
  *
  * <p>Thread-safe; a term belongs to no thread. A candidate runs one campaign at a time, and none

@@ -22,8 +22,8 @@ import java.util.concurrent.CompletableFuture;
  * </pre>
  *
  * <p>Only the resource can reject A's late write. Each lease therefore has a {@link
- * #fencingToken()} greater than those of the earlier leases that excluded it, and a guard rejects
- * tokens below the highest it has accepted.
+ * #fencingToken()} that is greater than those of all earlier conflicting leases. A guard at the
+ * resource rejects any token below the highest one that it has accepted.
  *
  * <p><b>Lifetime.</b> The client renews a lease in the background until {@link #close()}, until the
  * session is lost, or until the client is closed. A lease with a lease time ends after that time at
@@ -187,8 +187,8 @@ public interface Lease extends AutoCloseable {
   void close();
 
   /**
-   * Like {@link #close()}, but never blocks. The lease is no longer held when this returns, unless
-   * it is one that {@code close()} rejects with {@link UnsupportedOperationException}.
+   * Like {@link #close()}, but never blocks. The lease is no longer held when this returns, except
+   * in the cases where {@code close()} throws {@link UnsupportedOperationException}.
    *
    * <p>The future completes on the callback executor, unless it is complete on return. Cancelling
    * it does not cancel the release. The default implementation, which this library's leases do not

@@ -206,8 +206,8 @@ public interface LockClient extends AutoCloseable {
    * @param name the lock's name
    * @param fencingToken the lease's token, as shown by {@link #inspect}; leases of other grants are
    *     never affected
-   * @param mode whether to also revoke a lease that succeeded this one by local handoff, and
-   *     whether to use force
+   * @param mode whether to use force, and what to do if the holder has since handed the lock off to
+   *     another thread of its client
    * @param wait how long to wait for the release, not negative; zero means only to notify the
    *     holder's client. Ignored with force
    * @return the outcome
@@ -285,7 +285,7 @@ public interface LockClient extends AutoCloseable {
    * LockClientBuilder#shutdownGrace}.
    *
    * <p>Leases stay held and renewed until their holders release them. Acquisitions fail with {@link
-   * ClientClosedException}, except those that a holder may need in order to finish. A lease that is
+   * ClientClosedException}, unless they may be nested in a current holder's work. A lease that is
    * still in use after the grace period is not released: it is reported lost with {@link
    * LossReason#EXPIRED}, and expires in the store within the session TTL.
    *
@@ -307,9 +307,10 @@ public interface LockClient extends AutoCloseable {
    * for them. Blocks at most about 3 seconds when the store does not respond; not interruptible.
    * Later calls return at once.
    *
-   * <p>While the JVM is exiting, holders run concurrently with the shutdown hooks. Unless the
-   * client's {@linkplain LockClientBuilder#shutdownHook own hook} is off, this method then releases
-   * only the locks that the calling thread owns, and otherwise behaves like {@link #shutdown}.
+   * <p>While the JVM is exiting, holders may still be working. At that point this method releases
+   * only the locks that the calling thread owns, and then behaves like {@link #shutdown}. This does
+   * not apply if the client's {@linkplain LockClientBuilder#shutdownHook shutdown hook} is
+   * disabled.
    */
   @Override
   void close();

@@ -151,10 +151,10 @@ public final class LockClientBuilder {
    * Whether {@code unlock()} and {@code close()} return without waiting for the store, which saves
    * a round trip. Default: no. Overrides {@code ?release=async} in the address.
    *
-   * <p>They still throw {@link LockLostException} for a loss that the client knows of. A loss that
-   * the release itself discovers, and a release that fails, are logged and reported to {@link
-   * LockListener}s instead. This client finds the lock free at once, but another process may find
-   * it held until the release arrives. Closing the client waits for its releases.
+   * <p>They still throw {@link LockLostException} if the client already knows of a loss. If the
+   * release fails or reveals a loss, that is logged and reported to {@link LockListener}s instead.
+   * This client finds the lock free at once, but another process may find it held until the release
+   * arrives. Closing the client waits for its releases.
    *
    * @param async true to release asynchronously
    * @return this builder

@@ -4,10 +4,10 @@ package dev.holdfast;
  * The lease ended without being released; {@link #reason()} returns the cause. A lost lease is
  * never restored.
  *
- * <p>Treat work done since {@link Lease#isHeld()} was last true as unprotected. Thrown by every
- * {@code unlock()} of a lost hold until its count reaches zero, by the first {@code lock()} after a
- * loss that the thread has not observed, by {@link Lease#close()} and by {@link
- * Lease#requireRemaining}.
+ * <p>Treat work done since {@link Lease#isHeld()} was last true as unprotected. Thrown by {@link
+ * Lease#close()}, by {@link Lease#requireRemaining}, and by every {@code unlock()} of a lost lock
+ * until the hold count reaches zero. Also thrown once by {@code lock()} if the thread has not yet
+ * observed the loss.
  */
 public final class LockLostException extends IllegalMonitorStateException implements LockFailure {
 

@@ -51,8 +51,8 @@ public final class LockNotAcquiredException extends HoldfastException {
   /**
    * Who held the lock and who waited for it when the wait ended.
    *
-   * <p>A timeout reads at most 16 holders and 16 waiters. If there were more, the first call of
-   * this method reads the current queue from the store, and blocks like {@link
+   * <p>On a timeout, the client reads at most 16 holders and 16 waiters. If there were more, the
+   * first call of this method reads the current queue from the store, and blocks like {@link
    * DistributedLock#inspect}. If that read fails or is skipped, the view has only the first holders
    * and waiters.
    *

@@ -106,8 +106,8 @@ public record LockView(
   public record Holder(
       Party party, Instant since, Duration remaining, long fencingToken, int units) {
 
-    // The end of the minimum hold time is encoded as a suffix of the note, because adding a
-    // component to this Java record would break callers' record patterns.
+    // The end of the minimum hold time and the cache time are encoded as suffixes of the note,
+    // because adding a component to this Java record would break callers' record patterns.
     private static final Pattern MINIMUM_HOLD =
         Pattern.compile("\\[(holder gone, )?minimum hold until (\\S+)]$");
     private static final Pattern CACHED = Pattern.compile("\\[in use, or cached for ([^]]+)]$");

@@ -15,7 +15,8 @@ public enum RevokeMode {
   HOLDER,
   /**
    * Like {@link #HOLDER}, but the store frees the lock immediately. Until the old holder notices,
-   * it may work concurrently with the new one. For a hung client whose session does not expire.
+   * it may work concurrently with the new one. Use it for a hung client whose session does not
+   * expire.
    */
   FORCE
 }

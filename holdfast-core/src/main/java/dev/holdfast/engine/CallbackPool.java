@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A sub-pool runs {@link #PARALLELISM} tasks at a time. It adds a thread for each task that has
  * run for {@link #BLOCKED_THRESHOLD_NANOS}, and one more for every {@link
- * #QUEUE_WAIT_PER_THREAD_NANOS} that the oldest task has waited. There is no maximum, because tasks
- * that wait for each other would deadlock on reaching it.
+ * #QUEUE_WAIT_PER_THREAD_NANOS} that the oldest task has waited. The number of threads has no
+ * maximum, because tasks that wait for each other could then deadlock.
  *
  * <p>Submitting only enqueues, because tasks are submitted by network threads, which must not be
  * delayed by starting a thread. A supervisor thread starts the workers, and the timer starts the
@@ -230,8 +230,8 @@ final class CallbackPool {
   }
 
   /**
-   * Waits on the condition and returns the remaining time. An interrupt is intended for a task, so
-   * here it only ends the wait early.
+   * Waits on the condition and returns the remaining time. An interrupt only ends the wait early,
+   * because it was meant for a task and not for the pool.
    */
   @SuppressWarnings("WaitNotInLoop") // The callers loop.
   private static long await(Condition condition, long nanos) {
@@ -252,7 +252,8 @@ final class CallbackPool {
     // The idle workers that were not woken yet. A stack, so that surplus workers time out.
     private final ArrayDeque<Worker> parked = new ArrayDeque<>();
 
-    // The workers that have a task and do not count as blocked, the longest running first.
+    // The workers that are running a task, longest running first. Workers that count as blocked are
+    // removed.
     private final Set<Worker> running = new LinkedHashSet<>();
     private int startingCount;
     private int idleCount;

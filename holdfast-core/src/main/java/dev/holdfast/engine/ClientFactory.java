@@ -151,7 +151,8 @@ public final class ClientFactory {
 
   /**
    * Waits for the first connection. Returns null if the store is usable, and otherwise the failure.
-   * After a timeout, {@link LockStore#missing} decides between the two.
+   * After a timeout, {@link LockStore#missing} tells why the store is not usable yet, or is empty
+   * if it is.
    */
   private static @Nullable HoldfastException awaitConnection(
       EngineContext context, CompletableFuture<Void> connecting, Duration wait) {

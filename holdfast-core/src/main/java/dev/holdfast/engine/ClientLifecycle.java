@@ -95,8 +95,8 @@ final class ClientLifecycle {
   }
 
   /**
-   * Whether an acquisition may start. While the client drains, only acquisitions that a current
-   * holder may need in order to finish are admitted.
+   * Whether an acquisition may start. While the client drains, it is admitted only if it may be
+   * nested in a current holder's work.
    */
   boolean admits(ResourceId resource, AcquireSpec spec) {
     Drain drain = draining.get();
@@ -139,9 +139,9 @@ final class ClientLifecycle {
     long deadlineNanos = time.nanos() + graceNanos;
     Drain drain = startDrain();
     if (!poll(drain::advanceAndCheckDrained, deadlineNanos - graceNanos / 2)) {
-      // Half of the grace period has passed. So far, an open Lease handle admitted acquisitions
-      // from any thread, since any thread may be working under it. Stop that now, or new work could
-      // start just before the deadline.
+      // Half of the grace period has passed. Until now, every thread could acquire locks while a
+      // Lease handle was open, because any thread may be working under that handle. Admit only
+      // holders from here on, so that no new work starts just before the deadline.
       drain.admitHoldersOnly();
     }
     boolean drainedInTime = poll(drain::advanceAndCheckDrained, deadlineNanos);
@@ -185,7 +185,8 @@ final class ClientLifecycle {
     long closeDeadlineNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
     awaitReleases(drain, closeDeadlineNanos);
     List<EngineLease> inUse = drain.inUse();
-    // Closing a session frees all its locks, even a revoked one whose holder is still stopping.
+    // Close the sessions only if they hold nothing. Closing a session frees all its locks, even a
+    // revoked one whose holder has not stopped working yet.
     if (inUse.isEmpty() && drain.allReleasesConfirmed()) {
       sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
     } else {

@@ -24,11 +24,12 @@ import java.util.stream.Stream;
 final class Drain {
 
   private final Collection<LocalQueue> queues;
-  // The handles that were open when the shutdown began. While one is open, any thread may acquire
-  // other locks. A handle acquired later extends that right only to the thread that acquired it;
+  // The handles that were open when the shutdown began. While one of them is open, any thread may
+  // acquire other locks. A handle that is opened later lets only its own acquiring thread do so;
   // otherwise a client under load would never become idle. Written by any draining thread, but only
   // to clear it.
   private volatile List<EngineLease> initialHandles;
+  // Whether the JVM is exiting because its last non-daemon thread has ended.
   private final boolean programEnded;
 
   Drain(Collection<LocalQueue> queues) {
@@ -42,7 +43,7 @@ final class Drain {
     return queues.stream().flatMap(queue -> queue.leases().stream());
   }
 
-  /** The leases that must not be released on their holders' behalf. */
+  /** The open leases, whose holders may still be working. */
   List<EngineLease> inUse() {
     return leases().toList();
   }
@@ -70,10 +71,11 @@ final class Drain {
   }
 
   /**
-   * Rejects the waiters that no holder needs, and releases the locks of terminated threads once the
-   * program has ended.
+   * Runs one step of the shutdown. Rejects the waiters that fail the {@link #admissionFilter}. If
+   * the program has ended, also releases the locks of terminated threads.
    *
-   * @return true if no lease remains whose holder can be expected to release it
+   * @return true if there is nothing left to wait for: no remaining lease is expected to be
+   *     released by its holder
    */
   boolean advanceAndCheckDrained() {
     BiPredicate<ResourceId, AcquireSpec> admission = admissionFilter();
@@ -94,6 +96,7 @@ final class Drain {
     return !releaseExpected;
   }
 
+  /** Whether a thread is stuck in {@code System.exit}, or has ended along with the program. */
   private boolean hasStopped(Thread thread) {
     return thread.isAlive() ? ShutdownHook.calledExit(thread) : programEnded;
   }

@@ -90,6 +90,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   HoldfastClient(ClientComponents components) {
     this.components = components;
     this.context = components.context();
+    // Without a TTL, use a value that is never reached but cannot overflow a deadline.
     this.recordTtlNanos =
         context.store().recordTtl().map(Duration::toNanos).orElse(Long.MAX_VALUE / 4);
     this.backlog = new Backlog(components.options().maxBacklog(), store());

@@ -48,6 +48,7 @@ final class MemorySession implements StoreSession {
     return ttl;
   }
 
+  /** Renews the session, and verifies that the given requests still hold their locks. */
   @Override
   public CompletionStage<RenewAnswer> renew(List<Known> held) {
     return call(
@@ -123,6 +124,7 @@ final class MemorySession implements StoreSession {
                 .release(command.now(), id, store.highestSeenSequence(), resource, request));
   }
 
+  /** Starts the lease time of a granted request. */
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId request, Duration leaseTime) {

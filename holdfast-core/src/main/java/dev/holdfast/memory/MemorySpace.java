@@ -47,12 +47,14 @@ final class MemorySpace {
     this.time = time;
   }
 
-  /**
-   * Changes the number of users, and returns the new number. Called only by {@link MemorySpaces}.
-   */
-  int adjustUsers(int delta) {
+  /** Called only by {@link MemorySpaces}. */
+  boolean hasUsers() {
+    return users != 0;
+  }
+
+  /** Changes the number of users. Called only by {@link MemorySpaces}. */
+  void adjustUsers(int delta) {
     users += delta;
-    return users;
   }
 
   /** Executes one command, which must be short and must not complete any future. */
@@ -107,6 +109,7 @@ final class MemorySpace {
     public void retryNeeded(String session, RequestId id) {
       MemorySession target = sessions.get(session);
       if (target != null) {
+        // Despite its name, this event only prompts the client to repeat the request.
         target.events().onRefused(id);
       }
     }

@@ -40,7 +40,7 @@ final class MemorySpaces {
   }
 
   private static boolean isAbandoned(MemorySpace space) {
-    return space.adjustUsers(0) == 0
+    return !space.hasUsers()
         && space.execute(command -> command.model().sessions(command.now())).isEmpty()
         && space.execute(command -> command.model().locks(command.now())).isEmpty();
   }

@@ -168,10 +168,11 @@ final class MemoryStore implements LockStore {
   @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
-    Party by = new Party(context.clientName(), context.host(), context.pid(), "", "");
+    Party revoker = new Party(context.clientName(), context.host(), context.pid(), "", "");
     return call(
         resource.name(),
-        command -> command.model().revoke(command.now(), resource, sequence, token, force, by));
+        command ->
+            command.model().revoke(command.now(), resource, sequence, token, force, revoker));
   }
 
   @Override

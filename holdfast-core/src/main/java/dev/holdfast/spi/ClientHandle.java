@@ -7,9 +7,10 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Exposes the client, mode and members of a lock or semaphore, so that an integration can offer
- * reentrancy to owners other than threads, such as coroutines. Every lock and semaphore of a {@link
- * LockClient} implements it. Thread-safe and non-blocking.
+ * Exposes details of a lock or semaphore to integrations: its client, whether it is a read lock,
+ * and the members of a multi-lock. An integration needs these to make locks reentrant for owners
+ * other than threads, such as coroutines. Every lock and semaphore of a {@link LockClient}
+ * implements it. Thread-safe and non-blocking.
  */
 public interface ClientHandle {
 

@@ -4,9 +4,10 @@ import dev.holdfast.LockView.Party;
 import java.util.regex.Pattern;
 
 /**
- * Escapes application-supplied text so that it cannot imitate a minimum hold (a time for which a
- * lock stays held even after release). {@link dev.holdfast.LockView.Holder#withMinimumHold} encodes
- * a minimum hold by appending {@code [minimum hold until ...]} to the holder's note.
+ * Escapes notes and names that an application supplies. {@link
+ * dev.holdfast.LockView.Holder#withMinimumHold} appends {@code [minimum hold until ...]} to a
+ * holder's note to show that the lock stays held until then, even after release. Escaping keeps
+ * other text from being parsed as that suffix.
  *
  * <p>{@link Request} and {@link StoreContext} escape their strings. A store must also escape the
  * strings that it reads, because other clients may have written them unescaped.

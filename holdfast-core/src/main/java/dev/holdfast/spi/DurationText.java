@@ -162,7 +162,7 @@ public final class DurationText {
     BigInteger nanos = truncated.signum() == 0 ? exact : truncated;
     Unit largest =
         UNITS.stream()
-            .skip(1)
+            .skip(1) // Days are not used for formatting.
             .filter(unit -> nanos.remainder(unit.nanos()).signum() == 0)
             .findFirst()
             .orElseThrow();

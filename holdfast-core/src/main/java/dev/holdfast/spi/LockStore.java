@@ -83,9 +83,9 @@ public interface LockStore {
   Duration commandTimeout();
 
   /**
-   * Returns how long a resource's stored data survives the last call by a holder or waiter,
-   * independently of the session. The engine resends each granted request after a quarter of this
-   * time to refresh that data, and never treats a lease as valid for longer.
+   * Returns the TTL of a resource's stored data. It counts from the last call by a holder or
+   * waiter, and is independent of the session. The engine resends each granted request after a
+   * quarter of this time to refresh that data, and never treats a lease as valid for longer.
    *
    * @return the TTL; empty if the data expires only with its session
    */
@@ -111,8 +111,8 @@ public interface LockStore {
   }
 
   /**
-   * Returns advice on which store to use instead, to be appended to messages about features that
-   * this store does not support.
+   * Suggests another store to use. The engine appends this to the error message for an unsupported
+   * feature.
    *
    * @return a clause such as {@code use a redis:// address}; empty if there is none
    */

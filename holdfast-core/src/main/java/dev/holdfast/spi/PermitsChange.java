@@ -5,10 +5,10 @@ import java.time.Duration;
 /**
  * A change to a semaphore's total permits, which persist until deleted.
  *
- * <p>The store deduplicates by the ids and times of the last {@link #REMEMBERED} changes. If the
- * first attempt of a retried {@link Action#ADD} may have dropped out of that history, the result is
- * {@link PermitsAnswer.Outcome#UNKNOWN} and nothing changes. A deletion is applied every time and
- * clears the history.
+ * <p>To deduplicate retries, the store keeps the ids and times of the last {@link #REMEMBERED}
+ * changes. If an {@link Action#ADD} is retried and that history no longer reaches back to its first
+ * attempt, the result is {@link PermitsAnswer.Outcome#UNKNOWN} and nothing changes. A deletion is
+ * applied every time and clears the history.
  *
  * @param id the unique id of the change
  * @param semaphore the semaphore

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
  * @param resource the held resource
  * @param token the fencing token of the revoked lease; empty for the grant's current lease
  * @param force whether the resource is released without waiting for the holder
- * @param by who revoked it, for display
+ * @param by the identity of the client that revoked it, for display
  */
 public record Revocation(
     RequestId id, ResourceId resource, OptionalLong token, boolean force, Party by) {

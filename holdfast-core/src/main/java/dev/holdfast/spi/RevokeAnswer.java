@@ -17,9 +17,9 @@ public sealed interface RevokeAnswer {
   record NotHeld() implements RevokeAnswer {}
 
   /**
-   * The store has freed the lock by removing its minimum hold time ({@link
-   * StoreSession#holdAtLeast}), and has served the waiters. The holder had already released it or
-   * expired. This is a constant because a new subtype would break exhaustive switches.
+   * The holder had already released the lock or expired, and only its minimum hold time ({@link
+   * StoreSession#holdAtLeast}) kept the lock held. The store has removed that minimum and served
+   * the waiters. This is a constant because a new subtype would break exhaustive switches.
    */
   RevokeAnswer HOLD_ENDED = new Noted(new RequestId("minimum-hold"), false);
 }

@@ -49,8 +49,8 @@ public interface SessionListener {
   void onRefused(RequestId id);
 
   /**
-   * The store no longer has requests that the client holds, typically detected by a renewal. May
-   * arrive late; finished requests are ignored.
+   * The store has lost requests that the client believes are granted. A renewal typically detects
+   * this. May arrive late; finished requests are ignored.
    *
    * @param missing the requests: their leases are lost
    */
@@ -93,8 +93,8 @@ public interface SessionListener {
   /**
    * The store has reconnected and verified the session, which counts as a renewal.
    *
-   * @param sentNanos the monotonic time at which the verification was sent; if renewals need
-   *     replica confirmation, that of the last confirmed renewal
+   * @param sentNanos the monotonic time at which the verification was sent. If replicas must
+   *     confirm renewals, it is instead the time at which the last confirmed renewal was sent
    * @param processChanged whether a different server process is responding
    * @param missing held requests that the store no longer has; their leases are lost
    */
@@ -104,14 +104,13 @@ public interface SessionListener {
   void onGone();
 
   /**
-   * A request that the client holds or waits for, and that the store should therefore have a record
-   * of.
+   * A request that the client tracks as granted or waiting. The store should have a record of it.
    *
    * @param id the request ID
    * @param resource the requested resource
    * @param held true if the request is granted; false if it is waiting
-   * @param units the maximum units that the request may hold, which is lower than the granted
-   *     number once {@link StoreSession#shrink} was called; {@link Request#ALL} for no limit
+   * @param units the number of units that the request keeps after a partial release ({@link
+   *     StoreSession#shrink}); {@link Request#ALL} if there was none
    */
   record Known(RequestId id, ResourceId resource, boolean held, int units) {
 

@@ -26,14 +26,14 @@ import java.util.concurrent.CompletionStage;
  * itself.
  *
  * <p><b>Retries.</b> Every call except {@link #close} must be idempotent, because the engine
- * retries after an unknown outcome. A delayed attempt must not take effect after the calls that
- * superseded it: for example, it must not recreate a released request. Commands from an earlier
- * connection must have no effect once a newer one is attached.
+ * retries after an unknown outcome. An attempt that is delayed in the network must not undo later
+ * calls: for example, it must not recreate a released request. Commands from an earlier connection
+ * must have no effect once a newer one is attached.
  *
  * <p><b>Ordering.</b> The engine keeps at most one call per request in flight, apart from {@link
- * #holdAtLeast}. Concurrent calls may execute in any order. However, a non-waiting request or an
- * inspection that overtakes the same client's release finds the lock still held, so a store without
- * an ordered connection should delay them until pending releases complete.
+ * #holdAtLeast}. Concurrent calls may execute in any order. However, if a non-waiting request or an
+ * inspection overtakes the same client's release, it finds the lock still held. A store whose
+ * connection can reorder calls should therefore delay those two until pending releases complete.
  */
 public interface StoreSession {
 
@@ -62,8 +62,9 @@ public interface StoreSession {
   }
 
   /**
-   * Returns the time from which the TTL counts after a successful renewal. A store that learns of
-   * renewals with a delay returns an earlier time, and shortens {@link #renewalInterval} to match.
+   * Returns the time from which the TTL counts after a successful renewal. If the server that
+   * expires sessions may learn of a renewal only after the response, the store returns an earlier
+   * time, and shortens {@link #renewalInterval} to match.
    *
    * @param sentNanos the monotonic time at which the renewal was sent
    * @return a monotonic time, not later than {@code sentNanos}
@@ -80,7 +81,7 @@ public interface StoreSession {
    * <p>A store may also check that the given requests have not been deleted or overwritten. It
    * reports missing ones through {@link SessionListener#onMissing} before the stage completes.
    *
-   * @param held up to 100 of this session's granted requests for {@link Request#ALL} units
+   * @param held the requests to check: up to 100 exclusive locks that this session holds
    * @return whether the session is alive
    */
   CompletionStage<RenewAnswer> renew(List<Known> held);
@@ -151,7 +152,7 @@ public interface StoreSession {
   CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id);
 
   /**
-   * Sets the lease time of a request that was granted from the queue. Only the first call has an
+   * Starts the lease time of a request that was granted from the queue. Only the first call has an
    * effect.
    *
    * @param resource the held resource

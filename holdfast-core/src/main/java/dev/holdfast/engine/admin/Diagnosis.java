@@ -85,6 +85,7 @@ public final class Diagnosis {
             + (store.shards() > 1 ? " in all " + store.shards() + " shards" : ""));
   }
 
+  /** One temporary lock per shard, found by trying random names. */
   private Collection<ResourceId> scratchLocks() {
     Map<Integer, ResourceId> byShard = new TreeMap<>();
     while (byShard.size() < store.shards()) {

@@ -59,9 +59,9 @@ final class HandoffProbe implements AutoCloseable {
     StoreSession waiter = openSession();
     RequestId holderRequestId = client.nextRequestId();
     expect(
-        request(holder, holderRequestId, false) instanceof RequestAnswer.Granted,
+        request(holder, holderRequestId, /* mayWait= */ false) instanceof RequestAnswer.Granted,
         "a free lock was not granted");
-    RequestAnswer waiterResponse = request(waiter, client.nextRequestId(), true);
+    RequestAnswer waiterResponse = request(waiter, client.nextRequestId(), /* mayWait= */ true);
     expect(
         client.nanos() - startNanos < holder.ttl().toNanos(),
         "acquiring took longer than the session TTL");
@@ -69,9 +69,8 @@ final class HandoffProbe implements AutoCloseable {
       throw new GrantedTwiceException();
     }
     expect(waiterResponse instanceof RequestAnswer.Queued, "a second request was not queued");
-    RenewAnswer renewal =
-        diagnosis.await(
-            holder.renew(List.of(new SessionListener.Known(holderRequestId, lock, true))));
+    var heldRequest = new SessionListener.Known(holderRequestId, lock, /* held= */ true);
+    RenewAnswer renewal = diagnosis.await(holder.renew(List.of(heldRequest)));
     expect(renewal == RenewAnswer.RENEWED, "the session ended before its first renewal");
     diagnosis.await(holder.release(lock, holderRequestId));
 
@@ -129,6 +128,7 @@ final class HandoffProbe implements AutoCloseable {
       grantNotification.complete(grant);
     }
 
+    /** The requests for the store to verify after a reconnect: none. */
     @Override
     public List<Known> known() {
       return List.of();

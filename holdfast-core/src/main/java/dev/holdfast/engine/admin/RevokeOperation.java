@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * Revokes a lease: repeats the revocation until the holder releases or the wait ends. A forced
  * revocation releases on the holder's behalf.
  *
- * <p>The store records a revocation until the holder's client acknowledges it. If a repeat has to
- * be recorded afresh, that client acknowledged without releasing, which means that it has already
- * passed the lock to another of its threads. This is concluded only after two acknowledgements
- * (three recordings), because a holder that is switching sessions can cause a single one.
+ * <p>The store records a revocation until the holder's client acknowledges it. If a retry finds the
+ * lock still held and no revocation pending, that client acknowledged without releasing: it had
+ * already handed the lock off to another of its threads. This must happen twice before a handoff is
+ * reported, because it can also happen once while a holder switches sessions.
  *
  * <p>Mutable fields are confined to the one call in flight.
  */
@@ -34,6 +34,7 @@ final class RevokeOperation {
   private static final Logger LOGGER = System.getLogger(RevokeOperation.class.getName());
   private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+  // The first revocation, plus two retries that found no revocation pending.
   private static final int TIMES_RECORDED_AFTER_HANDOFF = 3;
 
   private final SessionServices client;

@@ -46,8 +46,7 @@ final class Campaign {
       }
     }
     if (candidate.isCancelled(this)) {
-      // The cancellation arrived before the acquisition started, so it could not withdraw the
-      // request.
+      // A cancellation that arrived before start() had no request to withdraw, so withdraw it now.
       acquisition.withdraw();
     }
   }

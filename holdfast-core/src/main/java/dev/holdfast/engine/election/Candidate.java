@@ -156,10 +156,13 @@ public final class Candidate implements LeaderElection {
   }
 
   private AcquireSpec spec(long waitNanos) {
-    return AcquireSpec.of(Request.ALL, waitNanos, client.nanos(), options, false);
+    return AcquireSpec.of(Request.ALL, waitNanos, client.nanos(), options, /* owned= */ false);
   }
 
-  /** Ends a campaign; false if it was won after being cancelled. */
+  /**
+   * Ends a campaign. Returns false if it won a term but was cancelled first, or the candidate is
+   * closed; the caller must then release that term.
+   */
   boolean endCampaign(Campaign endedCampaign, @Nullable LeaseHandle wonTerm) {
     mutex.lock();
     try {

@@ -36,8 +36,8 @@ public final class Backlog {
   }
 
   /**
-   * Keeps a completed call in the count until its callback starts. Otherwise a slow executor would
-   * let callers add work without limit.
+   * Wraps a completed call's callback, so that the call counts as pending until the callback
+   * starts. Otherwise a slow executor would let callers add work without limit.
    */
   public Runnable countUntilStarted(Runnable delivery) {
     size.incrementAndGet();

@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the calls in flight to one shard of the store. Each occupies a slot of the {@link
- * CallWindow}. Other calls wait here, by priority and then in FIFO order. While they wait, no
- * timeout runs and cancelling needs no store call.
+ * CallWindow}. Other calls wait here, by priority and then in FIFO order. The command timeout
+ * starts only when a call is sent, and a call that is still queued can be cancelled without
+ * contacting the store.
  *
  * <p>A call is sent by the thread that submits it, or by the thread that frees a slot. One thread
  * at a time drains the queue, which preserves the order. No other lock is acquired while the mutex
@@ -76,7 +77,7 @@ public final class CallQueue {
     QueuedCall<T> call =
         new QueuedCall<>(
             priority,
-            true,
+            /* usesSlot= */ true,
             sentNanos -> sender.get(),
             (value, failure) -> {
               if (failure == null) {
@@ -254,7 +255,8 @@ public final class CallQueue {
         lastResponseNanos = nowNanos;
       } else if (Math.min(nowNanos - sentNanos, nowNanos - lastResponseNanos)
           >= unresponsiveAfterNanos) {
-        // The store is unresponsive. Each queued call would otherwise wait for its own timeout.
+        // The store is unresponsive, so fail all queued calls now. Each would otherwise have to be
+        // sent and time out in turn.
         dropped = dequeueAll();
       }
       moreQueued = queued > 0;

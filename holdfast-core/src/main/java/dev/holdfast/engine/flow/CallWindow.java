@@ -25,7 +25,7 @@ final class CallWindow {
   }
 
   /**
-   * Adapts to a call that has ended.
+   * Adjusts the limit to the latency of a call that has ended.
    *
    * @param inFlight the calls in flight when it was sent, itself included
    */

@@ -13,6 +13,8 @@ public record ErrorDetailLimiters(
     RateLimitedReads<QueueHead> heads, RateLimitedReads<LockView> views) {
 
   public ErrorDetailLimiters() {
-    this(new RateLimitedReads<>(4, 64), new RateLimitedReads<>(1, 4));
+    this(
+        new RateLimitedReads<>(/* perKeyMax= */ 4, /* totalMax= */ 64),
+        new RateLimitedReads<>(/* perKeyMax= */ 1, /* totalMax= */ 4));
   }
 }

@@ -3,8 +3,8 @@ package dev.holdfast.engine.flow;
 /** The order in which queued calls are sent. Renewals are never queued. */
 public enum Priority {
   /**
-   * Calls on a held lease for which a caller is waiting: releasing it, or setting its lease time or
-   * minimum hold time.
+   * Calls that release a lease, or set its lease time or minimum hold time. They go first, because
+   * a caller is waiting for them.
    */
   LEASE,
   /** Cancellations, other clean-up and latch commands. */

@@ -27,8 +27,8 @@ public final class QueuedCall<T> {
   /**
    * Creates a call. Neither function runs under the queue's mutex, and neither may block.
    *
-   * @param usesSlot false for a placeholder that only waits to reach the head of the queue, and
-   *     then queues the actual call
+   * @param usesSlot whether the call counts against the limit on calls in flight; false if {@code
+   *     start} only submits another call to the queue
    * @param start sends the call; its argument is the current monotonic time
    * @param completion receives the outcome, unless the call is cancelled
    */

@@ -73,6 +73,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   @Override
   public long getCount() {
+    // The view of a latch reports its remaining count as the capacity.
     return StoreQueries.inspect(client, resource).capacity();
   }
 
@@ -198,6 +199,8 @@ public final class EngineLatch implements DistributedCountDownLatch {
     LatchWatch watch = latches.addWaiter(resource, awaiter);
     TimerSlot timer = new TimerSlot(context.waitTimer());
     var unused = awaiter.done().whenComplete((ended, failure) -> timer.close());
+    // If the store has not responded by the end of the wait, the caller gets a grace period: first
+    // for the call to be sent, then for its response.
     Runnable onSendDeadline =
         () -> {
           watch.failIfBacklogged(awaiter);

@@ -8,9 +8,9 @@ import java.util.concurrent.CompletableFuture;
  * One caller that awaits the end of a latch's round (one countdown from the initial count to zero).
  * Guarded by the mutex of its {@link LatchWatch}.
  *
- * <p>Unless a round is specified, the waiter awaits the round reported in response to the first
- * request sent after it was added. Responses to earlier requests may describe a round that had
- * already ended.
+ * <p>Unless a round is specified, the waiter learns its round from the store. It ignores responses
+ * to requests that were sent before it arrived, because they may describe a round that had already
+ * ended.
  */
 public final class LatchAwaiter {
 

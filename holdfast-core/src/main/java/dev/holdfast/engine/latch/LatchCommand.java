@@ -21,8 +21,8 @@ import java.util.concurrent.CompletableFuture;
  * reading --nothing to do-->                     done
  * reading --round read-->                        sending
  * sending --applied-->                           done
- * sending --other round, on the first attempt--> as after a read
- * sending --other round, on a retry-->           done
+ * sending --round mismatch, on first attempt-->  sending (for the new round), or done
+ * sending --round mismatch, on a retry-->        done
  * </pre>
  *
  * <p>If the first attempt finds a different round, the operation was not applied. If a retry finds
@@ -142,9 +142,11 @@ public final class LatchCommand implements LatchRequestDriver.Handler {
     if (operation instanceof LatchOperation.CountDown
         && lost
         && (storeRoundIsOlder || !firstAttempt)) {
+      // The round was deleted or lost, so the countdown cannot be confirmed.
       fail(LatchFailures.lost(latch, client.store()), effects);
     } else if (firstAttempt
         && (operation instanceof LatchOperation.SetCount || !storeRoundIsOlder)) {
+      // Nothing was applied, so start over with the round in this response.
       onRoundRead(state, effects);
     } else {
       complete(operation instanceof LatchOperation.Delete && roundWasOpen, state, effects);

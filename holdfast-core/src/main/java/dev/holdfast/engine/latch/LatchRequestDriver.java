@@ -43,8 +43,8 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
     void onSending();
 
     /**
-     * The store responded with {@link LatchAnswer.Applied}, or with {@link LatchAnswer.Other}
-     * because the latch is in a different round (countdown) than the request expected.
+     * The store responded with {@link LatchAnswer.Applied}, or with {@link LatchAnswer.Other} if
+     * the request named the wrong round. A round is one countdown from the initial count to zero.
      */
     void onAnswer(LatchAnswer answer, Effects effects);
 
@@ -155,7 +155,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
       StoreSession store = session().store();
       send(
           Call.CANCEL,
-          true,
+          /* usesSlot= */ true,
           sentNanos -> store.release(resource(), id()),
           (answer, next) -> finish(next),
           effects);
@@ -173,7 +173,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
     subscribed |= request instanceof LatchRequest.Await;
     StoreSession store = session().store();
     Call call = request instanceof LatchRequest.Await ? Call.REQUEST : Call.COMMAND;
-    send(call, true, sentNanos -> store.latch(request), this::onAnswer, effects);
+    send(call, /* usesSlot= */ true, sentNanos -> store.latch(request), this::onAnswer, effects);
   }
 
   private void onAnswer(LatchAnswer answer, Effects effects) {
@@ -245,7 +245,8 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
   public void onReconnected(Phase phase, boolean processChanged) {
     transition(
         effects -> {
-          if ((state == State.CANCELLING) == (phase == Phase.RELEASES)) {
+          Phase retryPhase = state == State.CANCELLING ? Phase.RELEASES : Phase.REQUESTS;
+          if (phase == retryPhase) {
             outage().reset();
             handler.onRefreshNeeded();
             advance(effects);

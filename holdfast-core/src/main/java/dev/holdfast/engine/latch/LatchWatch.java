@@ -34,10 +34,11 @@ final class LatchWatch implements LatchRequestDriver.Handler {
   private final LatchRequestDriver driver;
   private final Set<LatchAwaiter> waiters = new LinkedHashSet<>();
 
-  // The waiters that have not yet received a response to a request sent after they were added.
+  // New waiters. Each stays here until the store responds to a request that was sent after its
+  // arrival.
   private final Set<LatchAwaiter> waitersWithoutResponse = new LinkedHashSet<>();
-  // The round that was open in the last response, and that all waiters with a response await; 0 for
-  // none.
+  // The open round according to the last response; 0 for none. All waiters except the new ones
+  // await this round.
   private long openRound;
   private boolean retired;
   private boolean requestNeeded;
@@ -106,10 +107,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
         });
   }
 
-  /**
-   * Fails a timed-out waiter whose first response did not arrive within the extra time allowed
-   * after its deadline.
-   */
+  /** Fails a timed-out waiter that still has no response when its grace period ends. */
   void failUnanswered(LatchAwaiter awaiter) {
     driver.transition(
         effects -> {

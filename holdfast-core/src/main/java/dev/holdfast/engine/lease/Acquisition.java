@@ -22,16 +22,16 @@ import org.jspecify.annotations.Nullable;
  * timer.
  *
  * <p>If the wait ends before the store's first response, that response is awaited for a grace
- * period. An attempt that does not wait starts in the grace period. A request that is still unsent
- * one command timeout before the grace period ends is dropped: under sustained overload, every
- * request would otherwise be sent just before its caller times out.
+ * period. An attempt that does not wait starts in the grace period. The last command timeout of
+ * that period is reserved for the response, so a request that has not been sent by then is dropped.
+ * Under sustained overload, every request would otherwise be sent just before its caller times out.
  */
 public abstract class Acquisition {
 
   /**
    * The phases of an attempt, each with its own deadline. WAITING lasts for the caller's wait time.
-   * The grace period follows: during SENDING a queued request may still be sent, and during
-   * RESPONDING only its response is awaited.
+   * The other two make up the grace period: during SENDING the request may still be sent, and
+   * during RESPONDING only its response is awaited.
    */
   private enum Phase {
     WAITING,

@@ -21,9 +21,10 @@ public final class BackgroundRelease {
   private BackgroundRelease() {}
 
   /**
-   * Takes over a release that has been started, if the client releases asynchronously. Returns
-   * false if the caller must await and report it: its outcome is already known, or only the store
-   * can tell whether the lease was still valid.
+   * Lets a started release finish in the background. Returns false if the caller must await and
+   * report it instead: the client releases synchronously, the outcome is already known, or the
+   * machine may have been suspended, so that only the store can tell whether the lease was still
+   * valid.
    */
   public static boolean takeOver(
       LeaseServices client, EngineLease lease, CompletableFuture<ReleaseOutcome> release) {
@@ -33,7 +34,8 @@ public final class BackgroundRelease {
         || lease.sessionMayHaveBeenSuspended()) {
       return false;
     }
-    // After a partial release, the lease itself or its final release reports a loss.
+    // The outcome of a partial release is not reported. Any loss is reported later, by the
+    // remaining lease or by its final release.
     boolean partial = lease.units() > 0;
     var unused =
         client

@@ -119,7 +119,10 @@ public final class LeaseHandle implements Lease, StoreLease {
     }
   }
 
-  /** Returns true to the one caller that must release the lease. */
+  /**
+   * Marks the handle as closed. Returns true only to the first caller, which must release the
+   * lease.
+   */
   private boolean markClosed() {
     CloseDeadline previous = CLOSE_DEADLINE.getAndSet(this, CloseDeadline.CLOSED);
     if (previous != null) {
@@ -201,14 +204,14 @@ public final class LeaseHandle implements Lease, StoreLease {
   }
 
   /**
-   * Whether the lease was released, lost or has expired. {@link #isHeld} is also false while a
-   * suspected system suspend awaits the store's confirmation; that does not count as ended.
+   * Whether the lease was released, lost or has expired. After a possible system suspend, {@link
+   * #isHeld} is false until the store confirms the lease, but the lease has not ended.
    */
   public boolean hasEnded() {
     return lease.remainingNanos(client.nanos()) == 0;
   }
 
-  /** Releases the lease without awaiting confirmation. */
+  /** Releases the lease and removes its minimum hold time, without awaiting confirmation. */
   public void discard() {
     if (markClosed()) {
       MinimumHold.discard(lease);

@@ -41,8 +41,8 @@ public final class LeaseRelease {
       return MAX_TIMEOUT_NANOS;
     }
     long remaining = lease.remainingNanos(time.nanos());
-    // Zero validity may mean that the closing client is already releasing the lease, so allow the
-    // full timeout.
+    // The validity is also zero if the client is closing and has already started the release, so
+    // allow the full timeout.
     return remaining == 0
         ? MAX_TIMEOUT_NANOS
         : Math.max(MIN_TIMEOUT_NANOS, Math.min(MAX_TIMEOUT_NANOS, remaining));

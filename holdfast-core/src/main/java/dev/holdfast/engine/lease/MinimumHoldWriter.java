@@ -35,10 +35,7 @@ public final class MinimumHoldWriter {
     this.client = client;
   }
 
-  /**
-   * Stores the minimum hold time that a lease was requested with; completes with the failure, if
-   * any.
-   */
+  /** Writes the minimum hold time from the lease's options. Completes with the failure, if any. */
   public CompletableFuture<Optional<HoldfastException>> write(EngineLease lease) {
     if (lease.spec().options().atLeast().isZero()) {
       return CompletableFuture.completedFuture(Optional.empty());

@@ -36,8 +36,8 @@ public final class Rollback {
       new ConcurrentHashMap<>();
 
   /**
-   * Completes when the stage completes, the time limit passes, or the client and its timer are
-   * closed.
+   * Completes when the stage completes, the time limit passes, or the client closes, which stops
+   * its timer.
    */
   static CompletableFuture<?> whenDoneOrTimedOut(
       SessionServices client, CompletableFuture<?> stage, long timeoutNanos) {
@@ -95,9 +95,9 @@ public final class Rollback {
       return acquisition.client.closedFailure(name);
     }
     return new StoreUnavailableException(
-        "It was not acquired, and the store has not confirmed the release of '"
+        "The multi-lock was not acquired, and the store has not confirmed the rollback of '"
             + name
-            + "', which was acquired with it. The client retries in the background.",
+            + "'. The client retries in the background.",
         name,
         store,
         acquisition.lease().releaseFailure());

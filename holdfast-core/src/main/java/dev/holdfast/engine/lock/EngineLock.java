@@ -217,7 +217,7 @@ public final class EngineLock extends AbstractLock {
 
   /**
    * For the read lock, both readers and writers count as holders. For the write lock, only writers
-   * count. A grant that this client has released but still caches never counts.
+   * count. This client does not count if it only has the lock cached after a release.
    */
   private Stream<LockView.Holder> holders(Supplier<LockView> query) {
     // Check the cache before and after the query, because a grant may enter or leave it meanwhile.

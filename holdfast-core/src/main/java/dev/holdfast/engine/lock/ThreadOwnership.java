@@ -95,11 +95,9 @@ public final class ThreadOwnership {
   private boolean awaitValidityCheck(ThreadHold hold) {
     TimeSource time = new SystemTime();
     long deadlineNanos = time.nanos() + client.context().store().commandTimeout().toNanos();
+    CompletableFuture<?> neverAborted = new CompletableFuture<>();
     Blocking.poll(
-        () -> heldLease(hold) != null || hasEnded(hold),
-        new CompletableFuture<>(),
-        deadlineNanos,
-        time);
+        () -> heldLease(hold) != null || hasEnded(hold), neverAborted, deadlineNanos, time);
     return heldLease(hold) != null;
   }
 
@@ -109,8 +107,8 @@ public final class ThreadOwnership {
   }
 
   /**
-   * Records that the thread has observed a loss. Returns true if the thread had observed it before,
-   * or if the lease time has run out.
+   * Records that the thread has observed a loss. Returns true if the loss was expected: the thread
+   * had observed it before, or the lease time has run out.
    */
   public boolean observeLoss(ThreadHold hold) {
     client.context().callbacks().interrupts().flush();
@@ -218,8 +216,8 @@ public final class ThreadOwnership {
   }
 
   /**
-   * Warns if an untimed wait is blocked by a handle that the same thread acquired. This is not an
-   * error, because another thread may close the handle.
+   * Warns if a thread is about to wait without a timeout while it has an open handle to the same
+   * lock. This is not an error, because another thread may close the handle.
    */
   public void warnBeforeWait(AcquireSpec spec) {
     if (spec.untimed()) {
@@ -227,7 +225,7 @@ public final class ThreadOwnership {
     }
   }
 
-  /** Warns after a timeout that the thread's own handle caused. */
+  /** Warns if a thread timed out while it had an open handle to the same lock. */
   public void warnAfterTimeout(AcquireSpec spec) {
     if (spec.mayWait()) {
       warnIfOwnHandle(spec);
@@ -279,9 +277,8 @@ public final class ThreadOwnership {
       @Nullable LocalQueue queue, @Nullable UnlockResult unlock, long timeoutNanos) {
     ThreadHold hold = unlock == null ? null : unlock.hold();
     if (queue == null || unlock == null || hold == null) {
-      // The thread may have lost a hold that is no longer remembered, because {@code LostHolds} is
-      // bounded. Deliver any pending interrupt for that loss now, so that it cannot arrive after
-      // unlock().
+      // The thread may have had a lost hold that LostHolds has since evicted. Deliver any pending
+      // interrupt for that loss now, so that it cannot arrive after unlock().
       client.context().callbacks().interrupts().flush();
       throw notHeld(queue);
     }
@@ -290,6 +287,7 @@ public final class ThreadOwnership {
     if (lossReason != null) {
       observeLoss(hold);
     }
+    // No release was started if the thread still has other holds on the lease.
     if (release == null) {
       // Validity is computed from the clock, so it may have run out before the timer marks the
       // lease as lost.

@@ -29,7 +29,7 @@ final class BatchAcquisition {
   /**
    * The result of a batch.
    *
-   * @param granted the attempts before the first one that was not granted, in order
+   * @param granted the granted attempts up to the first failure, in order
    * @param failedMember the member that was not granted; null if all were
    * @param failure the cause, if that member failed; null if it was busy
    */
@@ -45,10 +45,10 @@ final class BatchAcquisition {
   private final List<PendingAcquisition> attempts = new ArrayList<>();
 
   /**
-   * Returns the longest prefix that one call can request: exclusive locks of one client and shard.
-   * It stops at a member that this client is already using, because that member may be handed off
-   * between threads without a store call. Returns only the first member if the store cannot acquire
-   * several locks in one call.
+   * Returns the leading members that one call can request: exclusive locks of one client and shard.
+   * The list ends before a member that this client is already using, because that member may be
+   * handed off between threads without a store call. Returns only the first member if the store
+   * cannot acquire several locks in one call.
    */
   static List<MemberRequest> batchablePrefix(List<MemberRequest> inOrder) {
     LeaseServices client = inOrder.get(0).member().client();
@@ -122,8 +122,8 @@ final class BatchAcquisition {
         && waiters.get(grantedCount).state() == Waiter.State.GRANTED) {
       grantedCount++;
     }
-    // The store stops at the first member that it cannot grant, so a later one is granted only
-    // after a fault, such as a call that was retried per member. Release such grants.
+    // The store stops at the first member that it cannot grant, but a later member can still be
+    // granted if the batch failed and its members were retried individually. Release such grants.
     for (int i = waiters.size() - 1; i > grantedCount; i--) {
       if (waiters.get(i).state() == Waiter.State.GRANTED) {
         rollback.add(attempts.get(i));

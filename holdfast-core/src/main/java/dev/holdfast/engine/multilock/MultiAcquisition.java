@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MultiAcquisition {
 
-  /** A member, its acquisition, and the lease time to set once all are held. */
+  /** A member, its acquisition parameters, and the lease time to set once all are held. */
   record MemberRequest(EngineLock member, AcquireSpec spec, Optional<Duration> leaseTime) {}
 
   /**
@@ -80,11 +80,9 @@ final class MultiAcquisition {
   private final List<PendingAcquisition> acquired = new ArrayList<>();
   private int startIndex;
   private int pauseCount;
-  // The number of grants at the start of the acquired list whose minimum hold time is zero or has
-  // been sent to the store.
+  // The index in the acquired list of the next grant whose minimum hold time may have to be stored.
   private int minimumHoldsStored;
-  // Whether to request the next member individually, because a batch request stopped at that
-  // member.
+  // Whether to request the next member individually, because a batch request failed to get it.
   private boolean requestNextAlone;
   // Cancels the request in progress; null between requests.
   private @Nullable Runnable withdrawAction;
@@ -242,7 +240,7 @@ final class MultiAcquisition {
       return;
     }
     if (isCancelled()) {
-      // The cancellation arrived before the attempt started, so it could not withdraw the request.
+      // A cancellation that arrived before start() had no request to withdraw, so withdraw it now.
       attempt.withdraw();
     }
   }

@@ -104,7 +104,7 @@ final class MultiLease implements Lease {
 
   @Override
   public boolean closeAfter(Duration time) {
-    // No short circuit: all members must get the deadline.
+    // Not allMatch, which would stop early: every member must get the deadline.
     return leases.stream().filter(lease -> lease.closeAfter(time)).count() == leases.size();
   }
 

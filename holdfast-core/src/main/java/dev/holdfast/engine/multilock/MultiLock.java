@@ -276,7 +276,8 @@ public final class MultiLock extends AbstractLock {
     Optional<Duration> effectiveLeaseTime = leaseTime.or(() -> member.options().leaseTime());
     Waits.checkedMinimumHold(member.options().atLeast(), effectiveLeaseTime);
     // A lease time must not run out while other members are awaited, so it is sent with the request
-    // only if there is no such wait.
+    // only if the caller does not wait or there is just one member. Otherwise it is set once all
+    // are held.
     Optional<Duration> initialLeaseTime =
         waitNanos > NO_WAIT && members.size() > 1 ? Optional.empty() : effectiveLeaseTime;
     LockOptions options =

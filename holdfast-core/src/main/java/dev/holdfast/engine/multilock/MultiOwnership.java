@@ -21,8 +21,8 @@ final class MultiOwnership {
   private record Member(LeaseServices client, ResourceId resource, LockMode mode) {}
 
   /**
-   * Equal for multi-locks with the same members. Caches its hash code, which is needed once per
-   * member.
+   * Identifies a multi-lock by its members. Caches its hash code, because each member looks the key
+   * up in a map.
    */
   private record Key(int hash, Set<Member> members) {
     @Override
@@ -90,8 +90,8 @@ final class MultiOwnership {
   }
 
   /**
-   * Marks all losses as observed. Returns the first lost member whose loss was unexpected (not
-   * observed before, and not due to its lease time), or null.
+   * Marks all losses as observed. Returns the first member that was lost unexpectedly, or null. A
+   * loss is expected if the thread has observed it before or the lease time has run out.
    */
   private static @Nullable MemberHold observeLosses(List<MemberHold> holds) {
     MemberHold unobservedLoss = null;
@@ -105,6 +105,7 @@ final class MultiOwnership {
     return unobservedLoss;
   }
 
+  /** When a member is first found lost, undoes this multi-lock's holds on the other members. */
   private void releaseRemainingMembers(List<MemberHold> holds) {
     boolean firstReport = false;
     for (MemberHold memberHold : holds) {
@@ -129,7 +130,8 @@ final class MultiOwnership {
 
   void unlock() {
     List<MemberHold> ownHolds = holds().stream().filter(this::isLockedByThisMultiLock).toList();
-    // After a loss, the other members may be released already, or held only by an enclosing block.
+    // After a loss, unlock only the holds that this multi-lock still has. The other members may
+    // already be released, or be held only by an enclosing block.
     boolean lost =
         ownHolds.stream().anyMatch(MemberHold::lost)
             && members.stream().noneMatch(member -> member.ownership().awaitsRelease());

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param deadlineNanos when the wait ends, on the monotonic clock
  * @param owner the thread that will own the lock; null for a lease handle, which any thread may
  *     release
- * @param caller the acquiring thread, which may have passed the lease handle to another thread
- *     since
+ * @param caller the acquiring thread; it may later pass the lease handle to another thread
  * @param threadName the caller's name at the time of the call
  * @param batchPart its place in a {@link BatchRequest}; null if it is sent on its own
  */
@@ -64,10 +63,10 @@ public record AcquireSpec(
   }
 
   /**
-   * Whether this reader may share another reader's grant. A request with a lock option other than
-   * caching may not, because the store records options per request. That also excludes the members
-   * of a multi-lock, which carry a note even while their lease time is deferred. A caller that does
-   * not wait may not share either, so that it never overtakes a writer.
+   * Whether this reader may share another reader's grant. It must have no lock option except
+   * caching, because the store records options per request. The members of a multi-lock never
+   * qualify: their lease time may be set only later, but they have a note. The reader must also be
+   * willing to wait, because a non-waiting request must never overtake a writer.
    */
   boolean mayShareGrant() {
     return mayWait() && hasShareableOptions();
@@ -78,15 +77,10 @@ public record AcquireSpec(
   }
 
   Request toRequest(RequestId id, ResourceId resource, Optional<Duration> leaseTime) {
-    return new Request(
-        id,
-        resource,
-        units,
-        mayWait(),
-        options.fair(),
-        leaseTime,
-        threadName,
-        mode() == LockMode.READ && !hasShareableOptions() ? options.note() : options.storedNote());
+    // A reader that cannot share its grant never caches it, so its note must not mention caching.
+    boolean unsharedReader = mode() == LockMode.READ && !hasShareableOptions();
+    String note = unsharedReader ? options.note() : options.storedNote();
+    return new Request(id, resource, units, mayWait(), options.fair(), leaseTime, threadName, note);
   }
 
   boolean isHandleOf(Thread acquirer) {

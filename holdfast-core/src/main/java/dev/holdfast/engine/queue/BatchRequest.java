@@ -24,7 +24,7 @@ public final class BatchRequest {
   private final List<Part> parts = new ArrayList<>();
 
   private final ReentrantLock mutex = new ReentrantLock();
-  // Guarded by mutex: the parts that have neither been submitted nor left.
+  // Guarded by mutex: the number of parts that the batch is still waiting for.
   private int outstandingParts;
   // Written once, before the responses are delivered.
   private volatile int refusedIndex = -1;
@@ -113,8 +113,8 @@ public final class BatchRequest {
   }
 
   /**
-   * Queues a call ahead of new acquisitions (BACKGROUND outranks REQUEST), because its parts have
-   * already waited in the call queue.
+   * Queues a call with a higher priority than new acquisitions, because its parts have already
+   * waited in the call queue once.
    */
   private static <T> CompletionStage<T> enqueue(
       ClientSession session, Supplier<CompletionStage<T>> call) {

@@ -53,8 +53,8 @@ public final class CachedGrant {
 
   /**
    * Caches a grant, if that is allowed, after the last lease on it has been released. Each reuse
-   * counts against the {@link HandoffBudget}, which bounds how long another client waits if the
-   * store's notification about it is lost.
+   * counts against the {@link HandoffBudget}. That bounds the wait of another client even if this
+   * client misses the notification that it is waiting.
    *
    * @param handoffs how often the grant has been handed off or shared so far
    */

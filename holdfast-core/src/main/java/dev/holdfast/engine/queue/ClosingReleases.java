@@ -37,8 +37,8 @@ public final class ClosingReleases {
   public ClosingReleases(Collection<LocalQueue> queues, long nowNanos) {
     bulk = queues.size() > INDIVIDUAL_RELEASES_MAX;
     for (LocalQueue queue : queues) {
-      // claimRelease() takes over the release without the queue's mutex. A regular close touches a
-      // dozen objects per lock, which would take a second for a million locks.
+      // Fast path: claimRelease() needs no mutex. queue.close() touches a dozen objects per lock,
+      // which would take a second for a million locks.
       StoreRequest claimed = bulk ? queue.claimRelease(nowNanos) : null;
       if (claimed == null) {
         queue.close(this);
@@ -87,14 +87,16 @@ public final class ClosingReleases {
   public List<CompletableFuture<?>> closeSessions() {
     deferred.forEach(
         (session, requests) ->
-            sessionCloses.put(
-                session,
-                session.closeAndRelease(
-                    () ->
-                        requests.stream()
-                            .map(held -> new Known(held.id(), held.resource(), true))
-                            .iterator())));
+            sessionCloses.put(session, session.closeAndRelease(asHeldRequests(requests))));
     return List.copyOf(sessionCloses.values());
+  }
+
+  /** Converts the requests lazily to the form in which a store takes them. */
+  private static Iterable<Known> asHeldRequests(List<StoreRequest> requests) {
+    return () ->
+        requests.stream()
+            .map(request -> new Known(request.id(), request.resource(), /* held= */ true))
+            .iterator();
   }
 
   /**

@@ -20,7 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One lease on a store's grant, obtained directly or by local handoff.
+ * One caller's lease of a lock or of permits. It is backed by a <i>grant</i>, a request that the
+ * store has granted. One grant can back several leases, because the client can hand a lock off
+ * between its threads without a store call.
  *
  * <pre>
  * HELD --released or handed off--> RELEASED   (final)
@@ -78,9 +80,9 @@ public final class EngineLease {
   }
 
   /**
-   * Creates a lease for a granted request. A lease time counts from the earliest moment at which
-   * the store could have received it. If the request was queued, the lease time is sent to the
-   * store now.
+   * Creates a lease for a granted request. If the store granted it immediately, a lease time counts
+   * from when the request was first sent. Otherwise the lease time is sent to the store now, and
+   * counts from now.
    */
   static EngineLease create(
       StoreRequest request, AcquireSpec spec, int handoffs, long nowNanos, Effects effects) {
@@ -245,8 +247,8 @@ public final class EngineLease {
   }
 
   /**
-   * Disables local handoff, because the request is exposed to the application or has a minimum hold
-   * time. Called under the queue's mutex.
+   * Disables local handoff, because the application has obtained the request's ID, or the request
+   * has a minimum hold time. Called under the queue's mutex.
    */
   void disableHandoff() {
     handoffDisabled = true;

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The exclusive holder and waiters of one lock within one client. Decides which waiter gets the
  * lease next: by local handoff, which passes the store's grant on without a store call, or through
- * a store request. <i>Coalesced</i> waiters share one store request, the pending request; the
- * others each have a <i>dedicated</i> request. Guarded by the queue's mutex.
+ * a store request. <i>Coalesced</i> waiters share one store request; the others each have a
+ * <i>dedicated</i> request. Guarded by the queue's mutex.
  */
 final class ExclusiveState extends ModeState {
 
@@ -29,15 +29,15 @@ final class ExclusiveState extends ModeState {
   }
 
   /**
-   * The current lease, if there are no waiters, thread holds or pending request; otherwise null.
+   * The current lease, if there are no waiters, thread holds or coalesced request; otherwise null.
    */
   @Nullable EngineLease soleLease() {
     return super.idle() && waiters.coalescedRequest() == null ? current : null;
   }
 
   /**
-   * Clears {@link LocalQueue#handingOff}, and returns whether there is no waiter yet but another
-   * handoff would be allowed. Only then does the caller gain by yielding the CPU.
+   * Whether yielding the CPU could enable another local handoff: one is still allowed, but the
+   * previous holder has not queued again yet. Also clears {@link LocalQueue#handingOff}.
    */
   boolean shouldYieldToPreviousHolder() {
     queue.handingOff = false;
@@ -71,7 +71,7 @@ final class ExclusiveState extends ModeState {
 
   /**
    * Whether the lock is known to be busy: this client holds it exclusively, or has waiters for it.
-   * Waiters do not count while their request has no response yet or the store is unreachable.
+   * Waiters are ignored if their request is still unanswered or the store is unreachable.
    */
   boolean busy() {
     EngineLease lease = current;
@@ -85,8 +85,8 @@ final class ExclusiveState extends ModeState {
   }
 
   /**
-   * Limits local handoffs, because a local waiter with a dedicated request must be treated like a
-   * waiter of another client.
+   * Limits local handoffs when a local waiter has a dedicated request. That waiter queues in the
+   * store, so unlimited handoffs would starve it like a waiter of another client.
    */
   void markContended() {
     EngineLease lease = current;
@@ -99,7 +99,8 @@ final class ExclusiveState extends ModeState {
   void serveWaiters(Effects effects) {
     Waiter head = waiters.head();
     EngineLease lease = current;
-    // Wait for a likely handoff. If it does not happen, the release sends the next request.
+    // Send no request while the current holder is likely to hand the lock off locally. If it does
+    // not, its release calls this method again.
     boolean handoffLikely = lease != null && lease.isOpen() && lease.allowsHandoff();
     if (head != null
         && waiters.coalescedRequest() == null

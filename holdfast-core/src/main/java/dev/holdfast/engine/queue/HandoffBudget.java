@@ -34,8 +34,8 @@ final class HandoffBudget {
     sequence = grant.sequence();
     sinceNanos = nowNanos;
     contended = false;
-    // The store's notification that another client waits can arrive before the grant. It is not
-    // repeated until that client polls, so keep it.
+    // A notification about a waiting client can arrive before the grant, and is not repeated until
+    // that client polls. So waiterReported is not reset here.
     if (grant.othersWait() || waiterReported) {
       onWaiterReported(nowNanos);
     }

@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  * One client's state for one lock or semaphore: its local waiters, its holders and its store
  * requests.
  *
- * <p>Callers queue here in FIFO order and share one store request, the <i>pending</i> request, so a
- * thousand waiting threads are one waiter in the store. On release, the lease is handed off to the
- * next local waiter without a store call while {@link HandoffBudget} allows it. Otherwise it is
- * released in the store, and a new pending request joins the tail of the store's queue. Fair
+ * <p>Callers queue here in FIFO order and share one store request, the <i>coalesced</i> request, so
+ * a thousand waiting threads are one waiter in the store. On release, the lease is handed off to
+ * the next local waiter without a store call while {@link HandoffBudget} allows it. Otherwise it is
+ * released in the store, and a new coalesced request joins the tail of the store's queue. Fair
  * callers and callers that do not wait have dedicated requests. Readers and permit holders go
  * through {@link SharedState}.
  *
@@ -49,9 +49,9 @@ public final class LocalQueue {
   private final ResourceId resource;
 
   private final ReentrantLock mutex;
-  // Guarded by mutex. If a held lock has no state other than its lease, which is common, the
-  // LockState is dropped to save memory. A reference to it must therefore not be used after the
-  // mutex is released.
+  // Guarded by mutex. A held lock often has no state other than its lease. To save memory, the
+  // LockState is then replaced by soleLease and rebuilt on demand. Never use a reference to a
+  // LockState after releasing the mutex.
   private @Nullable LockState lockState;
   private @Nullable EngineLease soleLease;
   // Guarded by mutex: the number of requests that may exist in the store.
@@ -61,8 +61,8 @@ public final class LocalQueue {
   // Guarded by mutex.
   private boolean retired;
 
-  // The request whose release a closing client may take over: see claimRelease(). Written
-  // atomically: a transition sets it, and the next transition or claimRelease() clears it.
+  // The held request, if a closing client may release it without the mutex: see claimRelease().
+  // Written atomically: a transition sets it, and the next transition or claimRelease() clears it.
   private volatile @Nullable StoreRequest claimableRelease;
   // Guarded by mutex: whether the last transition set claimableRelease.
   private boolean releaseClaimOffered;
@@ -171,6 +171,7 @@ public final class LocalQueue {
     return result;
   }
 
+  /** Enables {@link #claimRelease} if the only state is one uncontended exclusive lease. */
   private void offerReleaseClaim() {
     EngineLease lease = lockState().exclusive().current();
     if (lease != null
@@ -184,9 +185,9 @@ public final class LocalQueue {
   }
 
   /**
-   * Lets a closing client take over the release of a valid, uncontended exclusive lease without
-   * acquiring the mutex. Returns the lease's request, or null if there is no such lease. The lease
-   * ends with its session or before the next transition, whichever comes first.
+   * The lock-free fast path of a closing client: makes the caller responsible for releasing a
+   * valid, uncontended exclusive lease. Returns the lease's request, or null if there is no such
+   * lease. The lease ends with its session or before the next transition, whichever comes first.
    */
   @Nullable StoreRequest claimRelease(long nowNanos) {
     StoreRequest request = claimableRelease;
@@ -268,8 +269,8 @@ public final class LocalQueue {
   }
 
   /**
-   * As {@link #hold}, or else the lost hold that {@link #supersede} set aside and the thread has
-   * not unlocked.
+   * As {@link #hold}, or else a {@linkplain #supersede superseded} hold that the thread has not
+   * unlocked yet.
    */
   public @Nullable ThreadHold holdToUnlock(Thread thread, LockMode mode) {
     return read(() ->
@@ -278,8 +279,8 @@ public final class LocalQueue {
   }
 
   /**
-   * Sets the thread holds of an ended lease aside, so that their thread can lock again while its
-   * outstanding unlocks still report the loss.
+   * Marks the thread holds of an ended lease as superseded. The thread can then lock again, and its
+   * remaining unlocks of the old lease still report the loss.
    */
   public void supersede(EngineLease lease) {
     expire(lease);
@@ -345,8 +346,8 @@ public final class LocalQueue {
   }
 
   /**
-   * The lease of a handle that the calling thread acquired earlier and that would block its new
-   * acquisition; null if none.
+   * Returns the calling thread's own open handle if that would block this acquisition; otherwise
+   * null.
    */
   public @Nullable EngineLease blockingHandle(AcquireSpec spec) {
     return read(() -> lockState().blockingHandle(spec));
@@ -482,8 +483,8 @@ public final class LocalQueue {
   }
 
   /**
-   * Fails the waiters that may not keep waiting during a shutdown: those for which the predicate is
-   * false. The predicate runs under the mutex.
+   * Fails the waiters that do not match the predicate, because the client is shutting down. The
+   * predicate runs under the mutex.
    */
   public void rejectWaitersUnless(Predicate<AcquireSpec> admitted) {
     transition(effects -> lockState().rejectWaitersUnless(admitted, effects));
@@ -503,8 +504,8 @@ public final class LocalQueue {
   /**
    * Sends the releases that were delayed for a minimum hold time.
    *
-   * @return the releases that need an open session: the delayed releases, and those that must first
-   *     remove a minimum hold
+   * @return the releases that must complete before the session closes: the delayed ones, and those
+   *     that first remove a minimum hold
    */
   public List<CompletableFuture<ReleaseOutcome>> flushMinimumHolds() {
     return transitionAndGet(

@@ -54,7 +54,7 @@ public record LockOptions(
 
   /**
    * The note to send to the store. The store is not notified when a grant is cached or reused, so
-   * the note of a cacheable lock always says that its holder may be idle.
+   * the note of a cacheable lock always says "in use, or cached".
    */
   String storedNote() {
     if (!isCacheable()) {

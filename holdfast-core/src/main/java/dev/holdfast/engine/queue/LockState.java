@@ -25,10 +25,7 @@ final class LockState {
   // Null unless a grant is cached. Then there is no lease and no waiter.
   private @Nullable CachedGrant cachedGrant;
 
-  /**
-   * Starts empty, or with the exclusive lease that {@link #soleLease} returned before the previous
-   * state was dropped to save memory.
-   */
+  /** Creates an empty state, or rebuilds a dropped one from its {@link #soleLease}. */
   LockState(LocalQueue queue, @Nullable EngineLease soleLease) {
     this.queue = queue;
     this.exclusive = new ExclusiveState(queue, this, soleLease);
@@ -155,8 +152,8 @@ final class LockState {
   }
 
   /**
-   * Sets the holds of a lost lease aside, so that their thread can lock again while its outstanding
-   * unlocks still report the loss.
+   * Marks the holds of a lost lease as superseded. The thread can then lock again, and its
+   * remaining unlocks of the old lease still report the loss.
    */
   void supersede(EngineLease lease, Effects effects) {
     for (ThreadHold hold : holdsOf(lease)) {
@@ -216,8 +213,8 @@ final class LockState {
   }
 
   /**
-   * The lease of a handle that the calling thread acquired earlier and that would block its new
-   * acquisition; null if none.
+   * Returns the calling thread's own open handle if that would block this acquisition; otherwise
+   * null.
    */
   @Nullable EngineLease blockingHandle(AcquireSpec spec) {
     EngineLease lease = exclusive.current();
@@ -228,8 +225,8 @@ final class LockState {
   }
 
   /**
-   * Fails the waiters that may not keep waiting during a shutdown: those for which the predicate is
-   * false. Also releases a cached grant.
+   * Fails the waiters that do not match the predicate, because the client is shutting down. Also
+   * releases a cached grant.
    */
   void rejectWaitersUnless(Predicate<AcquireSpec> admitted, Effects effects) {
     releaseCachedGrant(effects);

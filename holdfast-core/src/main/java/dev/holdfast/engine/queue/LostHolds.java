@@ -9,10 +9,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the number of {@link ThreadHold}s that are kept only so that a later unlock can report its
- * outcome: holds whose lease was lost, and holds whose release the store has not confirmed. That
- * unlock may never come: a thread that locks many names with a lease time and never unlocks would
- * otherwise fill the heap.
+ * Limits the number of ended {@link ThreadHold}s in memory. A hold is kept after its lease is lost,
+ * or while its release is unconfirmed, so that a later unlock can report the outcome. That unlock
+ * may never come. Without a limit, a thread could fill the heap by locking many names with a lease
+ * time and never unlocking.
  *
  * <p>Nothing is evicted up to {@link #KEPT_MAX} holds. Beyond that, the holds of terminated threads
  * are evicted, since they can never be unlocked. A thread that exceeds {@link #KEPT_PER_THREAD}

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The minimum hold time of one request: how long the lock stays held even if it is released
- * earlier. It is provisional until the acquisition succeeds; a release before then first removes it
- * from the store. If the store cannot enforce it, the client delays the release instead.
+ * earlier. It is provisional until the acquisition succeeds and {@linkplain #commit commits} it. If
+ * the request is released before that, the minimum is removed from the store first. If the store
+ * cannot enforce it, the client delays the release instead.
  *
  * <p>Guarded by the queue's mutex. Calls to the store are chained, so they cannot overtake each
  * other.

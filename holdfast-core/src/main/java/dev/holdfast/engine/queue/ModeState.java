@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 /**
  * The waiters and thread holds of one {@link LocalQueue} in one mode, with the transitions that
  * {@link ExclusiveState} and {@link SharedState} have in common: ending waits and ending leases.
- * <i>Coalesced</i> waiters share one store request, the pending request; the others each have a
- * <i>dedicated</i> request.
+ * <i>Coalesced</i> waiters share one store request; the others each have a <i>dedicated</i>
+ * request.
  *
  * <p>Guarded by the queue's mutex: every method is called under it, and defers external calls to
  * the {@link Effects}.
@@ -40,7 +40,10 @@ abstract class ModeState {
   /** Grants, queues or refuses a new waiter. */
   abstract void admit(Waiter waiter, Effects effects);
 
-  /** Gives a waiter a lease on a {@link CachedGrant}, with that number of handoffs in its token. */
+  /**
+   * Gives a waiter a lease on a {@link CachedGrant}. {@code handoffs} becomes part of the lease's
+   * fencing token.
+   */
   abstract void reuseGrant(Waiter waiter, StoreRequest request, int handoffs, Effects effects);
 
   /** Sends a request that serves only this waiter. */
@@ -53,7 +56,7 @@ abstract class ModeState {
     request.advance(effects);
   }
 
-  /** Sends the pending request, which serves all waiters without a dedicated one. */
+  /** Sends the coalesced request, which serves all waiters without a dedicated one. */
   final void sendCoalescedRequest(Waiter head, Effects effects) {
     StoreRequest request = newRequest(head);
     waiters.setCoalescedRequest(request);
@@ -62,8 +65,8 @@ abstract class ModeState {
 
   private StoreRequest newRequest(Waiter waiter) {
     queue.onRequestStarted();
-    return new StoreRequest(
-        queue, this != lockState.exclusive(), waiter.spec(), waiter.leaseTimeDeferred());
+    boolean shared = this != lockState.exclusive();
+    return new StoreRequest(queue, shared, waiter.spec(), waiter.leaseTimeDeferred());
   }
 
   /** Serves the remaining waiters, after the request or lease that they waited for has ended. */
@@ -287,9 +290,8 @@ abstract class ModeState {
   }
 
   /**
-   * Fails the waiters that have no timeout, once an outage has lasted too long. Also called
-   * periodically while disconnected, because no call is sent then whose failure would trigger this
-   * check.
+   * Fails the waiters that have no timeout, once an outage has lasted too long. Called after a
+   * failed call, and also periodically while disconnected, because no calls are sent then.
    */
   final void onStillDisconnected(StoreRequest request, Effects effects) {
     if (!queue.outage().limitExceeded(queue.client().nanos())) {
@@ -325,10 +327,7 @@ abstract class ModeState {
 
   // ---- shutdown -------------------------------------------------------------------------------
 
-  /**
-   * Fails the waiters that may not keep waiting during a shutdown: those for which the predicate is
-   * false.
-   */
+  /** Fails the waiters that do not match the predicate, because the client is shutting down. */
   final void rejectWaitersUnless(Predicate<AcquireSpec> admitted, Effects effects) {
     for (Waiter waiter : waiters.all()) {
       if (!admitted.test(waiter.spec())) {

@@ -6,9 +6,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * For one thread and one lock, the part of the hold count that each multi-lock has contributed. A
- * multi-lock is identified by a key, which is equal for multi-locks over the same locks. Confined
- * to the owning thread.
+ * Counts how many of a thread's holds on one lock were taken through each multi-lock. Multi-locks
+ * over the same set of locks have equal keys. Confined to the owning thread.
  */
 public final class MultiLockCounts {
 
@@ -31,8 +30,8 @@ public final class MultiLockCounts {
   }
 
   /**
-   * Records that the thread has lost this lock. Returns true only on the first call for a
-   * multi-lock that has locked it.
+   * Records that the thread has lost this lock. Returns true if the multi-lock has a hold on this
+   * lock and the loss was not recorded before.
    */
   public boolean reportLoss(Object multiLockKey) {
     return count(multiLockKey) > 0 && lossReported.add(multiLockKey);

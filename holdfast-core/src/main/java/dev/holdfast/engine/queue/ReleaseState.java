@@ -14,9 +14,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The releases of one store request, and the callers that await them. A partial release returns
- * only some units (some permits, or a writer's exclusivity on a downgrade). Futures complete on a
- * store or timer thread. Mutable fields are guarded by the queue's mutex.
+ * The release-related state of one store request: its full and partial releases, and whatever can
+ * delay or force its release (a minimum hold time, caching, a revocation). A partial release
+ * returns some permits, or downgrades a write lock to a read lock. Futures complete on a store or
+ * timer thread. Mutable fields are guarded by the queue's mutex.
  */
 final class ReleaseState {
 

@@ -12,9 +12,9 @@ import java.util.Optional;
 
 /**
  * Registers a {@link StoreRequest} with its session as a {@link SessionMember}, and handles the
- * session's events under the queue's mutex. Events that are broadcast to all of the session's
- * requests first check the request's state without the mutex, so that they cost only one volatile
- * read per held lock.
+ * session's events under the queue's mutex. Some events are broadcast to all of the session's
+ * requests. Their handlers first check the request's state without the mutex, so that they cost
+ * only one volatile read per held lock.
  */
 record RequestMember(StoreRequest request) implements SessionMember {
 
@@ -75,7 +75,8 @@ record RequestMember(StoreRequest request) implements SessionMember {
   public void onReconnected(Phase phase, boolean processChanged) {
     RequestState state = request.state();
     boolean resend = state.isWaiting() || state == RequestState.SHRINKING;
-    if (phase == Phase.RELEASES ? state == RequestState.RELEASING : resend) {
+    boolean retryInThisPhase = phase == Phase.RELEASES ? state == RequestState.RELEASING : resend;
+    if (retryInThisPhase) {
       queue()
           .transition(
               effects -> {
@@ -99,6 +100,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
   @Override
   public void onConfirmed() {
     RequestState state = request.state();
+    // Some stores expire a lock's record unless it is refreshed. Do so after a quarter of its TTL.
     long ageNanos = queue().context().time().nanos() - request.recordRefreshedNanos();
     boolean refreshDue =
         (state == RequestState.GRANTED || state == RequestState.QUEUED)
@@ -137,6 +139,7 @@ record RequestMember(StoreRequest request) implements SessionMember {
     return queue().read(this::snapshot);
   }
 
+  /** Describes the request for the store to verify; empty if it is unsent or has ended. */
   private Optional<Known> snapshot() {
     RequestState state = request.state();
     return state.isActive() && request.sent()

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Overlapping readers share one grant from the store within the limits of {@link HandoffBudget},
  * but only while no writer is known to wait. Each has its own lease and token, and the last one
- * releases the grant. Readers that arrive while a request is pending are <i>coalesced</i>: they
+ * releases the grant. Readers that arrive while a request is in flight are <i>coalesced</i>: they
  * await its response. If they cannot share the grant, each sends its own <i>dedicated</i> request,
  * as permit holders always do.
  *
@@ -70,8 +70,9 @@ final class SharedState extends ModeState {
   }
 
   /**
-   * Whether later readers may join this reader's grant. Only such a grant can be cached, so this
-   * includes a cacheable reader that does not wait, although that reader never joins another grant.
+   * Whether later readers may join this reader's grant. A non-waiting reader normally neither joins
+   * a grant nor offers its own. It does offer a cacheable grant, because only a joinable grant can
+   * be cached.
    */
   private boolean mayOfferGrant(AcquireSpec spec) {
     return (spec.mayShareGrant() || (spec.options().isCacheable() && spec.hasShareableOptions()))
@@ -115,7 +116,7 @@ final class SharedState extends ModeState {
     splitCoalescedRequest(effects);
   }
 
-  /** Gives the readers of the pending request one request each, in their order of arrival. */
+  /** Gives each coalesced reader a dedicated request, in their order of arrival. */
   private void splitCoalescedRequest(Effects effects) {
     if (waiters.dedicateCoalescedRequestToHead()) {
       serveWaiters(effects);

@@ -147,6 +147,7 @@ final class StoreRequest extends RequestDriver {
   /** The shorter of the session's and the record's validity. Needs no mutex. */
   long remainingNanos(long nowNanos) {
     long recordTtlNanos = queue.client().recordTtlNanos();
+    // The record's validity has a safety margin of 2%.
     long recordRemainingNanos =
         recordRefreshedNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
     return Math.min(session().remainingNanos(nowNanos), recordRemainingNanos);
@@ -222,7 +223,7 @@ final class StoreRequest extends RequestDriver {
         int remainingUnits = units;
         send(
             Call.SHRINK,
-            true,
+            /* usesSlot= */ true,
             sentNanos -> session().store().shrink(resource(), id(), remainingUnits),
             (answer, next) -> onShrunk(answer, remainingUnits, next),
             effects);
@@ -276,7 +277,7 @@ final class StoreRequest extends RequestDriver {
     ClientSession session = session();
     send(
         call,
-        part == null,
+        /* usesSlot= */ part == null,
         sentNanos -> {
           sent = true;
           lastSentNanos = sentNanos;
@@ -296,7 +297,8 @@ final class StoreRequest extends RequestDriver {
       onSessionGone(effects);
       return;
     }
-    // The waiter may have timed out while its poll was in flight.
+    // Whether this is the response to a poll. The state is RELEASING if the waiter timed out while
+    // its poll was in flight.
     boolean polled =
         state == RequestState.QUEUED
             || (state == RequestState.RELEASING && grantedFromQueue && !everGranted);
@@ -363,7 +365,7 @@ final class StoreRequest extends RequestDriver {
       // delivers the grant.
       state = RequestState.AWAITING_RENEWAL;
       if (!session().isSuspect(nowNanos)) {
-        onSessionConfirmed(false, effects);
+        onSessionConfirmed(/* refreshDue= */ false, effects);
       }
     } else if (state.isGranted() && grant.sequence() != budget.sequence()) {
       // A second grant: the store lost the first, and others may have held the lock in between.
@@ -399,13 +401,16 @@ final class StoreRequest extends RequestDriver {
     if (state == RequestState.GRANTED && refreshDue && idle()) {
       sendRequest(Call.REFRESH, effects);
     } else if (state == RequestState.QUEUED && refreshDue) {
-      // Refresh the record: most waiters are never polled, and a later grant is valid only as long
-      // as its record.
+      // Repeat the request to refresh the record. Most waiters are never polled, and a later grant
+      // would be valid only until the record expires.
       advance(effects);
     }
   }
 
-  /** Starts the lease time in the store. Not retried: the lease's own timer enforces it too. */
+  /**
+   * Starts the lease time in the store, which the SPI calls {@code settle}. Not retried: the
+   * lease's own timer enforces it too.
+   */
   void startLeaseTime(Duration leaseTime, Effects effects) {
     StoreSession store = session().store();
     effects.add(
@@ -456,8 +461,9 @@ final class StoreRequest extends RequestDriver {
 
   /** Whether the release may be left to the end of the session. */
   boolean canDeferRelease() {
-    // Semaphores are excluded because stores do not report their waiters, who would then not be
-    // notified. A non-null releaseState indicates a minimum hold time or a downgrade.
+    // A lock with waiters must be released individually, so that they are notified. Semaphores are
+    // always excluded, because stores do not report their waiters. A non-null releaseState
+    // indicates a minimum hold time or a downgrade.
     return state == RequestState.GRANTED
         && idle()
         && leaseCount <= 1

@@ -62,7 +62,7 @@ public final class ThreadHold {
     count++;
   }
 
-  /** The part of the hold count that multi-locks contributed. Only for the owning thread. */
+  /** How many of the holds were taken through each multi-lock. Called only by the owning thread. */
   public MultiLockCounts multiLockCounts() {
     if (multiLockCounts == null) {
       multiLockCounts = new MultiLockCounts();
@@ -71,8 +71,8 @@ public final class ThreadHold {
   }
 
   /**
-   * Adds the hold count of the same thread's older lost hold, for which the thread has yet to
-   * unlock. Called by the owning thread.
+   * Adds the count of an older lost hold, which the same thread has not unlocked yet. Called by the
+   * owning thread.
    */
   void merge(ThreadHold older) {
     count = (int) Math.min(Integer.MAX_VALUE, (long) count + older.count);

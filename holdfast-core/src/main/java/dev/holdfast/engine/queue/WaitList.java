@@ -12,9 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The local waiters for one lock, and the store request that serves each. Most are
- * <i>coalesced</i>: they share one store request, the <i>pending</i> request, and are served in
- * FIFO order. Fair waiters and callers that do not wait each have a <i>dedicated</i> request.
- * Guarded by the queue's mutex.
+ * <i>coalesced</i>: they share one store request, and are served in FIFO order. Fair waiters and
+ * callers that do not wait each have a <i>dedicated</i> request. Guarded by the queue's mutex.
  */
 final class WaitList {
 
@@ -36,7 +35,7 @@ final class WaitList {
     return coalesced.size() + dedicated.size();
   }
 
-  /** Whether any waiter shares the pending request or waits for a local handoff. */
+  /** Whether any waiter shares the coalesced request or waits for a local handoff. */
   boolean anyCoalesced() {
     return coalesced.size() > 0;
   }
@@ -85,7 +84,7 @@ final class WaitList {
     coalescedRequest = request;
   }
 
-  /** Makes the pending request the first waiter's dedicated request; false if there is none. */
+  /** Makes the coalesced request the first waiter's dedicated request; false if there is none. */
   boolean dedicateCoalescedRequestToHead() {
     if (coalescedRequest == null) {
       return false;
@@ -139,7 +138,7 @@ final class WaitList {
   }
 
   /**
-   * Like {@link #waitersOf}, but for the pending request returns only the timed-out waiters,
+   * Like {@link #waitersOf}, but for the coalesced request returns only the timed-out waiters,
    * without scanning the others.
    */
   List<Waiter> timedOutOrDedicated(StoreRequest request) {

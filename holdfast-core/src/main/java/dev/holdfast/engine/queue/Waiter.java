@@ -47,8 +47,8 @@ public final class Waiter {
   // Guarded by the queue's mutex: the store request that serves only this waiter. Null if it shares
   // a request with other waiters.
   private @Nullable StoreRequest dedicatedRequest;
-  // Guarded by the queue's mutex: whether the wait has expired and only a response in flight is
-  // awaited.
+  // Guarded by the queue's mutex: whether the wait time is over. The waiter may still await the
+  // store's first response.
   private boolean timedOut;
   // Guarded by the queue's mutex: whether the lease time is sent to the store only after the grant.
   private boolean leaseTimeDeferred;
@@ -57,8 +57,7 @@ public final class Waiter {
   // Written under the queue's mutex during the wait, and read after it.
   private @Nullable CompletableFuture<?> withdrawal;
 
-  // Guarded by the queue's mutex: the client's count of pending acquisitions, while this waiter is
-  // included in it.
+  // Guarded by the queue's mutex: the backlog that counts this waiter; null once it has left.
   private @Nullable Backlog backlog;
 
   // Guarded by the queue's mutex: its neighbours in the WaiterChain.

@@ -45,7 +45,8 @@ public final class FailureDetails {
   /** Like {@link #headAsync}, but never returns a result that was read before this call. */
   public static CompletableFuture<Optional<QueueHead>> freshHeadAsync(
       SessionServices client, ResourceId resource) {
-    return readHead(client, resource, new Object());
+    Object unsharedKey = new Object();
+    return readHead(client, resource, unsharedKey);
   }
 
   /** Reads the whole queue. Blocks for at most one command timeout. */

@@ -67,7 +67,10 @@ public abstract class RequestDriver {
     RESPONDED
   }
 
-  /** The number of failures after which a request that was always refused is abandoned. */
+  /**
+   * If the store refuses every call for a request, the request is abandoned after this many
+   * failures.
+   */
   private static final int REFUSALS_MAX = 10;
 
   protected final SessionServices client;

@@ -81,6 +81,7 @@ final class PermitsUpdater {
       try {
         PermitsAnswer answer = sendOnce(change, remainingNanos);
         if (answer != null && answer.outcome() == Outcome.UNKNOWN) {
+          // The store cannot tell whether an earlier attempt was applied.
           break;
         } else if (answer != null && answer.outcome() != Outcome.GONE) {
           return answer;

@@ -11,10 +11,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The releases that no caller waits for: asynchronous ones, and those of cached grants. The
- * client's later calls about the same resource wait for them instead, and so does closing the
- * client. A release is <i>pending</i> until it completes, or until the timeout of a blocking
- * release has passed.
+ * Tracks the releases that run in the background: asynchronous releases, and releases of cached
+ * locks. Later calls for the same resource wait for them, and so does closing the client. A release
+ * is <i>pending</i> until it completes, or until the timeout of a blocking release has passed.
  *
  * <p>Thread-safe, and takes no engine mutex. Futures complete on a store or timer thread.
  */

@@ -24,8 +24,8 @@ final class BackgroundCleanup {
 
   private final StoreSession store;
   private final CallQueue calls;
-  // Requests that the client has finished with and whose release is in flight. Prevents concurrent
-  // releases of one request.
+  // The requests for which a cleanup release is in flight. Prevents concurrent releases of one
+  // request.
   private final Set<RequestId> releasing = ConcurrentHashMap.newKeySet();
 
   BackgroundCleanup(StoreSession store, CallQueue calls) {
@@ -89,7 +89,7 @@ final class BackgroundCleanup {
     return closeAfterReleases(store::close);
   }
 
-  /** Like {@link #close}, and also frees the given locks, which the session still holds. */
+  /** Like {@link #close}, and also releases the given requests, which still hold their locks. */
   CompletableFuture<Boolean> closeAndRelease(Iterable<Known> unreleased) {
     return closeAfterReleases(() -> store.closeHolding(unreleased));
   }

@@ -9,8 +9,8 @@ import java.util.concurrent.Executor;
  * @param releases completes the futures of releases; separate because a callback that runs in
  *     {@code results} may wait for a release
  * @param events runs loss callbacks and listeners
- * @param interrupts interrupts the owners of lost locks, and also fetches credentials; used even if
- *     the application supplies an executor
+ * @param interrupts interrupts the threads that have lost a lock, and also fetches credentials;
+ *     used even if the application supplies an executor
  * @param dispatch submits tasks to the application's executor, in order
  */
 public record CallbackExecutors(

@@ -41,9 +41,10 @@ import org.jspecify.annotations.Nullable;
  * at each check, so that they are correct after a pause. A lost session is never restored: the
  * {@link SessionManager} opens a new one for the next request.
  *
- * <p>Events arrive on store threads and the timer. Members are kept in a concurrent map. A member
- * that joins while the session ends is either notified or refused, because it is inserted before
- * the final state is read, and that state is set before the map is iterated.
+ * <p>Events arrive on store threads and the timer. The session's requests, called its
+ * <i>members</i>, are kept in a concurrent map. A member that joins while the session ends is
+ * always either notified or refused: {@link #join} inserts it before reading the final state, and
+ * the ending thread sets that state before iterating.
  */
 public final class ClientSession implements SessionListener {
 
@@ -227,8 +228,8 @@ public final class ClientSession implements SessionListener {
   public boolean join(SessionMember member) {
     members.add(member);
     if (finalState.get() != null) {
-      // The thread that removes the member reports that the session ended: another thread through
-      // onSessionLost, or this thread by returning false.
+      // Exactly one thread removes the member. If it is this one, refuse the member. Otherwise the
+      // other thread calls its onSessionLost, so it counts as joined.
       return members.remove(member.id()) == null;
     }
     return true;
@@ -305,7 +306,10 @@ public final class ClientSession implements SessionListener {
     return cleanup.closeAndRelease(unreleased);
   }
 
-  /** Ends the requests that remain after closing. Their responses no longer matter. */
+  /**
+   * Ends the requests that remain after closing, as if the store had reported the session gone.
+   * Their responses no longer matter.
+   */
   public void endRequests() {
     members.notifyLost(LossReason.STORE_SAID);
   }
@@ -386,7 +390,10 @@ public final class ClientSession implements SessionListener {
     members.notifyMember(id, SessionMember::onContended);
   }
 
-  /** Polls the queued request, because only the response decides whether it is refused. */
+  /**
+   * The store asks for a queued request to be repeated. Despite the event's name, only the response
+   * tells whether the request is refused.
+   */
   @Override
   public void onRefused(RequestId id) {
     members.notifyMember(id, SessionMember::poll);
@@ -423,6 +430,7 @@ public final class ClientSession implements SessionListener {
     }
   }
 
+  /** The requests that this client holds or waits for, for the store to verify. */
   @Override
   public List<Known> known() {
     return members.trackedRequests();

@@ -45,6 +45,7 @@ final class EarlyEvents extends AbstractSessionListener {
     deliverWhenOpen(SessionListener::onDetached);
   }
 
+  /** The requests that the client holds or waits for; none until the session exists. */
   @Override
   public List<Known> known() {
     SessionListener session = target.getNow(null);

@@ -6,12 +6,13 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Interrupts the owners of lost locks from a pool thread. {@link Thread#interrupt} can block: it
- * closes the channel that its target is reading, and subclasses can override it.
+ * Interrupts threads that have lost a lock. This runs on a pool thread, because {@link
+ * Thread#interrupt} can block: it closes the channel that its target is reading, and subclasses can
+ * override it.
  *
- * <p>An owner calls {@link #flush} whenever it unlocks or observes a loss, so that no interrupt
- * arrives afterwards. Mutable fields are guarded by the mutex. No other lock is acquired while the
- * mutex is held.
+ * <p>The lock's owner calls {@link #flush} whenever it unlocks or observes a loss, so that no
+ * interrupt arrives afterwards. Mutable fields are guarded by the mutex. No other lock is acquired
+ * while the mutex is held.
  */
 public final class Interrupts {
 
@@ -35,9 +36,9 @@ public final class Interrupts {
   }
 
   /**
-   * Records that a thread must be interrupted. Called under the queue mutex that the thread also
-   * acquires to unlock, so its {@link #flush} cannot miss the request. Requests for one thread are
-   * merged, so they occupy at most one pool thread.
+   * Records that a thread must be interrupted. Called under the lock's queue mutex. The thread
+   * needs the same mutex to unlock, so its {@link #flush} cannot miss the request. Requests for one
+   * thread are merged, so they occupy at most one pool thread.
    *
    * @return an action that starts the delivery; to be run after that mutex is released
    */

@@ -13,10 +13,10 @@ import java.util.concurrent.locks.ReentrantLock;
  * undetected. Validity is not stored but computed at each check, so the first check after any pause
  * is correct.
  *
- * <p>The monotonic clock stops while a machine is suspended. If, since the last confirmation, the
- * wall clock has advanced more than {@link #suspendThresholdNanos} further than the monotonic
- * clock, the session is suspect until the next confirmation. A forward step of the wall clock has
- * the same effect, which is harmless.
+ * <p>The monotonic clock stops while a machine is suspended. The wall clock does not. If it gains
+ * more than {@link #suspendThresholdNanos} on the monotonic clock, the session is suspect until the
+ * next renewal is confirmed. A forward step of the wall clock has the same effect, which is
+ * harmless.
  *
  * <p>Thread-safe: the state is one immutable confirmation in a volatile field.
  */

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Duplicate or late renewals can only extend the session, so a slow attempt is never awaited.
- * The first attempt of a period also verifies some held locks. Retries do not, so that only the
- * session itself can make them fail.
+ * The first attempt of a period also verifies some held locks. Retries skip that check, so that a
+ * problem with one lock cannot make them fail.
  *
  * <p>Runs on the timer and on store threads. The mutex is held briefly, and never while calling
  * out.
@@ -165,9 +165,9 @@ final class SessionRenewer {
     } else if (renewed) {
       timer.schedule(this::attempt, periodNanos - tookNanos);
       long validFromNanos = session.renewedFrom(sent.nanos());
-      // The store may count the renewal from a time before it was sent. Derive that wall-clock time
-      // from an earlier reading: counting back from the send time would hide a system suspend in
-      // between from LeaseClock.
+      // The store may count the TTL from a time before the renewal was sent. To get the wall-clock
+      // value of that time, count forward from an earlier reading. Counting back from the send time
+      // would skip over any system suspend in between, and LeaseClock would not detect it.
       ClockReading base = lastReadingUpTo(validFromNanos, sent);
       listener.onRenewed(
           validFromNanos, base.wallMillis() + (validFromNanos - base.nanos()) / 1_000_000);

@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  * can be lost and the store detects a dead holder only at the next request. To poll is to repeat a
  * waiter's request.
  *
- * <p>The cost does not grow with the number of waiters. Each poll of a queue repeats the oldest
- * request, which is normally the next to be granted, and the one other request that was polled or
- * added least recently. The store's order can differ, after a retry or if the store has enqueued a
- * request again, and its responses do not always reveal that. Each of a queue's n waiters is then
- * still reached within n - 1 polls, however many are added later.
+ * <p>The cost does not grow with the number of waiters. Each poll of a queue repeats at most two
+ * requests: the oldest, which is normally granted next, and one of the others in round-robin order.
+ * The second is needed because a retry or a requeue can change the order in the store without the
+ * client noticing. Each of n waiters is thus polled within n - 1 polls, however many are added
+ * later.
  *
  * <p>A queue is polled when its first holder could expire, or after a third of the TTL minus up to
  * 20% jitter. Queues that are due within a thirtieth of the TTL of each other are polled together,

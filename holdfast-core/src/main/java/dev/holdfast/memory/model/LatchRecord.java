@@ -23,6 +23,11 @@ final class LatchRecord {
 
   final ResourceId resource;
   final long round;
+
+  /**
+   * The first round since the latch was created. All rounds since then are known to have ended,
+   * except possibly this one.
+   */
   final long earliestKnownRound;
 
   /** The request that began the round. */

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The latches of a {@link LockSpace}, and their operations. A <i>round</i> of a latch runs from
  * setting its count until the count reaches zero. A request that names a round other than the
- * current one changes nothing; its response is {@link Other}. Called only for live sessions.
+ * current one changes nothing; its response is {@link Other}, which reports the mismatch. Called
+ * only for live sessions.
  */
 final class LatchTable {
 

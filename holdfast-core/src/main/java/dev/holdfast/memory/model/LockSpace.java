@@ -45,9 +45,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe. A command executes atomically at the given {@link Moment}, and time never
  * runs backwards. All commands except {@link #open} and {@link #close} are idempotent.
  *
- * <p>The model has no clock or timer. Any command removes expired sessions, but their locks are
- * handed off only by a command on that lock, usually a waiter's poll. Unlike a shared server, the
- * model does not limit the work of one command.
+ * <p>The model has no clock or timer. Any command removes expired sessions. A lock that such a
+ * session held passes to the next waiter only at the next command on that lock, usually a waiter's
+ * poll. Unlike a shared server, the model does not limit the work of one command.
  */
 public final class LockSpace {
 
@@ -84,8 +84,8 @@ public final class LockSpace {
   }
 
   /**
-   * Returns the ids of the requests that the client believes are granted, but that hold nothing
-   * here.
+   * Takes the requests that the client believes are granted, and returns the ids of those that are
+   * not.
    */
   public Set<RequestId> findMissing(Moment now, List<Known> held) {
     sessions.expire(now);
@@ -126,6 +126,7 @@ public final class LockSpace {
       List<Request> requests,
       boolean allOrNone) {
     List<RequestAnswer> answers = new ArrayList<>();
+    // Dry run: if one request would fail, refuse it and all before it.
     if (allOrNone) {
       for (Request request : requests) {
         answers.add(new RequestAnswer.Refused());
@@ -247,7 +248,10 @@ public final class LockSpace {
     return semaphore == null ? Optional.empty() : semaphore.asPermits(now);
   }
 
-  /** Notifies the holder's client of a revocation. Waiters are granted once it has released. */
+  /**
+   * Records a revocation and notifies the holder's client. Waiters are granted once it has
+   * released. {@code by} identifies who revoked the lease.
+   */
   public RevokeAnswer revoke(
       Moment now, ResourceId resource, long sequence, OptionalLong token, boolean force, Party by) {
     sessions.expire(now);
@@ -293,8 +297,7 @@ public final class LockSpace {
     List<LockView> found =
         Stream.concat(locks.resources().stream(), latches.openLatches().stream())
             .filter(resource -> pattern.matches(resource.name()))
-            .filter(
-                resource -> sortKey(resource.kind().shown(), resource.name()).compareTo(after) > 0)
+            .filter(resource -> sortKey(resource).compareTo(after) > 0)
             .map(resource -> inspect(now, resource))
             .filter(LockView::inUse)
             .sorted(Comparator.comparing(LockSpace::sortKey))
@@ -305,6 +308,11 @@ public final class LockSpace {
         found.size() < PAGE_SIZE
             ? Optional.empty()
             : Optional.of(sortKey(found.get(PAGE_SIZE - 1))));
+  }
+
+  private static String sortKey(ResourceId resource) {
+    LockKind kind = resource.kind().shown();
+    return sortKey(kind, resource.name());
   }
 
   private static String sortKey(LockView view) {

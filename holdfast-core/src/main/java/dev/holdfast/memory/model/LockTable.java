@@ -34,6 +34,7 @@ final class LockTable {
   private final Map<ResourceId, LockRecord> locks = new HashMap<>();
   // Locks that stay held only because of a minimum hold, after their holder released or expired.
   private final Set<ResourceId> heldOnlyForMinimumHold = new HashSet<>();
+  // The size of that set at which its expired entries are removed.
   private int sweepAtSize;
 
   LockTable(SessionNotifier notifier, GrantPolicy policy) {
@@ -237,6 +238,10 @@ final class LockTable {
     return permits.change(now, change);
   }
 
+  /**
+   * Removes the holder's minimum hold and, if its lease is still valid, records a revocation.
+   * {@code by} identifies who revoked it.
+   */
   RevokeAnswer revoke(
       Moment now, ResourceId resource, long sequence, OptionalLong token, boolean force, Party by) {
     LockRecord lock = locks.get(resource);

@@ -110,6 +110,7 @@ final class RequestRecord {
     return new Waiter(party(), Optional.of(since), request.id().value(), units);
   }
 
+  /** The requester's identity, for display. */
   private Party party() {
     return session.clientInfo.toParty(request.thread(), request.note());
   }

@@ -18,10 +18,10 @@ import java.util.Set;
  * two processes could then lock different files.
  *
  * <p>This class may be loaded more than once in a JVM, for example by several web applications. The
- * copies share no static fields but do share interned strings, so the monitor of an interned string
- * is held while the lock file is open. Waiting for that monitor is not interruptible, but only
- * threads from different class loaders contend for it. Threads of the same class loader first wait,
- * interruptibly, on {@code LOCKED_FILES}.
+ * copies share no static fields but do share interned strings, so they exclude each other by
+ * synchronizing on an interned string while the lock file is open. Waiting for that monitor is not
+ * interruptible, but only threads from different class loaders contend for it. Threads of the same
+ * class loader first wait, interruptibly, on {@code LOCKED_FILES}.
  */
 final class ExclusiveAccess {
 

@@ -16,8 +16,9 @@ import java.util.OptionalLong;
  * resource} name, its highest accepted {@code token}, and {@code checks}, a modification counter.
  *
  * <p>Every statement that accepts a token increments {@code checks}, so that it modifies the row
- * even if the token is unchanged. At REPEATABLE READ and above, a transaction that waited for
- * another one may detect that its snapshot is stale only if the row was modified.
+ * even if the token is unchanged. This matters at REPEATABLE READ and above: when a transaction has
+ * waited for another one's row lock, the database may report its snapshot as stale only if the row
+ * was modified.
  */
 enum Dialect {
 
@@ -56,7 +57,7 @@ enum Dialect {
                   + row.table()
                   + " (resource, token, checks) VALUES (?, ?, 1) ON DUPLICATE KEY UPDATE"
                   + " checks = checks + (token <= ?), token = GREATEST(token, ?)",
-              3);
+              /* tokenParameterCount= */ 3);
       return updateCount == 2 ? row.token() : row.read().orElseThrow(Dialect::rowNotVisibleError);
     }
   },
@@ -70,7 +71,7 @@ enum Dialect {
     long raiseToken(GuardRow row) throws SQLException {
       String update = " SET token = ?2, checks = checks + 1 WHERE resource = ?1 AND token <= ?2";
       for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-        if (row.execute("UPDATE " + row.table() + update, 1) == 1) {
+        if (row.execute("UPDATE " + row.table() + update, /* tokenParameterCount= */ 1) == 1) {
           return row.token();
         }
         OptionalLong stored = row.read();
@@ -118,8 +119,8 @@ enum Dialect {
   }
 
   /**
-   * Locks the row, creating it if necessary, and raises the stored token to the checked token if it
-   * is lower.
+   * Locks the row, creating it if necessary, and stores the checked token if that is higher than
+   * the stored one.
    *
    * @return the stored token afterwards, which exceeds the checked token if that is stale
    */
@@ -164,7 +165,7 @@ enum Dialect {
                 + " AS g (resource, token, checks) VALUES (?, ?, 1) ON CONFLICT (resource)"
                 + " DO UPDATE SET token = excluded.token, checks = g.checks + 1"
                 + " WHERE g.token <= excluded.token",
-            1);
+            /* tokenParameterCount= */ 1);
     return updateCount == 1 ? row.token() : row.read().orElseThrow(Dialect::rowNotVisibleError);
   }
 

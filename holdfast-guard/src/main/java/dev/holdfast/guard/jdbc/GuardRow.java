@@ -7,8 +7,8 @@ import java.sql.SQLException;
 import java.util.OptionalLong;
 
 /**
- * A resource's row in the guard table, which stores the highest accepted fencing token of each
- * resource, together with the token being checked.
+ * One check of a fencing token against a resource's row in the guard table. The row stores the
+ * highest token accepted for that resource.
  *
  * @param dialect the connection's dialect
  * @param connection a connection with an open transaction
@@ -22,8 +22,8 @@ record GuardRow(Dialect dialect, Connection connection, String table, String res
   private static final String DUPLICATE_KEY = "23505";
 
   /**
-   * Locks the row, raises its token to the checked token if it is lower, and returns the stored
-   * token. See {@link Dialect#raiseToken}.
+   * Locks the row, stores the checked token if that is higher, and returns the stored token. See
+   * {@link Dialect#raiseToken}.
    */
   long raiseToken() throws SQLException {
     return dialect.raiseToken(this);

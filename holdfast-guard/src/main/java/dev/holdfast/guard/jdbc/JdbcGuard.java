@@ -207,10 +207,11 @@ public final class JdbcGuard {
     for (Lease singleLockLease : lease.members()) {
       check(connection, singleLockLease.name(), singleLockLease.fencingToken());
       if (singleLockLease.storeKind().equals(Optional.of("jdbc"))) {
-        // With the SQL store, a fenced transaction records its token in the guard table only if
-        // that table exists; otherwise it checks only the lock's own row. A later holder may thus
-        // have committed before the table was created, and left no token here. So require the lease
-        // to be still held: then every later holder will find the table.
+        // The SQL store can also fence a transaction through the lock's own row, and then records
+        // the token in the guard table only if that table exists. A later holder may thus have
+        // committed before the table was created, without leaving its token here. To rule that out,
+        // require that the lease is still held: any later holder then starts after the table was
+        // created.
         singleLockLease.requireRemaining(Duration.ZERO);
       }
     }
