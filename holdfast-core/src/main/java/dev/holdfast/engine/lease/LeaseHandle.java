@@ -51,7 +51,7 @@ public final class LeaseHandle implements Lease, StoreLease {
   @Override
   public boolean isHeld() {
     long nowNanos = client.nanos();
-    return lease.isHeld(nowNanos) && CloseDeadline.remainingNanos(closeDeadline, nowNanos) > 0;
+    return lease.held(nowNanos) && CloseDeadline.remainingNanos(closeDeadline, nowNanos) > 0;
   }
 
   @Override

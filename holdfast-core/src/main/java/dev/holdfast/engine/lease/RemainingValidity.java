@@ -18,9 +18,7 @@ public final class RemainingValidity {
   /** How long the lease remains valid; zero if it is not held. */
   public static Duration remaining(SessionServices client, EngineLease lease) {
     long nowNanos = client.nanos();
-    return lease.isHeld(nowNanos)
-        ? Duration.ofNanos(lease.remainingNanos(nowNanos))
-        : Duration.ZERO;
+    return lease.held(nowNanos) ? Duration.ofNanos(lease.remainingNanos(nowNanos)) : Duration.ZERO;
   }
 
   /**

@@ -236,7 +236,7 @@ public final class EngineLock extends AbstractLock {
     }
     LocalQueue queue = client.queue(resource);
     EngineLease lease = queue == null ? null : queue.exclusiveLease();
-    return lease != null && lease.isHeld(client.nanos()) ? lease : null;
+    return lease != null && lease.held(client.nanos()) ? lease : null;
   }
 
   // ---- acquisition parameters -----------------------------------------------------------------

@@ -63,7 +63,7 @@ public final class ThreadOwnership {
 
   private @Nullable EngineLease heldLease(@Nullable ThreadHold hold) {
     EngineLease lease = hold == null ? null : hold.lease();
-    return lease != null && lease.isHeld(client.nanos()) ? lease : null;
+    return lease != null && lease.held(client.nanos()) ? lease : null;
   }
 
   /**
@@ -235,7 +235,7 @@ public final class ThreadOwnership {
   private void warnIfOwnHandle(AcquireSpec spec) {
     LocalQueue queue = client.queue(resource);
     EngineLease lease = queue == null ? null : queue.blockingHandle(spec);
-    if (lease != null && lease.isHeld(client.nanos())) {
+    if (lease != null && lease.held(client.nanos())) {
       LOGGER.log(
           Level.WARNING,
           "Thread {0} cannot acquire ''{1}'' until its own handle to that lock is closed",

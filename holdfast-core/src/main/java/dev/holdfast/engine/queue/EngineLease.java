@@ -164,7 +164,7 @@ public final class EngineLease {
   }
 
   /** Whether the lease is known to be valid now. */
-  public boolean isHeld(long nowNanos) {
+  public boolean held(long nowNanos) {
     return remainingNanos(nowNanos) > 0 && !request.session().mayHaveBeenSuspended();
   }
 

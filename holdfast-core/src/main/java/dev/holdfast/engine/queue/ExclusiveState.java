@@ -75,7 +75,7 @@ final class ExclusiveState extends ModeState {
    */
   boolean busy() {
     EngineLease lease = current;
-    if (lease != null && lease.isHeld(queue.client().nanos())) {
+    if (lease != null && lease.held(queue.client().nanos())) {
       return true;
     }
     StoreRequest coalescedRequest = waiters.coalescedRequest();

@@ -137,7 +137,7 @@ final class SharedState extends ModeState {
   /** Whether any shared lease is valid. */
   boolean anyHeld() {
     long nowNanos = queue.client().nanos();
-    return leases().anyMatch(lease -> lease.isHeld(nowNanos));
+    return leases().anyMatch(lease -> lease.held(nowNanos));
   }
 
   boolean hasLeases() {

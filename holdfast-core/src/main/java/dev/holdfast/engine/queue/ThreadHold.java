@@ -93,7 +93,7 @@ public final class ThreadHold {
 
   /** Returns true, once, if the owner has terminated without unlocking. */
   boolean detectLeak(EngineContext context) {
-    if (leakReported || owner.isAlive() || !lease.isHeld(context.time().nanos())) {
+    if (leakReported || owner.isAlive() || !lease.held(context.time().nanos())) {
       return false;
     }
     leakReported = true;

@@ -41,7 +41,7 @@ final class PermitsHandle implements Permits {
 
   @Override
   public boolean isHeld() {
-    return lease.isHeld(client.nanos());
+    return lease.held(client.nanos());
   }
 
   @Override

@@ -102,7 +102,7 @@ class StoreRequestTest {
     EngineLease lease = acquire();
     time.advance(TTL.multipliedBy(2));
     assertThat(store.requested).hasSizeGreaterThan(3);
-    assertThat(lease.isHeld(time.nanos())).isTrue();
+    assertThat(lease.held(time.nanos())).isTrue();
     assertThat(store.released).isEmpty();
   }
 
@@ -120,11 +120,11 @@ class StoreRequestTest {
         .addWaiter(waiterAwaitingRenewal);
 
     time.advance(Duration.ofMillis(1));
-    assertThat(lease.isHeld(time.nanos())).isFalse();
+    assertThat(lease.held(time.nanos())).isFalse();
     assertThat(waiterAwaitingRenewal.state()).isEqualTo(Waiter.State.WAITING);
 
     time.advance(TTL.dividedBy(2));
-    assertThat(lease.isHeld(time.nanos())).isTrue();
+    assertThat(lease.held(time.nanos())).isTrue();
     assertThat(waiterAwaitingRenewal.state()).isEqualTo(Waiter.State.GRANTED);
   }
 
@@ -155,10 +155,10 @@ class StoreRequestTest {
     store.renewal = new CompletableFuture<>();
 
     store.listener.onAttached(sentNanos, false, Set.of());
-    assertThat(lease.isHeld(time.nanos())).isFalse();
+    assertThat(lease.held(time.nanos())).isFalse();
 
     store.renewal.complete(RenewAnswer.RENEWED);
-    assertThat(lease.isHeld(time.nanos())).as("after a renewal").isTrue();
+    assertThat(lease.held(time.nanos())).as("after a renewal").isTrue();
   }
 
   @Test
@@ -174,7 +174,7 @@ class StoreRequestTest {
             .session()
             .closeAndRelease(
                 () -> {
-                  heldAtStoreCall.add(lease.isHeld(time.nanos()));
+                  heldAtStoreCall.add(lease.held(time.nanos()));
                   return List.<Known>of().iterator();
                 });
     CompletableFuture<ReleaseOutcome> release = queue.release(lease);
@@ -281,7 +281,7 @@ class StoreRequestTest {
     store.answer = other;
     time.advance(TTL.dividedBy(2));
     assertThat(lease.lossReason()).isEqualTo(LossReason.STORE_SAID);
-    assertThat(lease.isHeld(time.nanos())).isFalse();
+    assertThat(lease.held(time.nanos())).isFalse();
     assertThat(store.released).containsExactly(store.requested.get(0));
     assertThat(queue.exclusiveLease()).isNull();
   }
