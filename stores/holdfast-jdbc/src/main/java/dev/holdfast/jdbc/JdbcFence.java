@@ -187,9 +187,9 @@ public final class JdbcFence implements AutoCloseable {
       requireLeases();
       checked = true;
     } catch (LockLostException lost) {
-      LockLostException rejection = rejection(lost);
-      rollBackAfter(rejection);
-      throw rejection;
+      LockLostException rolledBackError = rolledBackError(lost);
+      rollBackAfter(rolledBackError);
+      throw rolledBackError;
     } catch (SQLException | RuntimeException failure) {
       rollBackAfter(failure);
       throw failure;
@@ -197,7 +197,7 @@ public final class JdbcFence implements AutoCloseable {
   }
 
   /** A lease's own exception advises not to start the work, which here has been done. */
-  private LockLostException rejection(LockLostException lost) {
+  private LockLostException rolledBackError(LockLostException lost) {
     String name = lost.lockName();
     return locks.stream()
         .map(LeaseFence::lease)

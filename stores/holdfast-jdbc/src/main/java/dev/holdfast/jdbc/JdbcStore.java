@@ -10,10 +10,10 @@ import dev.holdfast.jdbc.commit.Change;
 import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.connection.Connector;
 import dev.holdfast.jdbc.session.SessionManager;
-import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.PermitRules;
 import dev.holdfast.jdbc.state.RowKey;
-import dev.holdfast.jdbc.state.Views;
+import dev.holdfast.jdbc.state.InspectionViews;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
@@ -102,12 +102,12 @@ final class JdbcStore implements LockStore {
 
   @Override
   public CompletionStage<LockView> inspect(ResourceId resource) {
-    return read(resource, Views::of);
+    return read(resource, InspectionViews::of);
   }
 
   @Override
   public CompletionStage<QueueHead> inspectHead(ResourceId resource) {
-    return read(resource, Views::head);
+    return read(resource, InspectionViews::head);
   }
 
   @Override
@@ -115,7 +115,7 @@ final class JdbcStore implements LockStore {
     return read(semaphore, PermitRules::permits);
   }
 
-  private <T> CompletionStage<T> read(ResourceId resource, Function<Draft, T> view) {
+  private <T> CompletionStage<T> read(ResourceId resource, Function<MutableRow, T> view) {
     return sessionManager
         .committer()
         .submit(new Change<>(RowKey.of(resource), null, Mode.READ_ONLY, view));
@@ -130,7 +130,7 @@ final class JdbcStore implements LockStore {
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     RevocationValue revocation =
-        new RevocationValue(resource, token, force, sessionManager.party("", ""));
+        new RevocationValue(resource, token, force, sessionManager.requester("", ""));
     return Revoker.revoke(sessionManager.committer(), sequence, revocation);
   }
 

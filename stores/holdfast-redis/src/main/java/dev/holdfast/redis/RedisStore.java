@@ -156,8 +156,8 @@ final class RedisStore implements LockStore {
   }
 
   @Override
-  public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId scratch) {
-    return new RedisDoctor(connectionManager).prepareCleanup(shardOf(scratch));
+  public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(ResourceId testLock) {
+    return new RedisDoctor(connectionManager).prepareCleanup(shardOf(testLock));
   }
 
   @Override

@@ -8,7 +8,7 @@
  *       RedisSession}.
  *   <li>{@code LockOperations.acquire} calls {@code LockScripts.request}.
  *   <li>The {@code ShardConnection} passes the call through its {@code ScriptBatcher} to the
- *       primary's {@code NodeConnection}, which sends it on a {@code DriverChannel}.
+ *       primary's {@code NodeConnection}, which sends it on a {@code DriverSocket}.
  *   <li>The script grants the lock or queues the request. A later grant arrives through {@code
  *       ShardSubscriptions} and {@code PushMessages}.
  *   <li>With {@code minReplicas}, {@code ReplicaConfirmation} withholds the grant until {@code

@@ -15,7 +15,7 @@ import java.util.List;
 interface DoctorQueries {
 
   /** The maximum number of transactions that a finding lists. */
-  int NAMED_MAX = 5;
+  int LISTED_TRANSACTIONS_MAX = 5;
 
   static DoctorQueries of(Tables tables) {
     return tables.dialect() == Dialect.POSTGRESQL

@@ -126,7 +126,7 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
         row -> row.getString(1),
         secondsMin,
         lockedRowsMin,
-        NAMED_MAX);
+        LISTED_TRANSACTIONS_MAX);
   }
 
   @Override

@@ -39,7 +39,7 @@ public final class JdbcDoctor {
   /** Far longer than a write or the commit of a fenced transaction keeps a row locked. */
   private static final Duration BLOCKING_TIME = Duration.ofSeconds(1);
 
-  private static final int OLD_TRANSACTION_TTLS = 2;
+  private static final int OLD_TRANSACTION_AGE_IN_TTLS = 2;
   private static final int FREE_CONNECTIONS_MIN = 10;
 
   @FunctionalInterface
@@ -98,16 +98,16 @@ public final class JdbcDoctor {
     return previous.handle(
         (done, failure) -> {
           if (failure != null) {
-            findings.add(newCheck("connection").unusable(toPublic(Futures.cause(failure))));
+            findings.add(newCheck("connection").unusable(toHoldfastException(Futures.cause(failure))));
           }
           return List.copyOf(findings);
         });
   }
 
-  private HoldfastException toPublic(Throwable failure) {
-    return failure instanceof HoldfastException known
-        ? known
-        : DatabaseFailure.toPublic(failure, options, "");
+  private HoldfastException toHoldfastException(Throwable failure) {
+    return failure instanceof HoldfastException translated
+        ? translated
+        : DatabaseFailure.toHoldfastException(failure, options, "");
   }
 
   private StoreCheck newCheck(String name) {
@@ -227,7 +227,7 @@ public final class JdbcDoctor {
 
   private static StoreFinding transactions(StoreCheck check, DoctorQueries queries, Duration ttl)
       throws SQLException {
-    Duration age = ttl.multipliedBy(OLD_TRANSACTION_TTLS);
+    Duration age = ttl.multipliedBy(OLD_TRANSACTION_AGE_IN_TTLS);
     List<String> old = queries.oldTransactions(age);
     if (!old.isEmpty()) {
       return check.problem(

@@ -80,7 +80,7 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
         row -> row.getString(1),
         age.toMillis(),
         age.toMillis(),
-        NAMED_MAX);
+        LISTED_TRANSACTIONS_MAX);
   }
 
   @Override
@@ -118,7 +118,7 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
             LEFT JOIN pg_stat_activity USING (pid)
             """,
         String.join(" ", locks),
-        NAMED_MAX);
+        LISTED_TRANSACTIONS_MAX);
   }
 
   /** LEAST ignores the limits that are null. */

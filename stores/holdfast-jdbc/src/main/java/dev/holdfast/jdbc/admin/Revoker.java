@@ -28,7 +28,7 @@ public final class Revoker {
             RowKey.of(revocation.resource()),
             null,
             Mode.NEEDS_SERVER_TIME,
-            draft -> LockRules.removeMinimumHold(draft, sequence));
+            row -> LockRules.removeMinimumHold(row, sequence));
     return committer
         .submit(findHolder)
         .thenCompose(
@@ -43,7 +43,7 @@ public final class Revoker {
                       RowKey.revocationsOf(holder.session()),
                       holder.session(),
                       Mode.NEEDS_SERVER_TIME,
-                      draft -> RevocationRules.add(draft, holder, revocation)));
+                      row -> RevocationRules.add(row, holder, revocation)));
             });
   }
 }

@@ -108,7 +108,7 @@ public final class Sweeper {
     var unused =
         committer.submit(
             new Change<>(
-                RowKey.SWEEP, null, Mode.NEEDS_SERVER_TIME, draft -> SweepCursor.set(draft, last)));
+                RowKey.SWEEP, null, Mode.NEEDS_SERVER_TIME, row -> SweepCursor.set(row, last)));
     dueNanos = time.nanos() + INTERVAL_NANOS;
     running.set(false);
   }

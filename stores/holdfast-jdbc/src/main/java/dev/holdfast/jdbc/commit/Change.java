@@ -1,7 +1,7 @@
 package dev.holdfast.jdbc.commit;
 
 import dev.holdfast.jdbc.state.Cleanup;
-import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.RowKey;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * A read-modify-write operation on one row, which the {@link Committer} executes.
  *
  * @param session the session whose liveness the rule may check; null for none
- * @param rule computes the result and edits the {@link Draft}, a mutable copy of the row. It runs
+ * @param rule computes the result and edits the {@link MutableRow}, a mutable copy of the row. It runs
  *     on the committer's thread, once per attempt, and must have no other side effect.
  */
-public record Change<T>(RowKey key, @Nullable String session, Mode mode, Function<Draft, T> rule) {
+public record Change<T>(RowKey key, @Nullable String session, Mode mode, Function<MutableRow, T> rule) {
 
   /** Whether a change may write, and whether the row must be read first. */
   public enum Mode {

@@ -80,7 +80,7 @@ public final class Committer {
   }
 
   private TrackedRow newRow(RowKey key) {
-    return new TrackedRow(key, new OwnRequests(sessions), connection.generation(), time.nanos());
+    return new TrackedRow(key, new LocalRequests(sessions), connection.generation(), time.nanos());
   }
 
   /** Reads a row soon, if this client has requests in it. */
@@ -91,7 +91,7 @@ public final class Committer {
             queuedRefreshes.remove(key);
             TrackedRow row = schedule.find(key);
             if (row != null) {
-              row.ownRequests.resetWaiterReports();
+              row.localRequests.resetWaiterReports();
               markOutdated(row);
             }
           });
@@ -126,7 +126,7 @@ public final class Committer {
         () -> {
           sessions.remove(session.id());
           for (TrackedRow row : schedule.activeRows()) {
-            row.ownRequests.removeSession(session);
+            row.localRequests.removeSession(session);
             if (row.isIdle()) {
               schedule.reschedule(row, false, time.nanos());
             }

@@ -6,9 +6,9 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import dev.holdfast.jdbc.commit.Change.Mode;
-import dev.holdfast.jdbc.connection.Channels;
+import dev.holdfast.jdbc.connection.NotificationChannels;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
-import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.state.RefusedChangeException;
 import dev.holdfast.jdbc.state.Row;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt to execute the pending calls of several rows. It reads the rows, applies each call's
- * {@link Change} to a {@link Draft} (a mutable copy of its row), and writes the changed rows
+ * {@link Change} to a {@link MutableRow} (a mutable copy of its row), and writes the changed rows
  * together. Each write is a compare-and-set on the row's version, so the changes of a row are
  * serialized. After a conflict, a row's calls stay pending for the next attempt.
  *
@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupCommit {
 
   /** How long after the clock reading a delayed write may still be applied. */
-  private static final long WRITE_LIMIT_MICROS = SECONDS.toMicros(5);
+  private static final long WRITE_DEADLINE_MICROS = SECONDS.toMicros(5);
 
   /** A write of more bytes than this gets its own statement, which bounds a statement's size. */
   private static final int GROUPED_WRITE_SIZE_MAX = 4096;
@@ -64,7 +64,7 @@ final class GroupCommit {
    * @param unverifiedSession the session that was assumed to be alive; null if the row was read
    */
   private record Attempt(
-      TrackedRow tracked, Draft draft, RowWrite write, @Nullable String unverifiedSession) {}
+      TrackedRow tracked, MutableRow edited, RowWrite write, @Nullable String unverifiedSession) {}
 
   private final Tables tables;
   private final String clientId;
@@ -99,17 +99,17 @@ final class GroupCommit {
     long startNanos = time.nanos();
     List<TrackedRow> toRead = new ArrayList<>();
     for (TrackedRow row : rows) {
-      if (!draftFromCache(row)) {
+      if (!prepareWriteFromCache(row)) {
         toRead.add(row);
       }
     }
     if (!toRead.isEmpty()) {
-      readAndDraft(toRead);
+      readAndPrepareWrites(toRead);
     }
     for (List<Attempt> statement : groupIntoStatements()) {
       write(statement);
     }
-    Channels.notify(tables, sessionsToNotify);
+    NotificationChannels.notify(tables, sessionsToNotify);
     reserveTurns(rows, time.nanos() - startNanos);
     return attempts.stream().filter(attempt -> !attempt.write.before().exists()).count();
   }
@@ -118,7 +118,7 @@ final class GroupCommit {
     long micros = TURN_MICROS_MIN + ATTEMPTS_PER_TURN * NANOSECONDS.toMicros(attemptNanos);
     for (TrackedRow row : rows) {
       if (row.isStarving(time.nanos())
-          && !WriteTurns.queue(row.row, clock.estimate()).contains(clientId)) {
+          && !WriteTurns.queue(row.committed, clock.estimate()).contains(clientId)) {
         tables.writer().append(row.key, WriteTurns.reservation(clientId, clock.estimate(), micros));
       }
     }
@@ -129,7 +129,7 @@ final class GroupCommit {
    * verifies the row's version and that the session is alive. A result must never rely on the cache
    * alone, so this returns false, and the row is read, if there is nothing to write.
    */
-  private boolean draftFromCache(TrackedRow row) {
+  private boolean prepareWriteFromCache(TrackedRow row) {
     if (sessions.size() != 1
         || row.calls.isEmpty()
         || row.outdated
@@ -144,19 +144,19 @@ final class GroupCommit {
             .allMatch(
                 call ->
                     call.change.mode() == Mode.MAY_USE_CACHE && id.equals(call.change.session()))
-        || !row.row.entries().stream()
+        || !row.committed.entries().stream()
             .allMatch(e -> e.session().equals(id) && e.deadline() == 0 && e.holdUntil() == 0)) {
       return false;
     }
     long now = clock.estimate();
-    Draft draft = applyCalls(row, now, Map.of(id, now + MICROSECONDS.convert(session.ttl())));
-    if (draft.hasChanged()) {
-      addAttempt(row, draft, now, id);
+    MutableRow edited = applyCalls(row, now, Map.of(id, now + MICROSECONDS.convert(session.ttl())));
+    if (edited.hasChanged()) {
+      addAttempt(row, edited, now, id);
     }
-    return draft.hasChanged();
+    return edited.hasChanged();
   }
 
-  private void readAndDraft(List<TrackedRow> rows) throws SQLException {
+  private void readAndPrepareWrites(List<TrackedRow> rows) throws SQLException {
     Snapshot snapshot =
         tables
             .reader()
@@ -174,25 +174,25 @@ final class GroupCommit {
         withCalls.add(row);
       }
     }
-    tables.reader().addSessions(withCalls.stream().map(row -> row.row).toList(), expiries);
+    tables.reader().addSessions(withCalls.stream().map(row -> row.committed).toList(), expiries);
     reapExpiredSessions(withCalls, expiries, now);
     Map<String, Long> unexpired = new HashMap<>(expiries);
     unexpired.replaceAll((session, expiry) -> expiry <= now ? 0 : expiry);
     for (TrackedRow row : withCalls) {
       boolean mayWrite = row.hasCallThatMayWrite();
-      Draft draft = applyCalls(row, now, mayWrite ? expiries : unexpired);
-      if (mayWrite && (draft.hasChanged() || row.inDoubt)) {
-        addAttempt(row, draft, now, null);
+      MutableRow edited = applyCalls(row, now, mayWrite ? expiries : unexpired);
+      if (mayWrite && (edited.hasChanged() || row.inDoubt)) {
+        addAttempt(row, edited, now, null);
       } else {
-        row.ownRequests.onAnswered(draft);
-        finish(row, draft);
+        row.localRequests.recordResults(edited);
+        finish(row, edited);
       }
     }
   }
 
   /** A failover may have reused a version, so only rows of this connection count as cached. */
   private Row cached(TrackedRow row) {
-    return row.generation == generation ? row.row : Row.absent(row.key);
+    return row.generation == generation ? row.committed : Row.absent(row.key);
   }
 
   /**
@@ -205,7 +205,7 @@ final class GroupCommit {
       for (PendingCall<?> call : row.calls) {
         Optional.ofNullable(call.change.session()).ifPresent(ids::add);
       }
-      for (Entry entry : row.calls.isEmpty() ? List.<Entry>of() : row.row.entries()) {
+      for (Entry entry : row.calls.isEmpty() ? List.<Entry>of() : row.committed.entries()) {
         if (ids.size() < PREFETCHED_SESSIONS_MAX) {
           ids.add(entry.session());
         }
@@ -252,28 +252,28 @@ final class GroupCommit {
     }
   }
 
-  private Draft applyCalls(TrackedRow row, long now, Map<String, Long> expiries) {
-    Draft draft = new Draft(row.row, now, expiries, clock.highestVersion());
-    draft.assumeReleased(row.possiblyReleased);
-    if (row.hasCallThatMayWrite() && row.ownRequests.needsRepair(row.row)) {
-      row.ownRequests.repair(row.row, draft);
+  private MutableRow applyCalls(TrackedRow row, long now, Map<String, Long> expiries) {
+    MutableRow edited = new MutableRow(row.committed, now, expiries, clock.highestVersion());
+    edited.assumeReleased(row.possiblyReleased);
+    if (row.hasCallThatMayWrite() && row.localRequests.needsRepair(row.committed)) {
+      row.localRequests.repair(row.committed, edited);
     }
     long nowNanos = time.nanos();
-    row.calls.forEach(call -> call.attempt(draft, nowNanos));
-    return draft;
+    row.calls.forEach(call -> call.attempt(edited, nowNanos));
+    return edited;
   }
 
   /** Prepares a write, unless it is another client's turn. */
   private void addAttempt(
-      TrackedRow row, Draft draft, long now, @Nullable String unverifiedSession) {
-    List<String> turns = WriteTurns.queue(row.row, now);
+      TrackedRow row, MutableRow edited, long now, @Nullable String unverifiedSession) {
+    List<String> turns = WriteTurns.queue(row.committed, now);
     if (!turns.isEmpty() && !turns.get(0).equals(clientId)) {
       row.outdated = true;
       row.conflicts++;
       return;
     }
-    WriteTurns.endTurn(draft, clientId);
-    attempts.add(new Attempt(row, draft, new RowWrite(row.row, draft.toRow()), unverifiedSession));
+    WriteTurns.endTurn(edited, clientId);
+    attempts.add(new Attempt(row, edited, new RowWrite(row.committed, edited.toRow()), unverifiedSession));
     earliestClockReading = Math.min(earliestClockReading, now);
   }
 
@@ -310,10 +310,10 @@ final class GroupCommit {
     for (Attempt attempt : statement) {
       unverifiedSession =
           attempt.unverifiedSession == null ? unverifiedSession : attempt.unverifiedSession;
-      attempt.tracked.ownRequests.beforeWrite(attempt.draft, attempt.write.after());
+      attempt.tracked.localRequests.beforeWrite(attempt.edited, attempt.write.after());
     }
     Condition condition =
-        new Condition(earliestClockReading + WRITE_LIMIT_MICROS, unverifiedSession, blocked);
+        new Condition(earliestClockReading + WRITE_DEADLINE_MICROS, unverifiedSession, blocked);
     List<Outcome> outcomes;
     try {
       outcomes = tables.writer().write(statement.stream().map(Attempt::write).toList(), condition);
@@ -326,7 +326,7 @@ final class GroupCommit {
         // Idempotent calls are retried on a new connection. A release fails instead, and its caller
         // retries it: the caller must know that the first attempt may have removed the request.
         if (closed
-            && !(attempt.draft.isRepeatable() && attempt.draft.releasedRequests().isEmpty())) {
+            && !(attempt.edited.isIdempotent() && attempt.edited.releasedRequests().isEmpty())) {
           attempt.tracked.failCalls(
               DatabaseFailure.unavailable("the connection was closed during a write"));
         }
@@ -344,9 +344,9 @@ final class GroupCommit {
     switch (outcome) {
       case WRITTEN -> {
         row.inDoubt = false;
-        row.ownRequests.onAnswered(attempt.draft);
+        row.localRequests.recordResults(attempt.edited);
         onCommitted(row, attempt.write.after(), attempt.write.after().version());
-        finish(row, attempt.draft);
+        finish(row, attempt.edited);
       }
       case CONFLICT, BLOCKED -> {
         row.outdated = true;
@@ -354,10 +354,10 @@ final class GroupCommit {
       }
       case UNKNOWN -> {
         row.inDoubt = true;
-        if (attempt.draft.isRepeatable()) {
+        if (attempt.edited.isIdempotent()) {
           row.outdated = true;
           row.conflicts++;
-          row.possiblyReleased.addAll(attempt.draft.releasedRequests());
+          row.possiblyReleased.addAll(attempt.edited.releasedRequests());
         } else {
           row.failCalls(DatabaseFailure.unavailable("the outcome of a write is unknown"));
         }
@@ -366,20 +366,20 @@ final class GroupCommit {
   }
 
   private void onCommitted(TrackedRow row, Row committed, long now) {
-    Row previous = row.row;
-    row.row = committed;
+    Row previous = row.committed;
+    row.committed = committed;
     row.generation = generation;
     row.outdated = false;
     if (committed.version() != previous.version()) {
       row.changedNanos = time.nanos();
     }
     clock.onVersion(committed.version());
-    row.ownRequests.onCommitted(previous, committed, row.inDoubt, now, listening);
+    row.localRequests.onCommitted(previous, committed, row.inDoubt, now, listening);
   }
 
-  private void finish(TrackedRow row, Draft draft) {
+  private void finish(TrackedRow row, MutableRow edited) {
     Set<String> others =
-        new HashSet<>(row.hasCallThatMayWrite() ? draft.sessionsToNotify() : Set.of());
+        new HashSet<>(row.hasCallThatMayWrite() ? edited.sessionsToNotify() : Set.of());
     if (row.key.isResource()) {
       // Local sessions have already received their events. Revocations are delivered only after a
       // read.

@@ -2,7 +2,7 @@ package dev.holdfast.jdbc.commit;
 
 import dev.holdfast.jdbc.connection.DatabaseFailure;
 import dev.holdfast.jdbc.connection.Worker;
-import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.RefusedChangeException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -37,13 +37,13 @@ final class PendingCall<T> {
   }
 
   /** Applies the change to a draft of its row. The result is withheld until {@link #complete}. */
-  void attempt(Draft draft, long nowNanos) {
+  void attempt(MutableRow edited, long nowNanos) {
     if (!attempted) {
       attempted = true;
       firstAttemptNanos = nowNanos;
     }
     try {
-      T answer = change.rule().apply(draft);
+      T answer = change.rule().apply(edited);
       completion = () -> result.complete(answer);
     } catch (RefusedChangeException refusal) {
       completion = () -> fail(refusal);

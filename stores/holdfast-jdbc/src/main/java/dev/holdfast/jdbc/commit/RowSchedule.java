@@ -67,7 +67,7 @@ final class RowSchedule {
 
   TrackedRow track(RowKey key, Supplier<TrackedRow> newRow) {
     return active.computeIfAbsent(
-        key, same -> Objects.requireNonNullElseGet(idle.remove(key), newRow));
+        key, absentKey -> Objects.requireNonNullElseGet(idle.remove(key), newRow));
   }
 
   /** Returns a copy of the rows that are in use. */
@@ -123,7 +123,7 @@ final class RowSchedule {
     } else if (row.inDoubt || row.outdated) {
       schedulePoll(row, listening || row.inDoubt ? FALLBACK_POLL_NANOS : POLL_NANOS_MAX, nowNanos);
     } else {
-      int position = row.ownRequests.firstWaitingPosition(row.row);
+      int position = row.localRequests.firstWaitingPosition(row.committed);
       if (position > 0) {
         schedulePoll(row, pollInterval(row, position, listening, nowNanos), nowNanos);
       }
@@ -133,7 +133,7 @@ final class RowSchedule {
   /** Caches an unused row, unless it has entries: their sessions will change it. */
   private void deactivate(TrackedRow row) {
     active.remove(row.key);
-    if (row.row.entries().isEmpty() && row.row.state().length <= IDLE_ROW_BYTES_MAX) {
+    if (row.committed.entries().isEmpty() && row.committed.state().length <= IDLE_ROW_BYTES_MAX) {
       idle.put(row.key, row);
     }
     if (idle.size() > IDLE_ROWS_MAX) {

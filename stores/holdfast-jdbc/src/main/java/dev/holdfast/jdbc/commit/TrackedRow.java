@@ -20,7 +20,7 @@ final class TrackedRow {
   private static final Duration STARVING_TIME = Duration.ofMillis(50);
 
   final RowKey key;
-  final OwnRequests ownRequests;
+  final LocalRequests localRequests;
 
   /** In order of submission. */
   final List<PendingCall<?>> calls = new ArrayList<>();
@@ -29,7 +29,7 @@ final class TrackedRow {
   final Set<RequestId> possiblyReleased = new HashSet<>();
 
   /** The last committed version that was seen. A row is assumed to be absent until it is read. */
-  Row row;
+  Row committed;
 
   /**
    * The connection's {@linkplain ReconnectingConnection#generation generation} in which the row was
@@ -57,22 +57,22 @@ final class TrackedRow {
   /** When to read or retry next. Changed only while the row is not in the schedule. */
   long dueNanos;
 
-  TrackedRow(RowKey key, OwnRequests ownRequests, int generation, long nowNanos) {
+  TrackedRow(RowKey key, LocalRequests localRequests, int generation, long nowNanos) {
     this.key = key;
-    this.ownRequests = ownRequests;
+    this.localRequests = localRequests;
     this.generation = generation;
-    row = Row.absent(key);
+    committed = Row.absent(key);
     changedNanos = nowNanos;
   }
 
   /** Whether the row can be forgotten. */
   boolean isIdle() {
-    return calls.isEmpty() && ownRequests.isEmpty() && !inDoubt;
+    return calls.isEmpty() && localRequests.isEmpty() && !inDoubt;
   }
 
   /** Whether the row still has an entry, or permits, that this client has released. */
   boolean needsCleanup() {
-    return !outdated && !inDoubt && ownRequests.needsRepair(row);
+    return !outdated && !inDoubt && localRequests.needsRepair(committed);
   }
 
   /**

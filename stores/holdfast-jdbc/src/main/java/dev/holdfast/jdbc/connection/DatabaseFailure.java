@@ -42,11 +42,11 @@ public final class DatabaseFailure extends RuntimeException {
   /**
    * Creates a failure.
    *
-   * @param predicate completes a sentence that starts with the database's description
+   * @param problem completes a sentence that starts with the database's description
    * @param refused whether nothing was changed and retrying does not help
    */
-  private DatabaseFailure(String predicate, boolean refused, @Nullable Throwable cause) {
-    super(predicate, cause, false, false);
+  private DatabaseFailure(String problem, boolean refused, @Nullable Throwable cause) {
+    super(problem, cause, false, false);
     this.refused = refused;
   }
 
@@ -72,7 +72,7 @@ public final class DatabaseFailure extends RuntimeException {
     String state = String.valueOf(error.getSQLState());
     int code = error.getErrorCode();
     String text = describe(error);
-    Throwable cause = mayPrintUrl(error) ? null : error;
+    Throwable cause = containsJdbcUrl(error) ? null : error;
     if (state.equals(UnusableDatabaseException.READ_ONLY) || READ_ONLY_CODES.contains(code)) {
       return new DatabaseFailure("cannot hold locks: " + text, !wasUsable, cause);
     }
@@ -124,7 +124,7 @@ public final class DatabaseFailure extends RuntimeException {
     return JDBC_URL.matcher(line).replaceAll("jdbc:…");
   }
 
-  private static boolean mayPrintUrl(SQLException error) {
+  private static boolean containsJdbcUrl(SQLException error) {
     return causes(error).anyMatch(each -> JDBC_URL.matcher(each.toString()).find());
   }
 
@@ -133,7 +133,7 @@ public final class DatabaseFailure extends RuntimeException {
   }
 
   /** Converts any failure of a call about a resource, or about none if the name is empty. */
-  public static HoldfastException toPublic(Throwable failure, JdbcOptions options, String name) {
+  public static HoldfastException toHoldfastException(Throwable failure, JdbcOptions options, String name) {
     String database = options.description();
     if (failure instanceof RefusedChangeException) {
       return new StoreRefusedException(
@@ -142,13 +142,13 @@ public final class DatabaseFailure extends RuntimeException {
           options.address(),
           null);
     }
-    if (!(failure instanceof DatabaseFailure known)) {
+    if (!(failure instanceof DatabaseFailure translated)) {
       return new StoreUnavailableException(
           "A call to the database failed unexpectedly", name, options.address(), failure);
     }
-    String message = database + " " + known.getMessage();
-    return known.refused
-        ? new StoreRefusedException(message, name, options.address(), known.getCause())
-        : new StoreUnavailableException(message, name, options.address(), known.getCause());
+    String message = database + " " + translated.getMessage();
+    return translated.refused
+        ? new StoreRefusedException(message, name, options.address(), translated.getCause())
+        : new StoreUnavailableException(message, name, options.address(), translated.getCause());
   }
 }

@@ -150,14 +150,14 @@ public final class NotificationListener {
 
   /** Ends with an exception, when the connection fails or is closed. */
   private void listen(Connection connection, Consumer<RowKey> receiver) throws SQLException {
-    new Sql(connection).update("LISTEN " + Channels.channelOf(clientId));
+    new Sql(connection).update("LISTEN " + NotificationChannels.channelOf(clientId));
     while (true) {
       // The test message names a row that never exists.
       Map<RowKey, Set<String>> test = Map.of(RowKey.revocationsOf(""), Set.of(clientId));
       var unused =
           sender.submit(
               tables -> {
-                Channels.notify(tables, test);
+                NotificationChannels.notify(tables, test);
                 return true;
               });
       List<String> payloads =
@@ -168,7 +168,7 @@ public final class NotificationListener {
       pollingReason = "";
       firstOutcome.complete(null);
       while (!payloads.isEmpty()) {
-        payloads.forEach(payload -> Channels.parse(payload).ifPresent(receiver));
+        payloads.forEach(payload -> NotificationChannels.parse(payload).ifPresent(receiver));
         payloads = PostgresDriver.awaitNotifications(connection, TEST_INTERVAL);
       }
     }

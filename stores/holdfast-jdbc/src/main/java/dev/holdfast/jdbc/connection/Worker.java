@@ -94,7 +94,7 @@ public final class Worker {
 
   /** Fails a call about the named resource with a public exception. */
   public void fail(CompletableFuture<?> call, Throwable failure, String name) {
-    call.completeExceptionally(DatabaseFailure.toPublic(failure, connector.displayOptions(), name));
+    call.completeExceptionally(DatabaseFailure.toHoldfastException(failure, connector.displayOptions(), name));
   }
 
   public static DatabaseFailure closedFailure() {

@@ -18,7 +18,7 @@ public final class FenceSettings {
       Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)(?:-\\d+)?-MariaDB");
 
   /** The first release of each series that has innodb_snapshot_isolation; from 11.5, all have. */
-  private static final Map<Integer, Integer> SNAPSHOT_ISOLATION_SINCE =
+  private static final Map<Integer, Integer> FIRST_PATCH_WITH_SNAPSHOT_ISOLATION =
       Map.of(1006, 18, 1011, 8, 1100, 6, 1101, 5, 1102, 4, 1104, 2);
 
   private FenceSettings() {}
@@ -70,7 +70,7 @@ public final class FenceSettings {
     int series = 100 * Integer.parseInt(version.group(1)) + Integer.parseInt(version.group(2));
     return series >= 1105
         || Integer.parseInt(version.group(3))
-            >= SNAPSHOT_ISOLATION_SINCE.getOrDefault(series, Integer.MAX_VALUE);
+            >= FIRST_PATCH_WITH_SNAPSHOT_ISOLATION.getOrDefault(series, Integer.MAX_VALUE);
   }
 
   /** Rounds up to whole seconds. */

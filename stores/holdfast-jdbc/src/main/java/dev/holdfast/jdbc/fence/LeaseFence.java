@@ -9,7 +9,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.session.JdbcSession;
-import dev.holdfast.jdbc.state.Fence;
+import dev.holdfast.jdbc.state.FenceColumn;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.spi.Request;
@@ -32,7 +32,7 @@ import java.util.concurrent.TimeoutException;
  * Looks for the grant of one lease in its lock's row, through a connection of the application.
  *
  * <p>A row shows the grant if it contains the lease's request and no conflicting grant has changed
- * its {@link Fence}. Request ids are unique, so this also proves that the connection leads to the
+ * its {@link FenceColumn}. Request ids are unique, so this also proves that the connection leads to the
  * lock's database or to a replica that has caught up. The session table is never read: at
  * SERIALIZABLE, InnoDB would lock the session's row and block its renewal.
  *
@@ -147,10 +147,10 @@ public final class LeaseFence {
       }
       long fence = row.getLong(1);
       // A reader may be using the write lock that its thread holds.
-      boolean admitted =
-          Fence.admitsWriter(fence, sequence)
-              || (!exclusive && Fence.admitsReader(fence, sequence));
-      return admitted ? Grant.VALID : Grant.SUPERSEDED;
+      boolean valid =
+          FenceColumn.isValidForWriter(fence, sequence)
+              || (!exclusive && FenceColumn.isValidForReader(fence, sequence));
+      return valid ? Grant.VALID : Grant.SUPERSEDED;
     }
   }
 
@@ -178,7 +178,7 @@ public final class LeaseFence {
       throw unconfirmed(interrupted);
     } catch (ExecutionException | TimeoutException failure) {
       lease.requireRemaining(Duration.ZERO);
-      throw failure.getCause() instanceof HoldfastException known ? known : unconfirmed(failure);
+      throw failure.getCause() instanceof HoldfastException translated ? translated : unconfirmed(failure);
     }
   }
 

@@ -6,7 +6,7 @@ import dev.holdfast.jdbc.commit.Change;
 import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.commit.LocalSession;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
-import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.LatchRules;
 import dev.holdfast.jdbc.state.LockRules;
 import dev.holdfast.jdbc.state.PermitRules;
@@ -81,25 +81,24 @@ public final class JdbcSession implements StoreSession {
   }
 
   @Override
-  public CompletionStage<RenewAnswer> renew(List<Known> held) {
-    return renewer.renew(held);
+  public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) { return renewer.renew(heldRequests);
   }
 
   /** Returns the error with which a call would fail without being sent; empty if it can be sent. */
   @Override
   public Optional<HoldfastException> unavailable(String name) {
     return Optional.ofNullable(manager.changeWorker().connection().outage())
-        .map(failure -> DatabaseFailure.toPublic(failure, manager.displayOptions(), name));
+        .map(failure -> DatabaseFailure.toHoldfastException(failure, manager.displayOptions(), name));
   }
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
-    Party party = manager.party(request.thread(), request.note());
+    Party requester = manager.requester(request.thread(), request.note());
     return ifAlive(
         request.resource(),
         request.leaseTime().isPresent() ? Mode.NEEDS_SERVER_TIME : Mode.MAY_USE_CACHE,
         new RequestAnswer.Gone(),
-        draft -> LockRules.request(draft, id(), party, request, manager.isListening()));
+        row -> LockRules.request(row, id(), requester, request, manager.isListening()));
   }
 
   @Override
@@ -108,10 +107,10 @@ public final class JdbcSession implements StoreSession {
     return this.<ReleaseAnswer>submit(
             RowKey.of(resource),
             Mode.MAY_USE_CACHE,
-            draft ->
+            row ->
                 resource.kind() == ResourceKind.LATCH
-                    ? LatchRules.unsubscribe(draft, id(), id)
-                    : LockRules.release(draft, id(), id))
+                    ? LatchRules.unsubscribe(row, id(), id)
+                    : LockRules.release(row, id(), id))
         .whenComplete((answer, failure) -> renewer.onReleaseEnded(id, failure == null));
   }
 
@@ -123,7 +122,7 @@ public final class JdbcSession implements StoreSession {
             request.latch(),
             Mode.NEEDS_SERVER_TIME,
             new LatchAnswer.Gone(),
-            draft -> LatchRules.execute(draft, id(), request, confirmed));
+            row -> LatchRules.execute(row, id(), request, confirmed));
     if (!(request instanceof LatchRequest.CountDown)) {
       return answer;
     }
@@ -143,7 +142,7 @@ public final class JdbcSession implements StoreSession {
         resource,
         Mode.NEEDS_SERVER_TIME,
         SettleAnswer.NOT_HOLDING,
-        draft -> LockRules.startLeaseTime(draft, id, leaseTime));
+        row -> LockRules.startLeaseTime(row, id, leaseTime));
   }
 
   @Override
@@ -153,7 +152,7 @@ public final class JdbcSession implements StoreSession {
         resource,
         Mode.NEEDS_SERVER_TIME,
         HoldAnswer.NOT_HOLDING,
-        draft -> LockRules.holdAtLeast(draft, id, minimum));
+        row -> LockRules.holdAtLeast(row, id, minimum));
   }
 
   @Override
@@ -162,7 +161,7 @@ public final class JdbcSession implements StoreSession {
         resource,
         Mode.MAY_USE_CACHE,
         ShrinkAnswer.NOT_HOLDING,
-        draft -> LockRules.shrink(draft, id, units));
+        row -> LockRules.shrink(row, id, units));
   }
 
   @Override
@@ -173,9 +172,9 @@ public final class JdbcSession implements StoreSession {
         change.semaphore(),
         Mode.NEEDS_SERVER_TIME,
         new PermitsAnswer(PermitsAnswer.Outcome.GONE, 0),
-        draft ->
+        row ->
             PermitRules.change(
-                draft,
+                row,
                 change.age().isZero()
                     ? change
                     : change.again(
@@ -187,7 +186,7 @@ public final class JdbcSession implements StoreSession {
     return submit(
             RowKey.revocationsOf(id()),
             Mode.NEEDS_SERVER_TIME,
-            draft -> RevocationRules.acknowledge(draft, id))
+            row -> RevocationRules.acknowledge(row, id))
         .thenAccept(existed -> {});
   }
 
@@ -202,8 +201,8 @@ public final class JdbcSession implements StoreSession {
 
   /** Releases the locks that the session still holds, and closes it. */
   @Override
-  public CompletionStage<Void> closeHolding(Iterable<Known> unreleased) {
-    Iterator<Known> held = unreleased.iterator();
+  public CompletionStage<Void> closeHolding(Iterable<Known> heldLocks) {
+    Iterator<Known> held = heldLocks.iterator();
     for (int i = 0; i < RELEASES_AT_CLOSE_MAX && held.hasNext(); i++) {
       Known lock = held.next();
       var unused = release(lock.resource(), lock.id());
@@ -212,13 +211,13 @@ public final class JdbcSession implements StoreSession {
   }
 
   private <T> CompletableFuture<T> ifAlive(
-      ResourceId resource, Mode mode, T whenEnded, Function<Draft, T> rule) {
+      ResourceId resource, Mode mode, T whenEnded, Function<MutableRow, T> rule) {
     return submit(
-        RowKey.of(resource), mode, draft -> draft.isAlive(id()) ? rule.apply(draft) : whenEnded);
+        RowKey.of(resource), mode, row -> row.isAlive(id()) ? rule.apply(row) : whenEnded);
   }
 
   @SuppressWarnings("CollectionUndefinedEquality") // The set compares futures by identity.
-  private <T> CompletableFuture<T> submit(RowKey key, Mode mode, Function<Draft, T> rule) {
+  private <T> CompletableFuture<T> submit(RowKey key, Mode mode, Function<MutableRow, T> rule) {
     CompletableFuture<T> call = manager.committer().submit(new Change<>(key, id(), mode, rule));
     pendingCalls.add(call);
     return call.whenComplete((answer, failure) -> pendingCalls.remove(call));

@@ -50,18 +50,18 @@ final class Renewer {
   private final AtomicBoolean checksAreFailing = new AtomicBoolean();
 
   // The server process and the connection of the last check. Confined to the renewal thread.
-  private String server;
+  private String serverIdentity;
   private int generation;
 
   /** Called on the renewal thread. */
-  Renewer(SessionManager manager, LocalSession session, String server) {
+  Renewer(SessionManager manager, LocalSession session, String serverIdentity) {
     this.manager = manager;
     this.session = session;
-    this.server = server;
+    this.serverIdentity = serverIdentity;
     generation = manager.renewalWorker().connection().generation();
-    Duration sixth = session.ttl().dividedBy(6);
+    Duration sixthOfTtl = session.ttl().dividedBy(6);
     timeout =
-        sixth.compareTo(manager.options().timeout()) < 0 ? sixth : manager.options().timeout();
+        sixthOfTtl.compareTo(manager.options().timeout()) < 0 ? sixthOfTtl : manager.options().timeout();
   }
 
   void onReleaseStarted(RequestId id) {
@@ -69,26 +69,26 @@ final class Renewer {
   }
 
   void onReleaseEnded(RequestId id, boolean confirmed) {
-    releasing.computeIfPresent(id, (same, release) -> confirmed ? null : Release.FAILED);
+    releasing.computeIfPresent(id, (key, release) -> confirmed ? null : Release.FAILED);
   }
 
   /**
    * Forgets the failed releases, which the caller may never retry, except those of requests that
    * this renewal verifies. No later renewal verifies a request whose release has begun.
    */
-  private void forgetFailedReleases(List<Known> held) {
+  private void forgetFailedReleases(List<Known> heldRequests) {
     for (RequestId id : List.copyOf(releasing.keySet())) {
-      if (held.stream().noneMatch(request -> request.id().equals(id))) {
+      if (heldRequests.stream().noneMatch(request -> request.id().equals(id))) {
         releasing.remove(id, Release.FAILED);
       }
     }
   }
 
   /** An attempt that overlaps another skips the checks, so that slow checks do not add up. */
-  CompletionStage<RenewAnswer> renew(List<Known> held) {
+  CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
     boolean isOnlyAttempt = attemptsInProgress.getAndIncrement() == 0;
     if (isOnlyAttempt) {
-      forgetFailedReleases(held);
+      forgetFailedReleases(heldRequests);
     }
     return manager
         .renewalWorker()
@@ -96,7 +96,7 @@ final class Renewer {
         .thenCompose(
             extended ->
                 extended && isOnlyAttempt
-                    ? runChecks(held)
+                    ? runChecks(heldRequests)
                     : CompletableFuture.completedFuture(
                         extended ? RenewAnswer.RENEWED : RenewAnswer.GONE))
         .whenComplete((answer, failure) -> attemptsInProgress.decrementAndGet());
@@ -115,15 +115,15 @@ final class Renewer {
    * Verifies held locks and reads revocations. The renewal succeeds even if this fails, for example
    * while the resource table is locked.
    */
-  private CompletionStage<RenewAnswer> runChecks(List<Known> held) {
+  private CompletionStage<RenewAnswer> runChecks(List<Known> heldRequests) {
     return manager
         .renewalWorker()
         .submit(
             timeout,
             tables -> {
               detectServerChange(tables);
-              verify(tables, held);
-              manager.onRenewed();
+              verify(tables, heldRequests);
+              manager.sweepIfDue();
               checksAreFailing.set(false);
               return RenewAnswer.RENEWED;
             })
@@ -145,10 +145,10 @@ final class Renewer {
    * Reports missing locks and pending revocations. A row can have a megabyte of waiters, so it is
    * read in full only if the holder is not in its first lines (its head).
    */
-  private void verify(Tables tables, List<Known> held) throws SQLException {
+  private void verify(Tables tables, List<Known> heldRequests) throws SQLException {
     RowKey revocations = RowKey.revocationsOf(session.id());
-    Snapshot heads = tables.reader().readHeads(keysOf(held, revocations));
-    List<Known> notInHeads = missingFrom(heads, held);
+    Snapshot heads = tables.reader().readHeads(keysOf(heldRequests, revocations));
+    List<Known> notInHeads = missingFrom(heads, heldRequests);
     if (notInHeads.isEmpty() && rowOrAbsent(heads, revocations).state().length == 0) {
       return;
     }
@@ -167,8 +167,8 @@ final class Renewer {
     return keys;
   }
 
-  private List<Known> missingFrom(Snapshot snapshot, List<Known> held) {
-    return held.stream()
+  private List<Known> missingFrom(Snapshot snapshot, List<Known> heldRequests) {
+    return heldRequests.stream()
         .filter(request -> !isHeld(snapshot, request) && !releasing.containsKey(request.id()))
         .toList();
   }
@@ -195,14 +195,14 @@ final class Renewer {
   private void detectServerChange(Tables tables) throws SQLException {
     String current = tables.serverIdentity();
     int currentGeneration = manager.renewalWorker().connection().generation();
-    boolean otherServer = !current.equals(server);
+    boolean otherServer = !current.equals(serverIdentity);
     if (otherServer || currentGeneration != generation) {
       manager.committer().refreshAll(current);
     }
     if (otherServer) {
       manager.reconcile(session);
     }
-    server = current;
+    serverIdentity = current;
     generation = currentGeneration;
   }
 }

@@ -4,7 +4,7 @@ import dev.holdfast.LockView.Party;
 import dev.holdfast.jdbc.admin.Sweeper;
 import dev.holdfast.jdbc.commit.Committer;
 import dev.holdfast.jdbc.commit.LocalSession;
-import dev.holdfast.jdbc.connection.Channels;
+import dev.holdfast.jdbc.connection.NotificationChannels;
 import dev.holdfast.jdbc.connection.Connector;
 import dev.holdfast.jdbc.connection.JdbcOptions;
 import dev.holdfast.jdbc.connection.NotificationListener;
@@ -30,7 +30,7 @@ public final class SessionManager {
 
   private final Connector connector;
   private final StoreContext context;
-  private final String clientId = Channels.newClientId();
+  private final String clientId = NotificationChannels.newClientId();
   private final Worker changeWorker;
   private final Worker renewalWorker;
   private final NotificationListener listener;
@@ -93,7 +93,7 @@ public final class SessionManager {
     return renewalWorker.submit(
         tables -> {
           // A retry uses a new id, because the first insert may have been applied.
-          String id = Channels.sessionId(clientId, sessionsOpened.incrementAndGet());
+          String id = NotificationChannels.sessionId(clientId, sessionsOpened.incrementAndGet());
           LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
           // The first connection attempt of a lazy client may have failed.
           var unused = listener.start(tables.dialect(), this::onNotification);
@@ -121,7 +121,7 @@ public final class SessionManager {
     }
   }
 
-  void onRenewed() {
+  void sweepIfDue() {
     sweeper.runIfDue();
   }
 
@@ -146,7 +146,7 @@ public final class SessionManager {
   }
 
   /** Identifies this client to operators. */
-  public Party party(String thread, String note) {
+  public Party requester(String thread, String note) {
     return new Party(context.clientName(), context.host(), context.pid(), thread, note);
   }
 

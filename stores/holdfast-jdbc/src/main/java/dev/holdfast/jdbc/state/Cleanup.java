@@ -1,7 +1,7 @@
 package dev.holdfast.jdbc.state;
 
 /**
- * Brings a row up to date without executing a command. The {@link Draft} has already dropped its
+ * Brings a row up to date without executing a command. The {@link MutableRow} has already dropped its
  * expired entries.
  */
 public final class Cleanup {
@@ -13,13 +13,13 @@ public final class Cleanup {
    *
    * @return whether the row has changed
    */
-  public static boolean apply(Draft draft) {
-    WriteTurns.removeExpired(draft);
-    if (draft.key().hasQueue()) {
-      LockRules.grantWaiters(draft);
-    } else if (draft.key().isLatch()) {
-      LatchRules.removeExpiredRound(draft);
+  public static boolean apply(MutableRow row) {
+    WriteTurns.removeExpired(row);
+    if (row.key().hasQueue()) {
+      LockRules.grantWaiters(row);
+    } else if (row.key().isLatch()) {
+      LatchRules.removeExpiredRound(row);
     }
-    return draft.hasChanged();
+    return row.hasChanged();
   }
 }

@@ -45,18 +45,18 @@ public record Entry(
     return parse(Fields.NONE.with("id", id.value()).with("session", session));
   }
 
-  static Entry of(RequestId id, String session, int units, Party party, long now) {
-    String thread = party.thread();
+  static Entry of(RequestId id, String session, int units, Party requester, long now) {
+    String thread = requester.thread();
     return parse(
         of(id, session)
             .fields
             .with("units", units)
             .with("since", now)
-            .with("client", party.client())
-            .with("host", party.host())
-            .with("pid", party.pid())
+            .with("client", requester.client())
+            .with("host", requester.host())
+            .with("pid", requester.pid())
             .with("thread", thread.substring(0, Math.min(thread.length(), THREAD_NAME_MAX)))
-            .with("note", party.note()));
+            .with("note", requester.note()));
   }
 
   public boolean granted() {
@@ -80,7 +80,7 @@ public record Entry(
     return Instant.EPOCH.plus(fields.number("since"), ChronoUnit.MICROS);
   }
 
-  Party party() {
+  Party requester() {
     return DisplayText.escape(
         new Party(
             fields.get("client"),

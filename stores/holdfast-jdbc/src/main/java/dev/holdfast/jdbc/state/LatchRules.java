@@ -37,34 +37,34 @@ public final class LatchRules {
    * @param confirmed the countdowns that the client will not resend
    */
   public static LatchAnswer execute(
-      Draft draft, String session, LatchRequest request, Predicate<RequestId> confirmed) {
-    removeExpiredRound(draft);
-    LatchState state = state(draft);
+      MutableRow row, String session, LatchRequest request, Predicate<RequestId> confirmed) {
+    removeExpiredRound(row);
+    LatchState state = state(row);
     if (request instanceof LatchRequest.SetCount set) {
-      if (!draft.header().get("by").equals(set.id().value())) {
+      if (!row.header().get("by").equals(set.id().value())) {
         if (state.round() != set.round() || state.count() > 0) {
           return roundMismatch(state);
         }
-        startRound(draft, state, set);
+        startRound(row, state, set);
       }
     } else if (request instanceof LatchRequest.CountDown countDown) {
       if (state.round() != countDown.round()) {
         return roundMismatch(state);
       }
-      if (state.count() > 0 && !draft.wasApplied(countDown.id())) {
-        recordCountdown(draft, countDown.id(), confirmed);
-        setCount(draft, state.count() - 1);
+      if (state.count() > 0 && !row.wasApplied(countDown.id())) {
+        recordCountdown(row, countDown.id(), confirmed);
+        setCount(row, state.count() - 1);
       }
     } else if (request instanceof LatchRequest.Delete delete) {
       if (state.round() != delete.round()) {
         return roundMismatch(state);
       }
-      endRound(draft, LatchEnd.DELETED);
-      removeRound(draft);
+      endRound(row, LatchEnd.DELETED);
+      removeRound(row);
     } else if (request instanceof LatchRequest.Await && state.count() > 0) {
-      subscribe(draft, Entry.of(request.id(), session).with("round", state.round()));
+      subscribe(row, Entry.of(request.id(), session).with("round", state.round()));
     }
-    return new LatchAnswer.Applied(state(draft));
+    return new LatchAnswer.Applied(state(row));
   }
 
   private static LatchAnswer roundMismatch(LatchState state) {
@@ -72,16 +72,16 @@ public final class LatchRules {
   }
 
   /** Cancels a subscription. */
-  public static ReleaseAnswer unsubscribe(Draft draft, String session, RequestId id) {
-    if (!draft.isAlive(session)) {
+  public static ReleaseAnswer unsubscribe(MutableRow row, String session, RequestId id) {
+    if (!row.isAlive(session)) {
       return new ReleaseAnswer(Outcome.GONE, false);
     }
-    Entry entry = draft.find(id);
+    Entry entry = row.find(id);
     if (entry == null || endOf(entry).isPresent()) {
       return new ReleaseAnswer(Outcome.NOT_HOLDING, false);
     }
-    draft.remove(entry);
-    draft.releasedRequests().add(id);
+    row.remove(entry);
+    row.releasedRequests().add(id);
     return new ReleaseAnswer(Outcome.RELEASED, false);
   }
 
@@ -102,71 +102,71 @@ public final class LatchRules {
     return latch.header().number("count");
   }
 
-  static LatchState state(Draft draft) {
-    Fields header = draft.header();
+  static LatchState state(MutableRow row) {
+    Fields header = row.header();
     return new LatchState(header.number("round"), header.number("from"), header.number("count"));
   }
 
-  static void removeExpiredRound(Draft draft) {
-    long expires = draft.header().number("expires");
-    if (expires != 0 && expires <= draft.now()) {
-      removeRound(draft);
+  static void removeExpiredRound(MutableRow row) {
+    long expires = row.header().number("expires");
+    if (expires != 0 && expires <= row.now()) {
+      removeRound(row);
     }
   }
 
-  private static void subscribe(Draft draft, Entry subscription) {
-    if (draft.find(subscription.id()) == null) {
-      draft.append(subscription);
+  private static void subscribe(MutableRow row, Entry subscription) {
+    if (row.find(subscription.id()) == null) {
+      row.append(subscription);
     } else {
-      draft.put(subscription);
+      row.put(subscription);
     }
-    draft.reportedSequences().put(subscription.id(), 0L);
+    row.reportedSequences().put(subscription.id(), 0L);
   }
 
-  private static void startRound(Draft draft, LatchState previous, LatchRequest.SetCount set) {
+  private static void startRound(MutableRow row, LatchState previous, LatchRequest.SetCount set) {
     // "from" is the first round since the latch was last deleted; "by" is the request that set the
     // count, which identifies its retry.
-    long round = draft.nextSequence();
-    draft.setHeader(
-        draft
+    long round = row.nextSequence();
+    row.setHeader(
+        row
             .header()
             .with("round", round)
             .with("from", previous.round() == 0 ? round : previous.unbrokenFrom())
             .with("by", set.id().value())
             .with("expires", 0));
-    setCount(draft, set.count());
+    setCount(row, set.count());
   }
 
-  private static void recordCountdown(Draft draft, RequestId id, Predicate<RequestId> confirmed) {
-    if (draft.appliedCommands().size() >= COUNTDOWN_IDS_RETAINED) {
-      draft.forgetApplied(line -> confirmed.test(new RequestId(line.get("done"))));
+  private static void recordCountdown(MutableRow row, RequestId id, Predicate<RequestId> confirmed) {
+    if (row.appliedCommands().size() >= COUNTDOWN_IDS_RETAINED) {
+      row.forgetApplied(line -> confirmed.test(new RequestId(line.get("done"))));
     }
-    draft.recordApplied(id);
+    row.recordApplied(id);
   }
 
-  private static void setCount(Draft draft, long count) {
-    draft.setHeader(draft.header().with("count", count));
+  private static void setCount(MutableRow row, long count) {
+    row.setHeader(row.header().with("count", count));
     if (count == 0) {
-      draft.setHeader(draft.header().with("expires", draft.timeAfter(RETENTION)));
-      endRound(draft, LatchEnd.COUNTED_DOWN);
+      row.setHeader(row.header().with("expires", row.timeAfter(RETENTION)));
+      endRound(row, LatchEnd.COUNTED_DOWN);
     }
   }
 
-  private static void endRound(Draft draft, LatchEnd end) {
-    draft.forgetApplied(line -> true);
-    for (Entry subscription : draft.entries()) {
+  private static void endRound(MutableRow row, LatchEnd end) {
+    row.forgetApplied(line -> true);
+    for (Entry subscription : row.entries()) {
       if (endOf(subscription).isEmpty()) {
-        draft.put(subscription.with("end", end == LatchEnd.COUNTED_DOWN ? "zero" : "deleted"));
-        draft.notifyOwner(subscription);
+        row.put(subscription.with("end", end == LatchEnd.COUNTED_DOWN ? "zero" : "deleted"));
+        row.notifyOwner(subscription);
       }
     }
   }
 
-  private static void removeRound(Draft draft) {
-    Fields header = draft.header();
+  private static void removeRound(MutableRow row) {
+    Fields header = row.header();
     for (String name : List.of("round", "from", "by", "count", "expires")) {
       header = header.with(name, "");
     }
-    draft.setHeader(header);
+    row.setHeader(header);
   }
 }

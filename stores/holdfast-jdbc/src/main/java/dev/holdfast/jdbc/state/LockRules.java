@@ -33,44 +33,44 @@ public final class LockRules {
    *     must assume that there are some
    */
   public static RequestAnswer request(
-      Draft draft, String session, Party party, Request request, boolean notifiedOfWaiters) {
-    Entry previous = draft.find(request.id());
+      MutableRow row, String session, Party requester, Request request, boolean notifiedOfWaiters) {
+    Entry previous = row.find(request.id());
     if (previous != null && !previous.session().equals(session)) {
       // The request continues in a new session, and must not end with the old one.
-      draft.remove(previous);
+      row.remove(previous);
     }
-    boolean queueEmpty = grantWaiters(draft);
-    Entry entry = draft.find(request.id());
+    boolean queueEmpty = grantWaiters(row);
+    Entry entry = row.find(request.id());
     if (entry == null) {
-      if (!draft.key().isLock() && !PermitRules.isSet(draft)) {
+      if (!row.key().isLock() && !PermitRules.isSet(row)) {
         return new RequestAnswer.NotSet();
       }
-      if (request.units() > capacity(draft)) {
-        return new RequestAnswer.TooLarge(capacity(draft));
+      if (request.units() > capacity(row)) {
+        return new RequestAnswer.TooLarge(capacity(row));
       }
-      long free = freeUnits(draft);
+      long free = freeUnits(row);
       boolean wantsAllFree = request.units() == Request.WHAT_IS_FREE;
       int units = wantsAllFree ? (int) Math.max(1, free) : request.units();
       boolean fits = queueEmpty && units <= free;
       if (!fits && (wantsAllFree || !request.mayWait())) {
         return new RequestAnswer.Refused();
       }
-      entry = Entry.of(request.id(), session, units, party, draft.now());
-      draft.append(entry);
+      entry = Entry.of(request.id(), session, units, requester, row.now());
+      row.append(entry);
       if (fits) {
         entry =
             grant(
-                draft,
-                entry.with("deadline", request.leaseTime().map(draft::timeAfter).orElse(0L)));
+                row,
+                entry.with("deadline", request.leaseTime().map(row::timeAfter).orElse(0L)));
       }
     }
-    draft.reportedSequences().put(entry.id(), entry.sequence());
+    row.reportedSequences().put(entry.id(), entry.sequence());
     if (!entry.granted()) {
-      return queued(draft, entry);
+      return queued(row, entry);
     }
     boolean othersWait =
         !notifiedOfWaiters
-            || draft.entries().stream()
+            || row.entries().stream()
                 .anyMatch(other -> !other.granted() && !other.session().equals(session));
     return new RequestAnswer.Granted(new Grant(entry.sequence(), othersWait), entry.units());
   }
@@ -79,10 +79,10 @@ public final class LockRules {
    * Returns a waiter's position and the time until a holder may expire. Also notifies each holder
    * for which this is the first waiter of another session.
    */
-  private static RequestAnswer queued(Draft draft, Entry waiter) {
+  private static RequestAnswer queued(MutableRow row, Entry waiter) {
     Set<String> sessionsAhead = new HashSet<>();
     int position = 1;
-    for (Entry other : draft.entries()) {
+    for (Entry other : row.entries()) {
       if (other.id().equals(waiter.id())) {
         break;
       }
@@ -92,15 +92,15 @@ public final class LockRules {
       }
     }
     Duration shortest = null;
-    for (Entry holder : holders(draft)) {
-      Duration lease = draft.leaseRemaining(holder);
-      Duration hold = draft.timeUntil(holder.holdUntil());
+    for (Entry holder : holders(row)) {
+      Duration lease = row.leaseRemaining(holder);
+      Duration hold = row.timeUntil(holder.holdUntil());
       Duration remaining = lease.compareTo(hold) > 0 ? lease : hold;
       shortest = shortest == null || remaining.compareTo(shortest) < 0 ? remaining : shortest;
-      if (draft.key().isLock()
+      if (row.key().isLock()
           && !holder.session().equals(waiter.session())
           && sessionsAhead.stream().allMatch(holder.session()::equals)) {
-        draft.notifyOwner(holder);
+        row.notifyOwner(holder);
       }
     }
     return new RequestAnswer.Queued(position, shortest == null ? Duration.ZERO : shortest);
@@ -110,30 +110,30 @@ public final class LockRules {
    * Releases or cancels a request. If the session has ended, this changes nothing and only reports
    * whether another request holds the resource.
    */
-  public static ReleaseAnswer release(Draft draft, String session, RequestId id) {
+  public static ReleaseAnswer release(MutableRow row, String session, RequestId id) {
     Outcome outcome = Outcome.GONE;
-    if (draft.isAlive(session)) {
-      Entry entry = draft.find(id);
-      boolean held = (entry != null && draft.isLeased(entry)) || draft.wasPossiblyReleased(id);
+    if (row.isAlive(session)) {
+      Entry entry = row.find(id);
+      boolean held = (entry != null && row.isLive(entry)) || row.wasPossiblyReleased(id);
       outcome = held ? Outcome.RELEASED : Outcome.NOT_HOLDING;
       if (entry != null) {
-        draft.endLease(entry);
-        draft.releasedRequests().add(id);
+        row.endLease(entry);
+        row.releasedRequests().add(id);
       }
-      grantWaiters(draft);
+      grantWaiters(row);
     }
     return new ReleaseAnswer(
-        outcome, holders(draft).stream().anyMatch(holder -> !holder.id().equals(id)));
+        outcome, holders(row).stream().anyMatch(holder -> !holder.id().equals(id)));
   }
 
   /** Starts the lease time of a holder, unless it already has one. */
-  public static SettleAnswer startLeaseTime(Draft draft, RequestId id, Duration leaseTime) {
-    Entry holder = holder(draft, id);
+  public static SettleAnswer startLeaseTime(MutableRow row, RequestId id, Duration leaseTime) {
+    Entry holder = holder(row, id);
     if (holder == null) {
       return SettleAnswer.NOT_HOLDING;
     }
     if (holder.deadline() == 0) {
-      draft.put(holder.with("deadline", draft.timeAfter(leaseTime)));
+      row.put(holder.with("deadline", row.timeAfter(leaseTime)));
     }
     return SettleAnswer.SETTLED;
   }
@@ -142,28 +142,28 @@ public final class LockRules {
    * Sets a holder's minimum hold: the time for which the lock stays unavailable even after a
    * release.
    */
-  public static HoldAnswer holdAtLeast(Draft draft, RequestId id, Duration minimum) {
-    Entry holder = holder(draft, id);
+  public static HoldAnswer holdAtLeast(MutableRow row, RequestId id, Duration minimum) {
+    Entry holder = holder(row, id);
     if (holder == null) {
       return HoldAnswer.NOT_HOLDING;
     }
-    draft.put(holder.with("hold", minimum.isZero() ? 0 : draft.timeAfter(minimum)));
+    row.put(holder.with("hold", minimum.isZero() ? 0 : row.timeAfter(minimum)));
     return HoldAnswer.STORED;
   }
 
   /** Releases all but the given number of a holder's units, which also downgrades a write lock. */
-  public static ShrinkAnswer shrink(Draft draft, RequestId id, int units) {
-    Entry holder = holder(draft, id);
+  public static ShrinkAnswer shrink(MutableRow row, RequestId id, int units) {
+    Entry holder = holder(row, id);
     if (holder == null) {
       return ShrinkAnswer.NOT_HOLDING;
     }
     if (units < holder.units()) {
-      draft.put(holder.with("units", Math.max(1, units)));
-      if (draft.key().isLock()) {
-        draft.setFence(Fence.afterSharedGrant(draft.fence(), holder.sequence()));
+      row.put(holder.with("units", Math.max(1, units)));
+      if (row.key().isLock()) {
+        row.setFence(FenceColumn.afterSharedGrant(row.fence(), holder.sequence()));
       }
     }
-    grantWaiters(draft);
+    grantWaiters(row);
     return ShrinkAnswer.SHRUNK;
   }
 
@@ -172,66 +172,66 @@ public final class LockRules {
    *
    * @return the holder before the change; empty if no holder has this sequence number
    */
-  public static Optional<Entry> removeMinimumHold(Draft draft, long sequence) {
+  public static Optional<Entry> removeMinimumHold(MutableRow row, long sequence) {
     Optional<Entry> found =
-        holders(draft).stream().filter(holder -> holder.sequence() == sequence).findFirst();
+        holders(row).stream().filter(holder -> holder.sequence() == sequence).findFirst();
     found.ifPresent(
         holder -> {
           if (holder.released()) {
-            draft.remove(holder);
-            grantWaiters(draft);
+            row.remove(holder);
+            grantWaiters(row);
           } else {
-            draft.put(holder.with("hold", 0));
+            row.put(holder.with("hold", 0));
           }
         });
     return found;
   }
 
   /** Grants the waiters that fit; returns whether none is left. */
-  static boolean grantWaiters(Draft draft) {
-    long free = freeUnits(draft);
-    for (Entry entry : draft.entries()) {
+  static boolean grantWaiters(MutableRow row) {
+    long free = freeUnits(row);
+    for (Entry entry : row.entries()) {
       if (!entry.granted()) {
         if (entry.units() > free) {
           return false;
         }
         free -= entry.units();
-        draft.notifyOwner(grant(draft, entry));
+        row.notifyOwner(grant(row, entry));
       }
     }
     return true;
   }
 
-  private static Entry grant(Draft draft, Entry waiter) {
-    long sequence = draft.nextSequence();
-    if (draft.key().isLock()) {
-      draft.setFence(
+  private static Entry grant(MutableRow row, Entry waiter) {
+    long sequence = row.nextSequence();
+    if (row.key().isLock()) {
+      row.setFence(
           waiter.units() == Request.ALL
-              ? Fence.afterExclusiveGrant(sequence)
-              : Fence.afterSharedGrant(draft.fence(), sequence));
+              ? FenceColumn.afterExclusiveGrant(sequence)
+              : FenceColumn.afterSharedGrant(row.fence(), sequence));
     }
-    Entry holder = Entry.parse(waiter.fields().with("since", draft.now()).with("seq", sequence));
-    draft.put(holder);
+    Entry holder = Entry.parse(waiter.fields().with("since", row.now()).with("seq", sequence));
+    row.put(holder);
     return holder;
   }
 
-  private static @Nullable Entry holder(Draft draft, RequestId id) {
-    Entry entry = draft.find(id);
-    return entry != null && entry.granted() && draft.isLeased(entry) ? entry : null;
+  private static @Nullable Entry holder(MutableRow row, RequestId id) {
+    Entry entry = row.find(id);
+    return entry != null && entry.granted() && row.isLive(entry) ? entry : null;
   }
 
-  static List<Entry> holders(Draft draft) {
-    return draft.entries().stream().filter(Entry::granted).toList();
+  static List<Entry> holders(MutableRow row) {
+    return row.entries().stream().filter(Entry::granted).toList();
   }
 
-  static int capacity(Draft draft) {
-    return draft.key().isLock() ? Request.ALL : PermitRules.total(draft);
+  static int capacity(MutableRow row) {
+    return row.key().isLock() ? Request.ALL : PermitRules.total(row);
   }
 
   /** Negative if a semaphore's permits were reduced below the number held. */
-  static long freeUnits(Draft draft) {
-    long free = capacity(draft);
-    for (Entry entry : draft.entries()) {
+  static long freeUnits(MutableRow row) {
+    long free = capacity(row);
+    for (Entry entry : row.entries()) {
       free -= entry.granted() ? entry.units() : 0;
     }
     return free;

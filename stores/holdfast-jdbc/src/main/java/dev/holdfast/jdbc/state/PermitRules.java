@@ -18,77 +18,77 @@ public final class PermitRules {
 
   private PermitRules() {}
 
-  static boolean isSet(Draft draft) {
-    return draft.header().has(PERMITS);
+  static boolean isSet(MutableRow row) {
+    return row.header().has(PERMITS);
   }
 
-  static int total(Draft draft) {
-    return Math.toIntExact(draft.header().number(PERMITS));
+  static int total(MutableRow row) {
+    return Math.toIntExact(row.header().number(PERMITS));
   }
 
-  public static Optional<Permits> permits(Draft draft) {
-    return isSet(draft)
-        ? Optional.of(new Permits(total(draft), Math.toIntExact(LockRules.freeUnits(draft))))
+  public static Optional<Permits> permits(MutableRow row) {
+    return isSet(row)
+        ? Optional.of(new Permits(total(row), Math.toIntExact(LockRules.freeUnits(row))))
         : Optional.empty();
   }
 
   /** Applies a change, removes the waiters that exceed the new total, and grants those that fit. */
-  public static PermitsAnswer change(Draft draft, PermitsChange change) {
-    Outcome outcome = apply(draft, change);
-    int total = total(draft);
+  public static PermitsAnswer change(MutableRow row, PermitsChange change) {
+    Outcome outcome = apply(row, change);
+    int total = total(row);
     if (outcome == Outcome.CHANGED) {
-      for (Entry entry : List.copyOf(draft.entries())) {
+      for (Entry entry : List.copyOf(row.entries())) {
         if (!entry.granted() && entry.units() > total) {
-          draft.remove(entry);
-          draft.notifyOwner(entry);
+          row.remove(entry);
+          row.notifyOwner(entry);
         }
       }
-      LockRules.grantWaiters(draft);
+      LockRules.grantWaiters(row);
     }
     return new PermitsAnswer(outcome, total);
   }
 
-  private static Outcome apply(Draft draft, PermitsChange change) {
-    if (!isSet(draft)) {
+  private static Outcome apply(MutableRow row, PermitsChange change) {
+    if (!isSet(row)) {
       return change.action() == Action.SET
-          ? setTotal(draft, change.id(), change.permits())
+          ? setTotal(row, change.id(), change.permits())
           : Outcome.NOT_SET;
     }
     if (change.action() == Action.DELETE) {
-      draft.setHeader(draft.header().with(PERMITS, ""));
-      draft.forgetApplied(line -> true);
+      row.setHeader(row.header().with(PERMITS, ""));
+      row.forgetApplied(line -> true);
       return Outcome.CHANGED;
     }
-    if (draft.wasApplied(change.id())) {
+    if (row.wasApplied(change.id())) {
       return Outcome.CHANGED;
     }
     if (change.action() == Action.SET) {
       return Outcome.ALREADY_SET;
     }
-    if (mayBeForgotten(draft, change)) {
+    if (mayHaveLeftHistory(row, change)) {
       return Outcome.UNKNOWN;
     }
-    long sum = (long) total(draft) + change.permits();
+    long sum = (long) total(row) + change.permits();
     return sum < 0 || sum > Integer.MAX_VALUE
         ? Outcome.OUT_OF_RANGE
-        : setTotal(draft, change.id(), sum);
+        : setTotal(row, change.id(), sum);
   }
 
   /** Whether an earlier attempt of the change may have dropped out of the history. */
-  private static boolean mayBeForgotten(Draft draft, PermitsChange change) {
-    List<Fields> applied = draft.appliedCommands();
+  private static boolean mayHaveLeftHistory(MutableRow row, PermitsChange change) {
+    List<Fields> applied = row.appliedCommands();
     return applied.size() >= PermitsChange.REMEMBERED
         && !change.age().isZero()
-        && draft.now() - applied.get(0).number("at") <= MICROSECONDS.convert(change.age());
+        && row.now() - applied.get(0).number("at") <= MICROSECONDS.convert(change.age());
   }
 
-  private static Outcome setTotal(Draft draft, RequestId id, long total) {
-    draft.recordApplied(id);
-    List<Fields> applied = draft.appliedCommands();
+  private static Outcome setTotal(MutableRow row, RequestId id, long total) {
+    row.recordApplied(id);
+    List<Fields> applied = row.appliedCommands();
     if (applied.size() > PermitsChange.REMEMBERED) {
-      draft.forgetApplied(applied.get(0)::equals);
+      row.forgetApplied(applied.get(0)::equals);
     }
-    draft.setHeader(draft.header().with(PERMITS, Long.toString(total)));
+    row.setHeader(row.header().with(PERMITS, Long.toString(total)));
     return Outcome.CHANGED;
   }
 }

@@ -15,28 +15,28 @@ public final class RevocationRules {
   private RevocationRules() {}
 
   /** Records a revocation and notifies the holder's client. */
-  public static RevokeAnswer add(Draft draft, Entry holder, RevocationValue revocation) {
-    if (!draft.isAlive(holder.session())) {
+  public static RevokeAnswer add(MutableRow row, Entry holder, RevocationValue revocation) {
+    if (!row.isAlive(holder.session())) {
       return new RevokeAnswer.NotHeld();
     }
-    Entry previous = draft.find(holder.id());
+    Entry previous = row.find(holder.id());
     boolean alreadyRecorded =
         previous != null && previous.fields().get(VALUE).equals(revocation.format());
     // The time makes a repetition visible to a client that polls.
     Entry entry =
         Entry.of(holder.id(), holder.session())
             .with(VALUE, revocation.format())
-            .with("at", draft.nextSequence());
-    draft.put(entry);
-    draft.notifyOwner(entry);
+            .with("at", row.nextSequence());
+    row.put(entry);
+    row.notifyOwner(entry);
     return new RevokeAnswer.Noted(holder.id(), alreadyRecorded);
   }
 
   /** Removes a revocation; returns whether it existed. */
-  public static boolean acknowledge(Draft draft, RequestId id) {
-    Entry entry = draft.find(id);
+  public static boolean acknowledge(MutableRow row, RequestId id) {
+    Entry entry = row.find(id);
     if (entry != null) {
-      draft.remove(entry);
+      row.remove(entry);
     }
     return entry != null;
   }

@@ -123,7 +123,7 @@ public final class Row {
     return version != 0;
   }
 
-  /** The value that fenced transactions check: see {@link Fence}. */
+  /** The value that fenced transactions check: see {@link FenceColumn}. */
   public long fence() {
     return fence;
   }

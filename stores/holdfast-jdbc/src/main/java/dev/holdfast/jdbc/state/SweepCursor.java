@@ -13,17 +13,17 @@ public final class SweepCursor {
   private SweepCursor() {}
 
   /** Returns the last key that was scanned; empty at the start of the table. */
-  public static byte[] get(Draft draft) {
+  public static byte[] get(MutableRow row) {
     try {
-      return HexFormat.of().parseHex(draft.header().get(AFTER));
+      return HexFormat.of().parseHex(row.header().get(AFTER));
     } catch (IllegalArgumentException damaged) {
       return new byte[0];
     }
   }
 
   /** Returns whether the row has changed. */
-  public static boolean set(Draft draft, byte[] key) {
-    draft.setHeader(draft.header().with(AFTER, HexFormat.of().formatHex(key)));
-    return draft.hasChanged();
+  public static boolean set(MutableRow row, byte[] key) {
+    row.setHeader(row.header().with(AFTER, HexFormat.of().formatHex(key)));
+    return row.hasChanged();
   }
 }

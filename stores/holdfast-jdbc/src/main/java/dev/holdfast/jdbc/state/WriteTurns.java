@@ -12,7 +12,7 @@ import java.util.List;
  */
 public final class WriteTurns {
 
-  private static final String CLIENT = "turn";
+  private static final String TURN_OWNER_FIELD = "turn";
   private static final long TURN_MICROS_MAX = 500_000;
   private static final long ALL_TURNS_MICROS_MAX = 1_000_000;
 
@@ -22,7 +22,7 @@ public final class WriteTurns {
   public static byte[] reservation(String client, long now, long micros) {
     Fields line =
         Fields.NONE
-            .with(CLIENT, client)
+            .with(TURN_OWNER_FIELD, client)
             .with("at", now)
             .with("for", Math.min(micros, TURN_MICROS_MAX));
     return (line.text() + "\n").getBytes(UTF_8);
@@ -30,15 +30,15 @@ public final class WriteTurns {
 
   /** Returns the clients whose reservations have not expired, first turn first. */
   public static List<String> queue(Row row, long now) {
-    return unexpired(row.history(), now).stream().map(line -> line.get(CLIENT)).toList();
+    return unexpired(row.history(), now).stream().map(line -> line.get(TURN_OWNER_FIELD)).toList();
   }
 
   /** Removes the client's own and the expired reservations, and starts the next turn. */
-  public static void endTurn(Draft draft, String client) {
-    List<Fields> remaining = unexpired(draft.removeLines(CLIENT), draft.now());
+  public static void endTurn(MutableRow row, String client) {
+    List<Fields> remaining = unexpired(row.removeLines(TURN_OWNER_FIELD), row.now());
     for (Fields line : remaining) {
-      if (!line.get(CLIENT).equals(client)) {
-        draft.addLine(line.with("at", draft.now()));
+      if (!line.get(TURN_OWNER_FIELD).equals(client)) {
+        row.addLine(line.with("at", row.now()));
       }
     }
   }
@@ -47,12 +47,12 @@ public final class WriteTurns {
    * Removes the reservations if all have expired, and marks the row as changed so that it can
    * become empty.
    */
-  static void removeExpired(Draft draft) {
-    List<Fields> lines = draft.removeLines(CLIENT);
-    if (!lines.isEmpty() && unexpired(lines, draft.now()).isEmpty()) {
-      draft.markChanged();
+  static void removeExpired(MutableRow row) {
+    List<Fields> lines = row.removeLines(TURN_OWNER_FIELD);
+    if (!lines.isEmpty() && unexpired(lines, row.now()).isEmpty()) {
+      row.markChanged();
     } else {
-      lines.forEach(draft::addLine);
+      lines.forEach(row::addLine);
     }
   }
 
@@ -66,7 +66,7 @@ public final class WriteTurns {
         history.stream()
             .filter(
                 line ->
-                    line.has(CLIENT) && Math.abs(now - line.number("at")) < ALL_TURNS_MICROS_MAX)
+                    line.has(TURN_OWNER_FIELD) && Math.abs(now - line.number("at")) < ALL_TURNS_MICROS_MAX)
             .toList();
     long elapsed = now - lines.stream().mapToLong(line -> line.number("at")).max().orElse(now);
     int first = 0;

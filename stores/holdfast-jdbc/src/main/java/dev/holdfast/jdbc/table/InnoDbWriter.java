@@ -69,12 +69,12 @@ final class InnoDbWriter extends RowWriter {
 
   private int updateMany(List<RowWrite> writes, Condition condition) throws SQLException {
     List<byte[]> keys = writes.stream().map(RowWrite::name).toList();
-    String number = caseByName(writes, "?");
+    String valueByName = caseByName(writes, "?");
     return sql.update(
         ("UPDATE " + names.resource() + " FORCE INDEX (PRIMARY)")
-            + (" SET version = " + number + ", fence = " + number)
+            + (" SET version = " + valueByName + ", fence = " + valueByName)
             + (", state = " + caseByName(writes, dialect.splice("?", "?", "?")))
-            + (" WHERE name IN " + Sql.placeholders(keys) + " AND version = " + number)
+            + (" WHERE name IN " + Sql.placeholders(keys) + " AND version = " + valueByName)
             + (" AND " + conditionSql(condition)),
         byName(writes, write -> List.of(write.after().version())),
         byName(writes, write -> List.of(write.after().fence())),

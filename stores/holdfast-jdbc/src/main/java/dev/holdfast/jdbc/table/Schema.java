@@ -109,13 +109,13 @@ public final class Schema {
     }
   }
 
-  private void verifyTable(String table, String key, String number) throws SQLException {
+  private void verifyTable(String table, String keyColumn, String numericColumn) throws SQLException {
     require(
         exists(table),
         "the table %s does not exist, or this user has no privileges on it; add the option createTables=true, or run %s from the holdfast-jdbc jar"
             .formatted(table, scriptPath(tables.dialect())));
     require(
-        hasUniqueIndex(table, key), "the table %s has no primary key on %s".formatted(table, key));
+        hasUniqueIndex(table, keyColumn), "the table %s has no primary key on %s".formatted(table, keyColumn));
     if (tables.dialect() == Dialect.MYSQL) {
       require(
           mysqlCatalog("engine", "tables", "TRUE", table).equals(List.of("InnoDB")),
@@ -123,7 +123,7 @@ public final class Schema {
               .formatted(table));
     }
     // These match no row, but fail if a privilege is missing.
-    sql.update("UPDATE %1$s SET %2$s = %2$s WHERE 1 = 0".formatted(table, number));
+    sql.update("UPDATE %1$s SET %2$s = %2$s WHERE 1 = 0".formatted(table, numericColumn));
     sql.update("DELETE FROM %s WHERE 1 = 0".formatted(table));
     sql.update("INSERT INTO %1$s SELECT * FROM %1$s WHERE 1 = 0".formatted(table));
   }

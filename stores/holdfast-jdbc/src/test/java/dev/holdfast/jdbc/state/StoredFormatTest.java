@@ -26,45 +26,45 @@ class StoredFormatTest {
   private static final long NOW = 1_000_000;
   private static final Party PARTY = new Party("shop", "web 1", 7, "main", "50%\noff");
 
-  private static Draft draft(Row row) {
-    return new Draft(row, NOW, Map.of("a-1", 2 * NOW, "b-1", 2 * NOW), 0);
+  private static MutableRow mutableCopy(Row row) {
+    return new MutableRow(row, NOW, Map.of("a-1", 2 * NOW, "b-1", 2 * NOW), 0);
   }
 
-  private static Draft empty(ResourceId resource) {
-    return draft(Row.absent(RowKey.of(resource)));
+  private static MutableRow empty(ResourceId resource) {
+    return mutableCopy(Row.absent(RowKey.of(resource)));
   }
 
-  private static String text(Draft draft) {
-    return new String(draft.toRow().state(), UTF_8);
+  private static String text(MutableRow row) {
+    return new String(row.toRow().state(), UTF_8);
   }
 
-  private static void request(Draft draft, String session, String id, int units) {
+  private static void request(MutableRow row, String session, String id, int units) {
     Request request =
         new Request(
             new RequestId(id),
-            draft.key().resource(),
+            row.key().resource(),
             units,
             true,
             false,
             Optional.empty(),
             "",
             "");
-    LockRules.request(draft, session, PARTY, request, true);
+    LockRules.request(row, session, PARTY, request, true);
   }
 
   @Test
   void lock_listsItsHolderAndWaiter() {
-    Draft draft = empty(new ResourceId(ResourceKind.LOCK, "é"));
-    request(draft, "a-1", "r1", Request.ALL);
-    request(draft, "b-1", "r2", 1);
-    LockRules.holdAtLeast(draft, new RequestId("r1"), Duration.ofSeconds(2));
-    LockRules.startLeaseTime(draft, new RequestId("r1"), Duration.ofSeconds(3));
-    LockRules.release(draft, "a-1", new RequestId("r1"));
+    MutableRow row = empty(new ResourceId(ResourceKind.LOCK, "é"));
+    request(row, "a-1", "r1", Request.ALL);
+    request(row, "b-1", "r2", 1);
+    LockRules.holdAtLeast(row, new RequestId("r1"), Duration.ofSeconds(2));
+    LockRules.startLeaseTime(row, new RequestId("r1"), Duration.ofSeconds(3));
+    LockRules.release(row, "a-1", new RequestId("r1"));
 
     String party = "client=shop host=web%201 pid=7 thread=main note=50%25%0Aoff";
-    assertThat(draft.key().bytes()).isEqualTo("Lé".getBytes(UTF_8));
-    assertThat(draft.toRow().fence()).isEqualTo(NOW << 10);
-    assertThat(text(draft).lines())
+    assertThat(row.key().bytes()).isEqualTo("Lé".getBytes(UTF_8));
+    assertThat(row.toRow().fence()).isEqualTo(NOW << 10);
+    assertThat(text(row).lines())
         .containsExactly(
             "v=1",
             "id=r1 session=a-1 units=2147483647 "
@@ -76,24 +76,24 @@ class StoredFormatTest {
   @Test
   void semaphore_hasItsPermitsAndChanges() {
     ResourceId semaphore = new ResourceId(ResourceKind.SEMAPHORE, "s");
-    Draft draft = empty(semaphore);
-    PermitRules.change(draft, new PermitsChange(new RequestId("c1"), semaphore, Action.SET, 0));
+    MutableRow row = empty(semaphore);
+    PermitRules.change(row, new PermitsChange(new RequestId("c1"), semaphore, Action.SET, 0));
 
-    assertThat(draft.key().bytes()).isEqualTo("Ss".getBytes(UTF_8));
-    assertThat(text(draft)).isEqualTo("v=1 permits=0\ndone=c1 at=1000000\n");
+    assertThat(row.key().bytes()).isEqualTo("Ss".getBytes(UTF_8));
+    assertThat(text(row)).isEqualTo("v=1 permits=0\ndone=c1 at=1000000\n");
   }
 
   @Test
   void latch_keepsTheOutcomeOfASubscription_afterItsDeletion() {
     ResourceId latch = new ResourceId(ResourceKind.LATCH, "c");
-    Draft draft = empty(latch);
-    Consumer<LatchRequest> send = request -> LatchRules.execute(draft, "a-1", request, id -> false);
+    MutableRow row = empty(latch);
+    Consumer<LatchRequest> send = request -> LatchRules.execute(row, "a-1", request, id -> false);
     send.accept(new LatchRequest.SetCount(new RequestId("set"), latch, 0, 2));
     send.accept(new LatchRequest.Await(new RequestId("w"), latch));
     send.accept(new LatchRequest.CountDown(new RequestId("d1"), latch, NOW));
 
-    assertThat(draft.key().bytes()).isEqualTo("Cc".getBytes(UTF_8));
-    assertThat(text(draft).lines())
+    assertThat(row.key().bytes()).isEqualTo("Cc".getBytes(UTF_8));
+    assertThat(text(row).lines())
         .containsExactly(
             "v=1 round=1000000 from=1000000 by=set count=1",
             "id=w session=a-1 round=1000000",
@@ -101,7 +101,7 @@ class StoredFormatTest {
 
     send.accept(new LatchRequest.CountDown(new RequestId("d2"), latch, NOW));
     send.accept(new LatchRequest.Delete(new RequestId("x"), latch, NOW));
-    assertThat(text(draft)).isEqualTo("v=1\nid=w session=a-1 round=1000000 end=zero\n");
+    assertThat(text(row)).isEqualTo("v=1\nid=w session=a-1 round=1000000 end=zero\n");
   }
 
   @Test
@@ -110,12 +110,12 @@ class StoredFormatTest {
     String state =
         "v=1 round=1 from=1 count=5\n"
             + "done=0123456789abcdef.1 at=1798346722026780\n".repeat(23_000);
-    Draft draft = draft(Row.parse(RowKey.of(latch), 1, 0, state.getBytes(UTF_8)));
+    MutableRow row = mutableCopy(Row.parse(RowKey.of(latch), 1, 0, state.getBytes(UTF_8)));
     LatchRequest countDown = new LatchRequest.CountDown(new RequestId("d"), latch, 1);
 
-    assertThatThrownBy(() -> LatchRules.execute(draft, "a-1", countDown, id -> false))
+    assertThatThrownBy(() -> LatchRules.execute(row, "a-1", countDown, id -> false))
         .isInstanceOf(RefusedChangeException.class);
-    assertThat(draft.hasChanged()).isFalse();
+    assertThat(row.hasChanged()).isFalse();
   }
 
   @Test
@@ -146,15 +146,15 @@ class StoredFormatTest {
 
   @Test
   void fence_admitsOnlyGrantsThatNoConflictingGrantHasFollowed() {
-    long writer = Fence.afterExclusiveGrant(10);
-    long readers = Fence.afterSharedGrant(Fence.afterSharedGrant(writer, 11), 12);
+    long writer = FenceColumn.afterExclusiveGrant(10);
+    long readers = FenceColumn.afterSharedGrant(FenceColumn.afterSharedGrant(writer, 11), 12);
 
-    assertThat(Fence.admitsWriter(writer, 10)).isTrue();
-    assertThat(Fence.admitsWriter(readers, 10)).isFalse();
-    assertThat(Fence.admitsReader(readers, 10)).as("a downgraded writer").isTrue();
-    assertThat(Fence.admitsReader(readers, 12)).isTrue();
-    assertThat(Fence.admitsReader(readers, 9)).isFalse();
-    assertThat(Fence.admitsReader(writer, 12)).as("a grant that a restore has lost").isFalse();
-    assertThat(Fence.admitsReader(Fence.afterSharedGrant(0, 20), 12)).as("a swept row").isFalse();
+    assertThat(FenceColumn.isValidForWriter(writer, 10)).isTrue();
+    assertThat(FenceColumn.isValidForWriter(readers, 10)).isFalse();
+    assertThat(FenceColumn.isValidForReader(readers, 10)).as("a downgraded writer").isTrue();
+    assertThat(FenceColumn.isValidForReader(readers, 12)).isTrue();
+    assertThat(FenceColumn.isValidForReader(readers, 9)).isFalse();
+    assertThat(FenceColumn.isValidForReader(writer, 12)).as("a grant that a restore has lost").isFalse();
+    assertThat(FenceColumn.isValidForReader(FenceColumn.afterSharedGrant(0, 20), 12)).as("a swept row").isFalse();
   }
 }

@@ -3,7 +3,7 @@ package dev.holdfast.redis.admin;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.LockRecordParser;
-import dev.holdfast.redis.layout.PartyCodec;
+import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.RevocationCodec;
 import dev.holdfast.redis.script.AdminScripts;
 import dev.holdfast.redis.script.AdminScripts.Row;
@@ -108,7 +108,7 @@ final class RevokeOperation {
             ? LockRecordParser.session(holderText)
             : LockRecordParser.sharedHolderSession(holderText);
     StoreContext context = shard.context;
-    String revoker = PartyCodec.ofClient(context.pid(), context.host(), context.clientName());
+    String revoker = ClientDescriptionCodec.ofClient(context.pid(), context.host(), context.clientName());
     String revocation = RevocationCodec.of(request, token, force, keys.record(), revoker);
     return AdminScripts.revoke(connection, shard.keys, session, revocation)
         .thenApply(

@@ -1,6 +1,6 @@
 package dev.holdfast.redis.connection;
 
-import dev.holdfast.redis.driver.DriverChannel;
+import dev.holdfast.redis.driver.DriverSocket;
 import dev.holdfast.redis.driver.LettuceDriver;
 import dev.holdfast.redis.driver.LettucePubSub;
 import dev.holdfast.redis.driver.ScriptCall;
@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * new instance replaces it. All shards on that server multiplex their logical {@link
  * ShardConnection}s over it, and it closes when the last of them detaches.
  *
- * <p>With RESP3, one {@link DriverChannel} (a socket) carries both commands and pub/sub messages.
+ * <p>With RESP3, one {@link DriverSocket} (a socket) carries both commands and pub/sub messages.
  * With RESP2, a subscribed connection accepts no other commands, so there are two sockets, which
  * close together.
  *
@@ -67,8 +67,8 @@ public final class NodeConnection {
   private final StatefulRedisConnection<String, String> commandConnection;
   private final RedisAsyncCommands<String, String> commands;
   private final Scheduler scheduler;
-  private final DriverChannel messageChannel;
-  private final DriverChannel commandChannel;
+  private final DriverSocket pubSubSocket;
+  private final DriverSocket commandSocket;
   private final AtomicReference<@Nullable Throwable> failureCause = new AtomicReference<>();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private final AtomicReference<@Nullable Consumer<String>> firstSubscriptionAction =
@@ -103,11 +103,11 @@ public final class NodeConnection {
     this.commandConnection = commandConnection;
     this.commands = commandConnection.async();
     this.scheduler = context.scheduler();
-    this.messageChannel = new DriverChannel(pubSubConnection, context, timeout, this::fail);
-    this.commandChannel =
+    this.pubSubSocket = new DriverSocket(pubSubConnection, context, timeout, this::fail);
+    this.commandSocket =
         commandConnection == pubSubConnection
-            ? messageChannel
-            : new DriverChannel(commandConnection, context, timeout, this::fail);
+            ? pubSubSocket
+            : new DriverSocket(commandConnection, context, timeout, this::fail);
   }
 
   /**
@@ -201,13 +201,13 @@ public final class NodeConnection {
   }
 
   /** Whether commands and pub/sub messages share one socket. */
-  boolean isSingleChannel() {
-    return messageChannel == commandChannel;
+  boolean usesSingleSocket() {
+    return pubSubSocket == commandSocket;
   }
 
   /** The number of replies to commands so far. */
   long replyCount() {
-    return commandChannel.replyCount();
+    return commandSocket.replyCount();
   }
 
   /** Whether shard connections can still attach. */
@@ -281,8 +281,8 @@ public final class NodeConnection {
   }
 
   /** Runs a script by digest, or by text if the server has not cached it. */
-  <T> void evaluate(ScriptCall<T> call, DriverChannel.ReplyHandler<T> reply) {
-    commandChannel.send(
+  <T> void evaluate(ScriptCall<T> call, DriverSocket.ReplyHandler<T> reply) {
+    commandSocket.send(
         reply,
         () -> call.sendByDigest(commandConnection, shardedPubSub),
         () -> call.sendByText(commandConnection, shardedPubSub));
@@ -290,7 +290,7 @@ public final class NodeConnection {
 
   /** Runs a one-off script that returns a string. */
   CompletableFuture<String> evaluate(String script, String key, List<String> arguments) {
-    return commandChannel.send(
+    return commandSocket.send(
         () ->
             commands.eval(
                 script,
@@ -300,8 +300,8 @@ public final class NodeConnection {
   }
 
   /** Runs a script after {@code ASKING}, on a slot that is migrating to this server. */
-  <T> void evaluateAsking(ScriptCall<T> call, DriverChannel.ReplyHandler<T> reply) {
-    commandChannel.send(
+  <T> void evaluateAsking(ScriptCall<T> call, DriverSocket.ReplyHandler<T> reply) {
+    commandSocket.send(
         reply,
         () -> call.sendAskingByDigest(commandConnection, shardedPubSub),
         () -> call.sendAskingByText(commandConnection, shardedPubSub));
@@ -309,7 +309,7 @@ public final class NodeConnection {
 
   /** Loads a script into the server's cache. */
   CompletableFuture<String> loadScript(Script.Variant variant) {
-    return commandChannel.send(() -> commands.scriptLoad(variant.text()));
+    return commandSocket.send(() -> commands.scriptLoad(variant.text()));
   }
 
   /** Sends {@code INFO}. */
@@ -324,24 +324,24 @@ public final class NodeConnection {
             super.set(bytes);
           }
         };
-    return commandChannel.send(() -> commands.dispatch(CommandType.INFO, output));
+    return commandSocket.send(() -> commands.dispatch(CommandType.INFO, output));
   }
 
   /** Sends any command, for diagnostics. */
   public <T> CompletableFuture<T> call(
       Function<RedisAsyncCommands<String, String>, RedisFuture<T>> send) {
-    return commandChannel.send(() -> send.apply(commands));
+    return commandSocket.send(() -> send.apply(commands));
   }
 
   /** Sends {@code GET}. */
   CompletableFuture<@Nullable String> get(String key) {
-    return commandChannel.send(() -> commands.get(key));
+    return commandSocket.send(() -> commands.get(key));
   }
 
   /** Sends one {@code SCAN}. */
   CompletableFuture<ScanPage> scan(String cursor, ScanArgs filter) {
     ScanArgs limited = filter.limit(SCAN_COUNT);
-    return commandChannel
+    return commandSocket
         .send(() -> commands.scan(ScanCursor.of(cursor), limited))
         .thenApply(
             found ->
@@ -367,7 +367,7 @@ public final class NodeConnection {
     if (first != null) {
       first.accept(channel);
     }
-    return messageChannel.send(
+    return pubSubSocket.send(
         () ->
             shardedPubSub
                 ? LettucePubSub.subscribeSharded(pubSubCommands, channel)
@@ -375,7 +375,7 @@ public final class NodeConnection {
   }
 
   private RedisFuture<Void> subscribeUnsharded(String channel) {
-    return isSingleChannel()
+    return usesSingleSocket()
         ? LettucePubSub.subscribe(pubSubCommands, channel)
         : pubSubCommands.subscribe(channel);
   }
@@ -386,7 +386,7 @@ public final class NodeConnection {
    */
   CompletableFuture<Void> setUnshardedSubscription(String channel, boolean subscribed) {
     return shardedPubSub
-        ? messageChannel.send(
+        ? pubSubSocket.send(
             () -> subscribed ? subscribeUnsharded(channel) : pubSubCommands.unsubscribe(channel))
         : CompletableFuture.completedFuture(null);
   }
@@ -394,7 +394,7 @@ public final class NodeConnection {
   /** Unsubscribes from a channel. A failure closes this connection, so it is not reported here. */
   void unsubscribe(String channel) {
     CompletableFuture<Void> unused =
-        messageChannel.send(
+        pubSubSocket.send(
             () ->
                 shardedPubSub
                     ? LettucePubSub.unsubscribeSharded(pubSubCommands, channel)
@@ -405,10 +405,10 @@ public final class NodeConnection {
    * Pings the pub/sub socket if it is separate, because its failure would otherwise go unnoticed.
    * This connection fails if there is no reply.
    */
-  CompletableFuture<String> checkMessageChannel() {
-    return isSingleChannel()
+  CompletableFuture<String> pingPubSubSocket() {
+    return usesSingleSocket()
         ? CompletableFuture.completedFuture("")
-        : messageChannel.send(pubSubCommands::ping);
+        : pubSubSocket.send(pubSubCommands::ping);
   }
 
   // ---- failure -----------------------------------------------------------------------------
@@ -419,7 +419,7 @@ public final class NodeConnection {
       return;
     }
     CompletableFuture<Void> unused =
-        CompletableFuture.allOf(messageChannel.close(cause), commandChannel.close(cause))
+        CompletableFuture.allOf(pubSubSocket.close(cause), commandSocket.close(cause))
             .whenComplete(
                 (done, failure) -> {
                   if (failure != null) {

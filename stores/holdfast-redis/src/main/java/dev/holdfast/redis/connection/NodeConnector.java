@@ -193,7 +193,7 @@ final class NodeConnector {
             info -> {
               ServerInfo serverInfo = ServerInfo.parse(info);
               List<String> warnings =
-                  serverCheck.forServer(node.server()).check(serverInfo, node.isSingleChannel());
+                  serverCheck.forServer(node.server()).check(serverInfo, node.usesSingleSocket());
               node.markVerified(serverInfo, warnings, context.time().nanos());
               return node;
             })

@@ -1,6 +1,6 @@
 package dev.holdfast.redis.connection;
 
-import dev.holdfast.redis.driver.DriverChannel;
+import dev.holdfast.redis.driver.DriverSocket;
 import dev.holdfast.redis.error.ScriptFailedException;
 import dev.holdfast.redis.script.LockCallBatch;
 import dev.holdfast.redis.script.Script;
@@ -52,7 +52,7 @@ final class ScriptBatcher implements ScriptRunner {
     public void sendUnbatched(ScriptRunner runner) {
       runner
           .run(script, keys, arguments)
-          .whenComplete(DriverChannel.ReplyHandler.completing(reply)::accept);
+          .whenComplete(DriverSocket.ReplyHandler.completing(reply)::accept);
     }
   }
 
@@ -90,7 +90,7 @@ final class ScriptBatcher implements ScriptRunner {
         runner ->
             runner
                 .runForList(script, keys, arguments)
-                .whenComplete(DriverChannel.ReplyHandler.completing(reply)::accept));
+                .whenComplete(DriverSocket.ReplyHandler.completing(reply)::accept));
     scheduleDrain();
     return reply;
   }

@@ -189,9 +189,9 @@ public final class ShardConnection implements ScriptRunner {
   }
 
   private <T> CompletionStage<T> evaluate(ScriptCall<T> call) {
-    Throwable causeBefore = failureCause.get();
-    if (causeBefore != null) {
-      return CompletableFuture.failedFuture(causeBefore);
+    Throwable earlierFailure = failureCause.get();
+    if (earlierFailure != null) {
+      return CompletableFuture.failedFuture(earlierFailure);
     }
     CompletableFuture<T> reply = new CompletableFuture<>();
     node.evaluate(
@@ -288,9 +288,9 @@ public final class ShardConnection implements ScriptRunner {
 
   private CompletionStage<Void> awaitReplication(
       NodeConnection target, ReplicaWaitConnection.Marker marker) {
-    Throwable causeBefore = failureCause.get();
-    if (causeBefore != null) {
-      return CompletableFuture.failedFuture(causeBefore);
+    Throwable earlierFailure = failureCause.get();
+    if (earlierFailure != null) {
+      return CompletableFuture.failedFuture(earlierFailure);
     }
     return target
         .awaitReplication(marker)

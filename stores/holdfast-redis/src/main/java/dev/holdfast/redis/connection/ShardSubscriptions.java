@@ -134,8 +134,8 @@ public final class ShardSubscriptions {
   }
 
   /** Verifies that messages can still arrive, and fails the connection if not. */
-  public void checkMessageChannel() {
-    var unused = node.checkMessageChannel();
+  public void pingPubSubSocket() {
+    var unused = node.pingPubSubSocket();
   }
 
   /**
@@ -143,7 +143,7 @@ public final class ShardSubscriptions {
    * connection has failed.
    */
   public CompletionStage<Void> awaitPendingMessages() {
-    return node.checkMessageChannel().exceptionally(ignored -> "").thenAccept(reply -> {});
+    return node.pingPubSubSocket().exceptionally(ignored -> "").thenAccept(reply -> {});
   }
 
   /** Removes a failed connection's subscriptions from a node connection that stays open. */

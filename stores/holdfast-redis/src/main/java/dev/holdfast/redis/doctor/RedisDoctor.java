@@ -81,11 +81,11 @@ public final class RedisDoctor {
    */
   public CompletionStage<List<StoreFinding>> diagnose(
       Limits limits, BiFunction<Integer, String, String> channel) {
-    String scratchName = "holdfast-doctor-" + UUID.randomUUID();
+    String temporaryName = "holdfast-doctor-" + UUID.randomUUID();
     Set<Endpoint> checkedServers = ConcurrentHashMap.newKeySet();
     List<CompletionStage<List<StoreFinding>>> checks = new ArrayList<>();
     for (int i = 0; i < shards.size(); i++) {
-      String probeChannel = channel.apply(i, scratchName);
+      String probeChannel = channel.apply(i, temporaryName);
       String server = hasFailover(options) ? "" : options.serverNames().get(i);
       checks.add(
           shards
@@ -113,12 +113,12 @@ public final class RedisDoctor {
    * test lock is released. The action does nothing if the shard was in use before the test.
    */
   public CompletionStage<Supplier<CompletionStage<Void>>> prepareCleanup(int shard) {
-    return new ScratchCleanup(shards.get(shard), errors).prepareIfShardUnused(keys(shard));
+    return new DoctorCleanup(shards.get(shard), errors).prepareIfShardUnused(keys(shard));
   }
 
   /** Deletes a temporary test key from one server. */
   public CompletionStage<Void> delete(int shard, String key) {
-    return new ScratchCleanup(shards.get(shard), errors).delete(key);
+    return new DoctorCleanup(shards.get(shard), errors).delete(key);
   }
 
   private ShardKeys keys(int shard) {

@@ -32,7 +32,7 @@ import java.util.function.Consumer;
 public final class LettucePubSub {
 
   /** Whether this version of Lettuce supports sharded pub/sub itself. */
-  private static final boolean BUILT_IN =
+  private static final boolean HAS_SHARDED_PUB_SUB =
       Arrays.stream(CommandType.values()).anyMatch(it -> it.name().equals("SSUBSCRIBE"));
 
   /**
@@ -61,19 +61,19 @@ public final class LettucePubSub {
   /** Sends {@code SUBSCRIBE} on a connection that also carries other commands. */
   public static RedisFuture<Void> subscribe(
       RedisPubSubAsyncCommands<String, String> commands, String channel) {
-    return BUILT_IN ? commands.subscribe(channel) : send(commands, Keyword.ADD, channel);
+    return HAS_SHARDED_PUB_SUB ? commands.subscribe(channel) : send(commands, Keyword.ADD, channel);
   }
 
   /** Sends {@code SSUBSCRIBE}. */
   public static RedisFuture<Void> subscribeSharded(
       RedisPubSubAsyncCommands<String, String> commands, String channel) {
-    return BUILT_IN ? commands.ssubscribe(channel) : send(commands, Keyword.ADD_SHARDED, channel);
+    return HAS_SHARDED_PUB_SUB ? commands.ssubscribe(channel) : send(commands, Keyword.ADD_SHARDED, channel);
   }
 
   /** Sends {@code SUNSUBSCRIBE}. */
   public static RedisFuture<Void> unsubscribeSharded(
       RedisPubSubAsyncCommands<String, String> commands, String channel) {
-    return BUILT_IN
+    return HAS_SHARDED_PUB_SUB
         ? commands.sunsubscribe(channel)
         : send(commands, Keyword.REMOVE_SHARDED, channel);
   }
@@ -94,7 +94,7 @@ public final class LettucePubSub {
       StatefulRedisPubSubConnection<String, String> connection,
       BiConsumer<String, String> onMessage,
       Consumer<String> onUnsubscribed) {
-    if (BUILT_IN) {
+    if (HAS_SHARDED_PUB_SUB) {
       connection.addListener(
           new RedisPubSubAdapter<>() {
             @Override
@@ -123,7 +123,7 @@ public final class LettucePubSub {
   /** Prepares a connection that is about to be opened with {@link TextCodec}. */
   @SuppressWarnings("unchecked") // That codec has string keys and values.
   static void prepare(ConnectionBuilder builder) {
-    if (!BUILT_IN && builder.endpoint() instanceof PubSubEndpoint<?, ?> endpoint) {
+    if (!HAS_SHARDED_PUB_SUB && builder.endpoint() instanceof PubSubEndpoint<?, ?> endpoint) {
       builder.commandHandler(() -> new Handler(builder, (PubSubEndpoint<String, String>) endpoint));
     }
   }

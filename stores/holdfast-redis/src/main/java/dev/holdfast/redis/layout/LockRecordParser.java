@@ -50,7 +50,7 @@ public final class LockRecordParser {
   public static Holder holder(String record, Duration remaining, String clientDescription) {
     String[] fields = split(record, HOLDER_FIELDS);
     return holder(
-        fields[2], LockView.ALL_UNITS, PartyCodec.parse(clientDescription, fields[5]), remaining);
+        fields[2], LockView.ALL_UNITS, ClientDescriptionCodec.parse(clientDescription, fields[5]), remaining);
   }
 
   /** Whether an entry belongs to a shared holder rather than a waiter. */
@@ -84,7 +84,7 @@ public final class LockRecordParser {
     return holder(
         fields[2],
         Integer.parseInt(fields[3]),
-        PartyCodec.parse(clientDescription, fields[5]),
+        ClientDescriptionCodec.parse(clientDescription, fields[5]),
         remaining);
   }
 
@@ -102,7 +102,7 @@ public final class LockRecordParser {
   public static Waiter waiter(String entry, String request, String clientDescription) {
     String[] fields = split(entry, WAITER_FIELDS);
     return new Waiter(
-        PartyCodec.parse(clientDescription, fields[4]),
+        ClientDescriptionCodec.parse(clientDescription, fields[4]),
         Optional.of(Instant.ofEpochMilli(Long.parseLong(fields[2]))),
         request,
         fields[3].equals("all") ? LockView.ALL_UNITS : Integer.parseInt(fields[3]));

@@ -54,7 +54,7 @@ public final class RevocationCodec {
             ? OptionalLong.empty()
             : OptionalLong.of(Long.parseUnsignedLong(fields[1]));
     Optional<ResourceId> resource = keys.resourceOf(unescape(fields[2]));
-    Party revoker = PartyCodec.parse(unescape(fields[3]), "");
+    Party revoker = ClientDescriptionCodec.parse(unescape(fields[3]), "");
     return resource.map(
         revokedResource ->
             new Revocation(new RequestId(fields[0]), revokedResource, token, force, revoker));

@@ -178,7 +178,7 @@ public final class ShardKeys {
   }
 
   /** The keys of {@code extend-session}, including the records of the held resources to check. */
-  public String[] forSession(List<ResourceId> held) {
+  public String[] forRenewal(List<ResourceId> held) {
     String[] keys = new String[held.size() + 1];
     keys[0] = sessions;
     for (int i = 0; i < held.size(); i++) {
@@ -200,7 +200,7 @@ public final class ShardKeys {
   }
 
   /** The keys of {@code close-session} and {@code sample-index}. */
-  public String[] forClosing() {
+  public String[] sessionsAndDescriptions() {
     return new String[] {sessions, descriptions()};
   }
 

@@ -201,7 +201,7 @@ final class RedissonRequest {
       granted = true;
       renewals.onHeld(this);
       watch.stop();
-      watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
+      watch.schedule(this::subscribeToForcedUnlock, WATCH_DELAY);
       // Redisson's waiters cannot be observed, so always report contention. That limits how often
       // this client hands the lock off between its own threads.
       return completedFuture(
@@ -252,7 +252,7 @@ final class RedissonRequest {
               }
               if (held) {
                 // Subscribe again, because the connection may have been replaced.
-                watch.schedule(this::watchForcedUnlock, WATCH_DELAY);
+                watch.schedule(this::subscribeToForcedUnlock, WATCH_DELAY);
               } else {
                 reportLoss();
               }
@@ -264,7 +264,7 @@ final class RedissonRequest {
   }
 
   /** Best effort, like {@link #verify}: after a failure, the next renewal detects the loss. */
-  private void watchForcedUnlock() {
+  private void subscribeToForcedUnlock() {
     state.runInBackground(
         watch,
         () ->

@@ -74,14 +74,14 @@ public final class RedissonSession implements ExclusiveOnlySession {
   }
 
   @Override
-  public CompletionStage<RenewAnswer> renew(List<Known> held) {
+  public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
     return state.callOnDispatcher(
         () -> {
           state.renewalCount++;
           // Renew the native session first, so that an ended session extends no hash and a
           // revocation is not reported as a loss.
           return state
-              .onDispatcher(nativeSession.renew(held))
+              .onDispatcher(nativeSession.renew(heldRequests))
               .thenCompose(
                   result ->
                       result == RenewAnswer.GONE

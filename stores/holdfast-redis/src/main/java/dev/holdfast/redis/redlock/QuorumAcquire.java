@@ -59,7 +59,7 @@ final class QuorumAcquire extends QuorumCall {
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
   private final @Nullable ShardConnection[] connections;
   private int voters;
-  private boolean contested;
+  private boolean sawOtherHolder;
 
   QuorumAcquire(
       RedlockContext redlock,
@@ -135,7 +135,7 @@ final class QuorumAcquire extends QuorumCall {
   private void onReply(
       RedlockNode node, @Nullable AcquireReply reply, @Nullable Throwable failure) {
     inFlight.remove(node);
-    contested |= reply instanceof PlainLockScripts.Held;
+    sawOtherHolder |= reply instanceof PlainLockScripts.Held;
     if (isFinished()) {
       return;
     }
@@ -284,7 +284,7 @@ final class QuorumAcquire extends QuorumCall {
 
   /** Whether a node had another client's key, counting late replies, or has not replied yet. */
   boolean wasContested() {
-    return contested || !inFlight.isEmpty();
+    return sawOtherHolder || !inFlight.isEmpty();
   }
 
   /** The request to a node, if it is still in flight. */

@@ -165,7 +165,7 @@ final class QuorumInspect extends QuorumCall {
       return new LockView.Holder(LockView.Party.UNKNOWN, Instant.EPOCH, remaining, token);
     }
     Request request = localRequest.request();
-    LockView.Party party =
+    LockView.Party owner =
         new LockView.Party(
             redlock.context().clientName(),
             redlock.context().host(),
@@ -173,6 +173,6 @@ final class QuorumInspect extends QuorumCall {
             request.thread(),
             request.note());
     return new LockView.Holder(
-        party, Instant.ofEpochMilli(localRequest.acquiredWallMillis()), remaining, token);
+        owner, Instant.ofEpochMilli(localRequest.acquiredWallMillis()), remaining, token);
   }
 }

@@ -58,7 +58,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   private final int index;
   private final String name;
   private final RedlockContext redlock;
-  private final Subscriptions subscriptions;
+  private final ReleaseSubscriptions subscriptions;
   private final AtomicInteger backlog = new AtomicInteger();
   private final CallLimiter releaseRetries = new CallLimiter(RETRIES_IN_FLIGHT_MAX);
 
@@ -78,7 +78,7 @@ final class RedlockNode implements ShardReconnector.Listener {
     this.index = index;
     this.name = name;
     this.redlock = redlock;
-    this.subscriptions = new Subscriptions(redlock, this);
+    this.subscriptions = new ReleaseSubscriptions(redlock, this);
   }
 
   void setReconnector(ShardReconnector current) {
@@ -155,7 +155,7 @@ final class RedlockNode implements ShardReconnector.Listener {
     return redlock.now() - lastReplyNanos < redlock.options().nodeTimeout().toNanos();
   }
 
-  Subscriptions subscriptions() {
+  ReleaseSubscriptions subscriptions() {
     return subscriptions;
   }
 

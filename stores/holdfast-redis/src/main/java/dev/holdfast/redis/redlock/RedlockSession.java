@@ -90,7 +90,7 @@ final class RedlockSession implements ExclusiveOnlySession {
   }
 
   @Override
-  public CompletionStage<RenewAnswer> renew(List<Known> held) {
+  public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
     if (hasEnded()) {
       return CompletableFuture.completedFuture(RenewAnswer.GONE);
     }

@@ -245,7 +245,7 @@ final class RedlockStore implements LockStore {
 
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
-    return new CounterScan(redlock, pattern, cursor).page();
+    return new LockListingPage(redlock, pattern, cursor).page();
   }
 
   @Override

@@ -1,6 +1,6 @@
 package dev.holdfast.redis.replication;
 
-import dev.holdfast.redis.driver.DriverChannel;
+import dev.holdfast.redis.driver.DriverSocket;
 import dev.holdfast.redis.driver.ScriptCall;
 import dev.holdfast.redis.error.ConnectionDownException;
 import dev.holdfast.redis.script.Script;
@@ -36,7 +36,7 @@ public final class ReplicaWaitConnection {
 
   private final StatefulRedisConnection<String, String> connection;
   private final RedisAsyncCommands<String, String> commands;
-  private final DriverChannel channel;
+  private final DriverSocket socket;
   private final boolean shardedPubSub;
   private final Consumer<Throwable> onServerChanged;
 
@@ -58,7 +58,7 @@ public final class ReplicaWaitConnection {
       Consumer<Throwable> onServerChanged) {
     this.connection = connection;
     this.commands = connection.async();
-    this.channel = new DriverChannel(connection, context, replyTimeout, this::fail);
+    this.socket = new DriverSocket(connection, context, replyTimeout, this::fail);
     this.shardedPubSub = shardedPubSub;
     this.onServerChanged = onServerChanged;
     connection.addListener(
@@ -75,7 +75,7 @@ public final class ReplicaWaitConnection {
 
   /** Verifies that this connection leads to the server process that the locks are written to. */
   public CompletionStage<ReplicaWaitConnection> verifyIdentity(String serverIdentity) {
-    return channel
+    return socket
         .send(() -> commands.info())
         .thenApply(
             info -> {
@@ -100,7 +100,7 @@ public final class ReplicaWaitConnection {
    * every earlier write.
    */
   CompletableFuture<Boolean> writeMarker(Marker marker) {
-    return SessionScripts.markWrite(new MarkerRunner(marker.asking()), marker.key())
+    return SessionScripts.writeReplicationMarker(new MarkerRunner(marker.asking()), marker.key())
         .toCompletableFuture();
   }
 
@@ -110,7 +110,7 @@ public final class ReplicaWaitConnection {
    * @return a future that fails if the server is no longer a primary, or has another data set
    */
   CompletableFuture<ServerInfo> replicationInfo() {
-    return channel
+    return socket
         .send(() -> commands.info("replication"))
         .thenApply(
             info -> {
@@ -124,16 +124,16 @@ public final class ReplicaWaitConnection {
 
   /** Sends {@code WAIT}; completes with the number of replicas that have the marker. */
   CompletableFuture<Long> waitForReplicas(int replicas, long millis) {
-    return channel.send(() -> commands.waitForReplication(replicas, millis));
+    return socket.send(() -> commands.waitForReplication(replicas, millis));
   }
 
   boolean isDown() {
-    return channel.isDown();
+    return socket.isDown();
   }
 
   /** Closes the connection. Only the first call has an effect. */
   public void fail(Throwable cause) {
-    CompletableFuture<Void> unused = channel.close(cause);
+    CompletableFuture<Void> unused = socket.close(cause);
   }
 
   private final class MarkerRunner implements ScriptRunner {
@@ -148,15 +148,15 @@ public final class ReplicaWaitConnection {
     public CompletionStage<String> run(Script script, String[] keys, String... arguments) {
       ScriptCall<String> call = ScriptCall.returningString(script, keys, arguments);
       CompletableFuture<String> reply = new CompletableFuture<>();
-      DriverChannel.ReplyHandler<String> handler =
+      DriverSocket.ReplyHandler<String> handler =
           (value, failure) -> {
             if (failure instanceof RedisCommandExecutionException) {
               reply.completeExceptionally(call.toException(failure));
             } else {
-              DriverChannel.ReplyHandler.completing(reply).accept(value, failure);
+              DriverSocket.ReplyHandler.completing(reply).accept(value, failure);
             }
           };
-      channel.send(
+      socket.send(
           handler,
           () ->
               asking

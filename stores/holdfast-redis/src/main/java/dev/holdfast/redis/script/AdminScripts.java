@@ -126,7 +126,7 @@ public final class AdminScripts {
     Function<ScriptReply, Boolean> parser = reply -> reply.toBoolean(reply.text(), "ended", "none");
     return run(
         runner,
-        Script.END_HOLD,
+        Script.END_MINIMUM_HOLD,
         parser,
         keys.forInspection(),
         LockRecordParser.minimumHoldId(sequence));

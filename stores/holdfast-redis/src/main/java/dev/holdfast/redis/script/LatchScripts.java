@@ -62,7 +62,7 @@ public final class LatchScripts {
     return run(
         runner,
         caller,
-        Script.LEAVE_LATCH,
+        Script.CANCEL_LATCH_AWAIT,
         LatchScripts::parseLeave,
         keys.forCancelAwait(),
         id.value());

@@ -5,7 +5,7 @@ import static dev.holdfast.redis.script.ScriptResult.run;
 
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.LockKeys;
-import dev.holdfast.redis.layout.PartyCodec;
+import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
@@ -47,10 +47,10 @@ public final class LockScripts {
    * @param sequences the sequence number (the basis of the fencing token) of each granted lock, in
    *     order
    * @param failedIndex the index of the first lock that could not be granted; -1 if all are granted
-   * @param held whether the lock at {@code failedIndex} has another live holder; if not, that lock
+   * @param heldByOther whether the lock at {@code failedIndex} has another live holder; if not, that lock
    *     must be requested separately
    */
-  public record MultiGrant(List<Long> sequences, int failedIndex, boolean held) {}
+  public record MultiGrant(List<Long> sequences, int failedIndex, boolean heldByOther) {}
 
   /**
    * The state of a request after it was moved to another session.
@@ -78,7 +78,7 @@ public final class LockScripts {
       request.id().value(), encodeThreadAndNote(request), units, waitMode, leaseMillis
     };
     // Omit trailing arguments that have the script's default values.
-    int count =
+    int argumentCount =
         leaseMillis != 0 ? 5 : !waitMode.equals(WAIT) ? 4 : !units.equals(ALL_UNITS) ? 3 : 2;
     return run(
         runner,
@@ -86,7 +86,7 @@ public final class LockScripts {
         Script.REQUEST_LOCK,
         LockScripts::parseRequest,
         keys.forRequests(),
-        Arrays.copyOf(arguments, count));
+        Arrays.copyOf(arguments, argumentCount));
   }
 
   /** Whether a request is for all the permits that are available now. */
@@ -104,7 +104,7 @@ public final class LockScripts {
   }
 
   private static String encodeThreadAndNote(Request request) {
-    return PartyCodec.ofRequest(request.thread(), request.note());
+    return ClientDescriptionCodec.ofRequest(request.thread(), request.note());
   }
 
   private static RequestAnswer parseRequest(ScriptReply reply) {
@@ -124,8 +124,8 @@ public final class LockScripts {
     };
   }
 
-  private static Grant parseGrant(ScriptReply reply, String waiters) {
-    return new Grant(reply.toSequence(reply.word(1)), reply.toBoolean(waiters, "others", "alone"));
+  private static Grant parseGrant(ScriptReply reply, String contentionWord) {
+    return new Grant(reply.toSequence(reply.word(1)), reply.toBoolean(contentionWord, "others", "alone"));
   }
 
   /**
@@ -160,9 +160,9 @@ public final class LockScripts {
     if (reply.prefix().equals("all ")) {
       return new MultiGrant(parseSequences(reply, reply.textFrom(1)), -1, false);
     }
-    boolean held = reply.toBoolean(reply.word(0), "held", "used");
+    boolean heldByOther = reply.toBoolean(reply.word(0), "held", "used");
     return new MultiGrant(
-        parseSequences(reply, reply.textFrom(2)), reply.toInt(reply.word(1)) - 1, held);
+        parseSequences(reply, reply.textFrom(2)), reply.toInt(reply.word(1)) - 1, heldByOther);
   }
 
   private static List<Long> parseSequences(ScriptReply reply, String list) {
@@ -198,14 +198,14 @@ public final class LockScripts {
   public static CompletionStage<ScriptResult<ShrinkAnswer>> shrink(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, int kept) {
     var parser = enumParser(ShrinkAnswer.class);
-    return run(runner, caller, Script.SHRINK_LOCK, parser, keys.forRequests(), id.value(), kept);
+    return run(runner, caller, Script.RELEASE_SOME_UNITS, parser, keys.forRequests(), id.value(), kept);
   }
 
   /** Starts the lease time of a request that was granted from the queue. */
   public static CompletionStage<ScriptResult<SettleAnswer>> startLeaseTime(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
     var parser = enumParser(SettleAnswer.class);
-    return run(runner, caller, Script.SETTLE_LOCK, parser, keys.forHolders(), id.value(), millis);
+    return run(runner, caller, Script.START_LEASE_TIME, parser, keys.forHolders(), id.value(), millis);
   }
 
   /**
@@ -215,7 +215,7 @@ public final class LockScripts {
   public static CompletionStage<ScriptResult<HoldAnswer>> holdAtLeast(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
     var parser = enumParser(HoldAnswer.class);
-    return run(runner, caller, Script.HOLD_LOCK, parser, keys.forInspection(), id.value(), millis);
+    return run(runner, caller, Script.SET_MINIMUM_HOLD, parser, keys.forInspection(), id.value(), millis);
   }
 
   /** Moves a request from any of the client's former sessions to the caller's session. */
@@ -229,7 +229,7 @@ public final class LockScripts {
     return run(
         runner,
         caller,
-        Script.REBASE_LOCK,
+        Script.MOVE_REQUEST,
         LockScripts::parseMove,
         keys.forSessionMove(),
         id.value(),

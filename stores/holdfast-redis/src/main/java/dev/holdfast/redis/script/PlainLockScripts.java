@@ -117,7 +117,7 @@ public final class PlainLockScripts {
   public static CompletionStage<AcquireReply> acquire(
       ScriptRunner runner, String key, String counter, String value, long millis) {
     String[] keys = {key, counter};
-    return run(runner, Script.TAKE_PLAIN, PlainLockScripts::parseAcquire, keys, value, millis);
+    return run(runner, Script.ACQUIRE_PLAIN, PlainLockScripts::parseAcquire, keys, value, millis);
   }
 
   private static AcquireReply parseAcquire(ScriptReply reply) {
@@ -137,7 +137,7 @@ public final class PlainLockScripts {
   public static CompletionStage<RaiseReply> raiseCounter(
       ScriptRunner runner, String key, String counter, String value, long sequence) {
     String[] keys = {key, counter};
-    return run(runner, Script.RAISE_PLAIN, enumParser(RaiseReply.class), keys, value, sequence);
+    return run(runner, Script.RAISE_PLAIN_COUNTER, enumParser(RaiseReply.class), keys, value, sequence);
   }
 
   /** Extends a lease; recreates a missing key only if {@code restore} is set. */
@@ -158,7 +158,7 @@ public final class PlainLockScripts {
   public static CompletionStage<ReleaseReply> release(
       ScriptRunner runner, String key, String value) {
     return run(
-        runner, Script.FREE_PLAIN, enumParser(ReleaseReply.class), new String[] {key}, value);
+        runner, Script.RELEASE_PLAIN, enumParser(ReleaseReply.class), new String[] {key}, value);
   }
 
   /**
@@ -181,7 +181,7 @@ public final class PlainLockScripts {
       minimumHold.millisLeft,
       minimumHold.maxTtlMillis
     };
-    return run(runner, Script.HOLD_PLAIN, PlainLockScripts::parseMinimumHoldReply, keys, arguments);
+    return run(runner, Script.EXTEND_PLAIN_WITH_MINIMUM_HOLD, PlainLockScripts::parseMinimumHoldReply, keys, arguments);
   }
 
   private static ExtendReply parseMinimumHoldReply(ScriptReply reply) {
@@ -220,7 +220,7 @@ public final class PlainLockScripts {
   }
 
   private static CompletionStage<Optional<Holder>> read(ScriptRunner runner, String... keys) {
-    return run(runner, Script.LOOK_PLAIN, PlainLockScripts::parseHolder, keys);
+    return run(runner, Script.INSPECT_PLAIN, PlainLockScripts::parseHolder, keys);
   }
 
   private static Optional<Holder> parseHolder(ScriptReply reply) {

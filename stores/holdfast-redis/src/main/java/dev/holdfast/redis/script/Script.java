@@ -29,35 +29,35 @@ public final class Script {
   static final Script COUNT_LATCH_DOWN = new Script("count-latch-down-4.lua");
   static final Script DELETE_LATCH = new Script("delete-latch-4.lua");
   static final Script EXPIRE_HASH = new Script("expire-hash-1.lua");
-  static final Script END_HOLD = new Script("end-hold-6.lua");
+  static final Script END_MINIMUM_HOLD = new Script("end-hold-6.lua");
   static final Script EXTEND_PLAIN = new Script("extend-plain-2.lua");
   static final Script EXTEND_SESSION = new Script("extend-session-1.lua");
-  static final Script FREE_PLAIN = new Script("free-plain-1.lua");
-  static final Script HOLD_PLAIN = new Script("hold-plain-3.lua");
+  static final Script RELEASE_PLAIN = new Script("free-plain-1.lua");
+  static final Script EXTEND_PLAIN_WITH_MINIMUM_HOLD = new Script("hold-plain-3.lua");
   static final Script INSPECT_HASH = new Script("inspect-hash-1.lua");
   static final Script INSPECT_HEAD = new Script("inspect-head-6.lua");
-  static final Script HOLD_LOCK = new Script("hold-lock-6.lua");
+  static final Script SET_MINIMUM_HOLD = new Script("hold-lock-6.lua");
   static final Script INSPECT_LATCH = new Script("inspect-latch-3.lua");
   static final Script INSPECT_LOCK = new Script("inspect-lock-6.lua");
-  static final Script LEAVE_LATCH = new Script("leave-latch-2.lua");
-  static final Script LOOK_PLAIN = new Script("look-plain-2.lua");
-  static final Script MARK_WRITE = new Script("mark-write-1.lua");
+  static final Script CANCEL_LATCH_AWAIT = new Script("leave-latch-2.lua");
+  static final Script INSPECT_PLAIN = new Script("look-plain-2.lua");
+  static final Script WRITE_REPLICATION_MARKER = new Script("mark-write-1.lua");
   static final Script OPEN_SESSION = new Script("open-session-3.lua");
-  static final Script RAISE_PLAIN = new Script("raise-plain-2.lua");
+  static final Script RAISE_PLAIN_COUNTER = new Script("raise-plain-2.lua");
   static final Script READ_LATCH = new Script("read-latch-2.lua");
   static final Script READ_PERMITS = new Script("read-permits-4.lua");
-  static final Script REBASE_LOCK = new Script("rebase-lock-4.lua");
+  static final Script MOVE_REQUEST = new Script("rebase-lock-4.lua");
   static final Script RELEASE_LOCK = new Script("release-lock-5.lua");
   static final Script REQUEST_LOCK = new Script("request-lock-5.lua");
   static final Script REQUEST_LOCKS = new Script("request-locks-1.lua");
   static final Script REVOKE_LEASE = new Script("revoke-lease-1.lua");
-  static final Script SAMPLE_INDEX = new Script("sample-index-2.lua");
+  static final Script SAMPLE_SWEEP_CANDIDATES = new Script("sample-index-2.lua");
   static final Script SET_LATCH = new Script("set-latch-4.lua");
-  static final Script SETTLE_LOCK = new Script("settle-lock-4.lua");
-  static final Script SHRINK_LOCK = new Script("shrink-lock-5.lua");
+  static final Script START_LEASE_TIME = new Script("settle-lock-4.lua");
+  static final Script RELEASE_SOME_UNITS = new Script("shrink-lock-5.lua");
   static final Script SWEEP_LATCH = new Script("sweep-latch-4.lua");
   static final Script SWEEP_LOCK = new Script("sweep-lock-5.lua");
-  static final Script TAKE_PLAIN = new Script("take-plain-2.lua");
+  static final Script ACQUIRE_PLAIN = new Script("take-plain-2.lua");
 
   /**
    * The scripts of Holdfast's own key layout, with sessions and queues. They are preloaded on each
@@ -72,26 +72,26 @@ public final class Script {
           CLOSE_SESSION,
           COUNT_LATCH_DOWN,
           DELETE_LATCH,
-          END_HOLD,
+          END_MINIMUM_HOLD,
           EXTEND_SESSION,
-          HOLD_LOCK,
+          SET_MINIMUM_HOLD,
           INSPECT_HEAD,
           INSPECT_LATCH,
           INSPECT_LOCK,
-          LEAVE_LATCH,
-          MARK_WRITE,
+          CANCEL_LATCH_AWAIT,
+          WRITE_REPLICATION_MARKER,
           OPEN_SESSION,
           READ_LATCH,
           READ_PERMITS,
-          REBASE_LOCK,
+          MOVE_REQUEST,
           RELEASE_LOCK,
           REQUEST_LOCK,
           REQUEST_LOCKS,
           REVOKE_LEASE,
-          SAMPLE_INDEX,
+          SAMPLE_SWEEP_CANDIDATES,
           SET_LATCH,
-          SETTLE_LOCK,
-          SHRINK_LOCK,
+          START_LEASE_TIME,
+          RELEASE_SOME_UNITS,
           SWEEP_LATCH,
           SWEEP_LOCK);
 
@@ -100,7 +100,7 @@ public final class Script {
    * lock clients.
    */
   public static final List<Script> PLAIN =
-      List.of(EXTEND_PLAIN, FREE_PLAIN, HOLD_PLAIN, LOOK_PLAIN, RAISE_PLAIN, TAKE_PLAIN);
+      List.of(EXTEND_PLAIN, RELEASE_PLAIN, EXTEND_PLAIN_WITH_MINIMUM_HOLD, INSPECT_PLAIN, RAISE_PLAIN_COUNTER, ACQUIRE_PLAIN);
 
   /** The additional scripts of {@code layout=redisson}, which are loaded on first use. */
   static final List<Script> REDISSON = List.of(ACQUIRE_HASH, EXPIRE_HASH, INSPECT_HASH);
@@ -162,10 +162,10 @@ public final class Script {
   /**
    * Returns the variant for a server. The variants differ only in their pub/sub commands.
    *
-   * @param shardedMessages whether the server uses sharded pub/sub
+   * @param shardedPubSub whether the server uses sharded pub/sub
    */
-  public Variant variant(boolean shardedMessages) {
-    return shardedMessages ? sharded : standard;
+  public Variant variant(boolean shardedPubSub) {
+    return shardedPubSub ? sharded : standard;
   }
 
   private boolean hasDigest(String digest) {

@@ -85,13 +85,13 @@ public final class SessionScripts {
   /**
    * Renews a session and attaches it to the caller's connection.
    *
-   * @param held the requests that the client believes to be granted; the script verifies that they
+   * @param heldRequests the requests that the client believes to be granted; the script verifies that they
    *     still hold their locks
    */
   public static CompletionStage<ScriptResult<Renewed>> renew(
-      ScriptRunner runner, ShardKeys shard, SessionIdentity caller, List<Known> held) {
-    String[] keys = shard.forSession(held.stream().map(Known::resource).toList());
-    Object[] ids = held.stream().map(request -> request.id().value()).toArray();
+      ScriptRunner runner, ShardKeys shard, SessionIdentity caller, List<Known> heldRequests) {
+    String[] keys = shard.forRenewal(heldRequests.stream().map(Known::resource).toList());
+    Object[] ids = heldRequests.stream().map(request -> request.id().value()).toArray();
     return run(runner, caller, Script.EXTEND_SESSION, SessionScripts::parseRenewal, keys, ids);
   }
 
@@ -113,7 +113,7 @@ public final class SessionScripts {
   public static CompletionStage<ScriptResult<Boolean>> close(
       ScriptRunner runner, ShardKeys keys, SessionIdentity caller, String successor) {
     return run(
-        runner, caller, Script.CLOSE_SESSION, expect("closed"), keys.forClosing(), successor);
+        runner, caller, Script.CLOSE_SESSION, expect("closed"), keys.sessionsAndDescriptions(), successor);
   }
 
   /** Removes the pending revocation of a request. The value is false if the session has ended. */
@@ -135,8 +135,8 @@ public final class SessionScripts {
    * Performs a write with no lasting effect, so that a following {@code WAIT} has a write to
    * confirm.
    */
-  public static CompletionStage<Boolean> markWrite(ScriptRunner runner, String key) {
-    return ScriptReply.run(runner, Script.MARK_WRITE, expect("marked"), new String[] {key});
+  public static CompletionStage<Boolean> writeReplicationMarker(ScriptRunner runner, String key) {
+    return ScriptReply.run(runner, Script.WRITE_REPLICATION_MARKER, expect("marked"), new String[] {key});
   }
 
   private static Function<ScriptReply, Boolean> expect(String text) {

@@ -34,7 +34,7 @@ public final class SweepScripts {
       ScriptRunner runner, ShardKeys keys, boolean includeRecent) {
     String[] minimumAge = includeRecent ? new String[] {"0"} : new String[0];
     return runner
-        .runForList(Script.SAMPLE_INDEX, keys.forClosing(), minimumAge)
+        .runForList(Script.SAMPLE_SWEEP_CANDIDATES, keys.sessionsAndDescriptions(), minimumAge)
         .thenApply(due -> due.stream().map(keys::resourceOf).flatMap(Optional::stream).toList());
   }
 

@@ -30,10 +30,10 @@ public final class ServerCheck {
   /**
    * Throws if the server is unsuitable.
    *
-   * @param singleChannel whether commands and messages share one connection
+   * @param singleSocket whether commands and messages share one connection
    * @return warnings about settings that are tolerated but unsafe
    */
-  public List<String> check(ServerInfo info, boolean singleChannel) {
+  public List<String> check(ServerInfo info, boolean singleSocket) {
     if (!info.isAtLeast(6, 2)) {
       throw errors.refused(
           "it is version " + info.version() + "; Redis 6.2 or later is needed, or Valkey",
@@ -49,7 +49,7 @@ public final class ServerCheck {
           "",
           null);
     }
-    if (info.usesShardedPubSub() && !singleChannel) {
+    if (info.usesShardedPubSub() && !singleSocket) {
       throw errors.refused(
           "Cluster notifications need RESP3 on Redis 7 and later: remove"
               + " protocol=resp2, and allow the user to run HELLO",

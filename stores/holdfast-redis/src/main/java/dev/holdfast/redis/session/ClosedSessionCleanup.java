@@ -46,13 +46,13 @@ public final class ClosedSessionCleanup {
 
   private final AtomicReferenceArray<@Nullable String> recentWaitMessages =
       new AtomicReferenceArray<>(WAIT_MESSAGES_KEPT);
-  private final AtomicInteger position = new AtomicInteger();
+  private final AtomicInteger nextSlot = new AtomicInteger();
 
   /** Receives every message of the shard, including those to a session that is closing. */
   public void observe(String message) {
     if (message.startsWith(WAIT_PREFIX)) {
       recentWaitMessages.set(
-          Math.floorMod(position.getAndIncrement(), WAIT_MESSAGES_KEPT), message);
+          Math.floorMod(nextSlot.getAndIncrement(), WAIT_MESSAGES_KEPT), message);
     }
   }
 
@@ -61,9 +61,9 @@ public final class ClosedSessionCleanup {
    * because closing the session has already released the locks.
    */
   CompletionStage<Void> cleanUp(
-      ShardContext shard, ShardConnection connection, Iterable<Known> unreleased) {
+      ShardContext shard, ShardConnection connection, Iterable<Known> heldLocks) {
     long deadlineNanos = shard.storeContext.time().nanos() + TIME_LIMIT.toNanos();
-    Iterator<Known> locks = contendedFirst(unreleased);
+    Iterator<Known> locks = contendedFirst(heldLocks);
     if (!locks.hasNext()) {
       return CompletableFuture.completedFuture(null);
     }
@@ -113,7 +113,7 @@ public final class ClosedSessionCleanup {
     }
   }
 
-  private Iterator<Known> contendedFirst(Iterable<Known> unreleased) {
+  private Iterator<Known> contendedFirst(Iterable<Known> heldLocks) {
     Set<String> contendedIds = new HashSet<>();
     for (int i = 0; i < WAIT_MESSAGES_KEPT; i++) {
       String message = recentWaitMessages.get(i);
@@ -122,10 +122,10 @@ public final class ClosedSessionCleanup {
       }
     }
     if (contendedIds.isEmpty()) {
-      return unreleased.iterator();
+      return heldLocks.iterator();
     }
     Deque<Known> ordered = new ArrayDeque<>();
-    for (Known heldLock : unreleased) {
+    for (Known heldLock : heldLocks) {
       if (contendedIds.contains(heldLock.id().value())) {
         ordered.addFirst(heldLock);
       } else {

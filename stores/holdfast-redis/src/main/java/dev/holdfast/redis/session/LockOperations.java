@@ -61,7 +61,7 @@ final class LockOperations {
       LockKeys keys,
       ScriptResult<RequestAnswer> result) {
     RequestAnswer answer =
-        session.resolve(stateAtSend, request.resource().name(), new RequestAnswer.Gone(), result);
+        session.unwrapResult(stateAtSend, request.resource().name(), new RequestAnswer.Gone(), result);
     if (answer instanceof RequestAnswer.Granted granted) {
       shard.observeSequence(granted.grant().sequence());
     }
@@ -91,7 +91,7 @@ final class LockOperations {
                 .thenCompose(
                     result -> {
                       ReleaseAnswer answer =
-                          session.resolve(current, resource.name(), sessionGone, result);
+                          session.unwrapResult(current, resource.name(), sessionGone, result);
                       if (answer.outcome() == Outcome.GONE) {
                         return releaseResultForEndedSession(resource);
                       }
@@ -135,7 +135,7 @@ final class LockOperations {
             LockScripts.holdAtLeast(current.connection(), keys, current.identity(), id, millis)
                 .thenApply(
                     result ->
-                        session.resolve(current, resource.name(), HoldAnswer.NOT_HOLDING, result))
+                        session.unwrapResult(current, resource.name(), HoldAnswer.NOT_HOLDING, result))
                 .thenCompose(
                     reply ->
                         shard.requiresReplicas && millis > 0 && reply == HoldAnswer.STORED

@@ -65,7 +65,7 @@ final class MultiLockAcquire {
                       state.connection(), shard.keys, state.identity(), pending, allOrNone)
                   .thenCompose(
                       result ->
-                          session.resolve(
+                          session.unwrapResult(
                               state,
                               name,
                               CompletableFuture.completedFuture(sessionGone),
@@ -79,7 +79,7 @@ final class MultiLockAcquire {
       }
       int index = pendingIndexes.get(reply.failedIndex());
       recordGrants(reply.sequences());
-      return reply.held() ? stopAt(index) : acquireIndividually(index);
+      return reply.heldByOther() ? stopAt(index) : acquireIndividually(index);
     }
 
     private void recordGrants(List<Long> sequences) {

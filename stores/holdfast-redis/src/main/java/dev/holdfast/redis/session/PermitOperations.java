@@ -53,7 +53,7 @@ final class PermitOperations {
                             ? changePermits(change, LockScripts.ALREADY_APPLIED)
                                 .thenApply(PermitOperations::resultOfRepeatedCall)
                             : CompletableFuture.completedFuture(
-                                session.resolve(state, name, sessionGone, result))));
+                                session.unwrapResult(state, name, sessionGone, result))));
   }
 
   /**

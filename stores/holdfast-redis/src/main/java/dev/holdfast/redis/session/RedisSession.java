@@ -107,8 +107,8 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   }
 
   @Override
-  public CompletionStage<RenewAnswer> renew(List<Known> held) {
-    return renewal.renew(held);
+  public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
+    return renewal.renew(heldRequests);
   }
 
   /** Returns the error with which a call would fail without being sent; empty if it can be sent. */
@@ -186,7 +186,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
    * Closes the session, which releases the locks that it still holds, and then deletes their keys.
    */
   @Override
-  public CompletionStage<Void> closeHolding(Iterable<Known> unreleased) {
+  public CompletionStage<Void> closeHolding(Iterable<Known> heldLocks) {
     events.close();
     SessionState before = state.getAndUpdate(current -> current.withPhase(Phase.ENDED));
     shard.sessionsByChannel.remove(shard.keys.channel(before.id()));
@@ -201,13 +201,13 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
         before,
         "",
         SessionScripts.close(connection, shard.keys, before.identity(), "")
-            .thenApply(result -> resolve(before, "", false, result))
+            .thenApply(result -> unwrapResult(before, "", false, result))
             .thenCompose(closed -> connection.subscriptions().awaitPendingMessages())
             .whenComplete(
                 (closed, failure) ->
                     connection.subscriptions().unsubscribe(shard.keys.channel(before.id())))
             .thenCompose(
-                closed -> shard.closedSessionCleanup.cleanUp(shard, connection, unreleased)));
+                closed -> shard.closedSessionCleanup.cleanUp(shard, connection, heldLocks)));
   }
 
   /** Runs a call on the current connection, or returns {@code ifEnded} if the session has ended. */
@@ -237,14 +237,14 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
                         result.mustRepeat()
                             ? runScript(lockName, ifEnded, script)
                             : CompletableFuture.completedFuture(
-                                resolve(current, lockName, ifEnded, result))));
+                                unwrapResult(current, lockName, ifEnded, result))));
   }
 
   /**
    * Returns a script's value. If the script reported the session gone, ends the session and returns
    * {@code ifGone}; throws if it rejected the call for another reason.
    */
-  <T> T resolve(SessionState stateAtSend, String lockName, T ifGone, ScriptResult<T> result) {
+  <T> T unwrapResult(SessionState stateAtSend, String lockName, T ifGone, ScriptResult<T> result) {
     return switch (result.status()) {
       case DONE, MORE -> result.get();
       case GONE -> {

@@ -35,22 +35,22 @@ final class SessionRenewal {
     this.replicaConfirmation = replicaConfirmation;
   }
 
-  CompletionStage<RenewAnswer> renew(List<Known> held) {
+  CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
     return session.call(
         "",
         RenewAnswer.GONE,
         state -> {
           ShardConnection connection = state.connection();
           long sentNanos = shard.storeContext.time().nanos();
-          connection.subscriptions().checkMessageChannel();
+          connection.subscriptions().pingPubSubSocket();
           CompletableFuture<ScriptResult<Renewed>> reply =
-              SessionScripts.renew(connection, shard.keys, state.identity(), held)
+              SessionScripts.renew(connection, shard.keys, state.identity(), heldRequests)
                   .toCompletableFuture();
           failConnectionIfSilent(connection, reply);
           return reply
               .thenApply(
-                  result -> result.map(renewed -> onRenewed(state, renewed, sentNanos, held)))
-              .thenApply(result -> session.resolve(state, "", RenewAnswer.GONE, result))
+                  result -> result.map(renewed -> onRenewed(state, renewed, sentNanos, heldRequests)))
+              .thenApply(result -> session.unwrapResult(state, "", RenewAnswer.GONE, result))
               .thenCompose(result -> replicaConfirmation.confirmRenewal(state, sentNanos, result));
         });
   }
@@ -83,7 +83,7 @@ final class SessionRenewal {
   }
 
   private RenewAnswer onRenewed(
-      SessionState state, Renewed renewed, long sentNanos, List<Known> held) {
+      SessionState state, Renewed renewed, long sentNanos, List<Known> heldRequests) {
     shard.clockStepDetector.observe(
         state.connection(), renewed.serverMillis(), sentNanos, shard.storeContext.time().nanos());
     // Revocations are reported first, because a forcibly revoked lock is also listed as missing.
@@ -92,7 +92,7 @@ final class SessionRenewal {
       session
           .events()
           .onMissing(
-              renewed.missing().stream().map(index -> held.get(index).id()).collect(toSet()));
+              renewed.missing().stream().map(index -> heldRequests.get(index).id()).collect(toSet()));
     }
     shard.sweeper.startIfDue(state.connection());
     return RenewAnswer.RENEWED;

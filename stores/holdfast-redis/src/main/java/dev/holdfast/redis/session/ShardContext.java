@@ -5,7 +5,7 @@ import dev.holdfast.redis.admin.ShardAdmin;
 import dev.holdfast.redis.admin.ShardSweeper;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
-import dev.holdfast.redis.layout.PartyCodec;
+import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
@@ -98,6 +98,6 @@ public final class ShardContext {
 
   /** Returns the human-readable description of this client. */
   String clientDescription() {
-    return PartyCodec.ofClient(storeContext.pid(), storeContext.host(), storeContext.clientName());
+    return ClientDescriptionCodec.ofClient(storeContext.pid(), storeContext.host(), storeContext.clientName());
   }
 }

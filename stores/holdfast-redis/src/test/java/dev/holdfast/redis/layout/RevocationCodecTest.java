@@ -21,12 +21,12 @@ class RevocationCodecTest {
   void anyName_roundTripsAsOneFieldOnOneLine(String name) {
     ResourceId resource = new ResourceId(ResourceKind.LOCK, name);
     String recordKey = KEYS.lock(resource).record();
-    String revoker = PartyCodec.ofClient(42, "host 1", name);
+    String revoker = ClientDescriptionCodec.ofClient(42, "host 1", name);
     String stored =
         RevocationCodec.of("r.1", OptionalLong.of(Long.MAX_VALUE), false, recordKey, revoker);
     assertThat(stored).doesNotContain("\n");
     assertThat(stored.split(" ", -1)).hasSize(4);
-    Party parsedRevoker = PartyCodec.parse(revoker, "");
+    Party parsedRevoker = ClientDescriptionCodec.parse(revoker, "");
     assertThat(RevocationCodec.parse(KEYS, stored))
         .contains(
             new Revocation(

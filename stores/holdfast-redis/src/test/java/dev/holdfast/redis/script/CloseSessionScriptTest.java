@@ -11,7 +11,7 @@ class CloseSessionScriptTest extends ScriptTestBase {
   }
 
   private String close(String session, String epoch, String successor) {
-    String[] keys = ScriptFixture.KEYS.forClosing();
+    String[] keys = ScriptFixture.KEYS.sessionsAndDescriptions();
     return run(Script.CLOSE_SESSION, keys, session, epoch, successor);
   }
 

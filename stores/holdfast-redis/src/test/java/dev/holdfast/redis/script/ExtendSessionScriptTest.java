@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ExtendSessionScriptTest extends ScriptTestBase {
 
   private String extend(String session, String epoch) {
-    String[] keys = ScriptFixture.KEYS.forSession(List.of());
+    String[] keys = ScriptFixture.KEYS.forRenewal(List.of());
     return run(Script.EXTEND_SESSION, keys, session, epoch);
   }
 
@@ -26,7 +26,7 @@ class ExtendSessionScriptTest extends ScriptTestBase {
       arguments.add(requestsAndLocks[i]);
       locks.add(new ResourceId(ResourceKind.LOCK, requestsAndLocks[i + 1]));
     }
-    String[] keys = ScriptFixture.KEYS.forSession(locks);
+    String[] keys = ScriptFixture.KEYS.forRenewal(locks);
     return run(Script.EXTEND_SESSION, keys, arguments.toArray(String[]::new));
   }
 

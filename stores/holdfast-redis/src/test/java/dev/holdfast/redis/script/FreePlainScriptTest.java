@@ -11,7 +11,7 @@ class FreePlainScriptTest extends ScriptTestBase {
   private static final String FENCING_COUNTER_KEY = "holdfast:fence:n";
 
   private Object release(String value) {
-    return fixture.run(Script.FREE_PLAIN, new String[] {"n"}, value);
+    return fixture.run(Script.RELEASE_PLAIN, new String[] {"n"}, value);
   }
 
   @Test

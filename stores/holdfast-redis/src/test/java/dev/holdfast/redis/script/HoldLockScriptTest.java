@@ -12,7 +12,7 @@ class HoldLockScriptTest extends ScriptTestBase {
   static Object setMinimumHold(
       ScriptFixture fixture, String session, String epoch, String request) {
     return fixture.run(
-        Script.HOLD_LOCK, fixture.lockKeys().forInspection(), session, epoch, request, "600000");
+        Script.SET_MINIMUM_HOLD, fixture.lockKeys().forInspection(), session, epoch, request, "600000");
   }
 
   @Test

@@ -19,7 +19,7 @@ class HoldPlainScriptTest extends ScriptTestBase {
   private String extendWithMinimumHold(long leaseMillis, int version, long minimumHoldMillis) {
     return String.valueOf(
         fixture.run(
-            Script.HOLD_PLAIN,
+            Script.EXTEND_PLAIN_WITH_MINIMUM_HOLD,
             new String[] {"n", "counter", "state"},
             VALUE,
             "" + leaseMillis,
@@ -41,7 +41,7 @@ class HoldPlainScriptTest extends ScriptTestBase {
     assertThat(extendWithMinimumHold(TTL, 1, 1)).isEqualTo("updated");
     assertThat(fixture.run(Script.EXTEND_PLAIN, keys, VALUE, "90000", "7", "0"))
         .isEqualTo("extended");
-    assertThat(fixture.run(Script.TAKE_PLAIN, keys, "hf:1:rival", "1"))
+    assertThat(fixture.run(Script.ACQUIRE_PLAIN, keys, "hf:1:rival", "1"))
         .asString()
         .startsWith("held ours");
     assertThat(millisLeft("n")).isGreaterThan(HOUR / 2);

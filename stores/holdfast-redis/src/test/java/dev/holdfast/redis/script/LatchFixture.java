@@ -52,7 +52,7 @@ final class LatchFixture {
     String[] keys =
         script == Script.INSPECT_LATCH
             ? KEYS.forInspection()
-            : script == Script.LEAVE_LATCH ? KEYS.forCancelAwait() : KEYS.forUpdate();
+            : script == Script.CANCEL_LATCH_AWAIT ? KEYS.forCancelAwait() : KEYS.forUpdate();
     return (String) fixture.run(script, keys, arguments);
   }
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class LeaveLatchScriptTest extends LatchScriptTestBase {
 
   private String leave(String session, String epoch, String request) {
-    return latch.run(Script.LEAVE_LATCH, session, epoch, request);
+    return latch.run(Script.CANCEL_LATCH_AWAIT, session, epoch, request);
   }
 
   @Test

@@ -10,7 +10,7 @@ class RaisePlainScriptTest extends ScriptTestBase {
 
   private Object raiseCounter(String value, String sequence) {
     return fixture.run(
-        Script.RAISE_PLAIN, new String[] {"n", FENCING_COUNTER_KEY}, value, sequence);
+        Script.RAISE_PLAIN_COUNTER, new String[] {"n", FENCING_COUNTER_KEY}, value, sequence);
   }
 
   @Test

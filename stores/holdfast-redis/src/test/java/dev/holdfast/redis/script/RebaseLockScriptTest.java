@@ -12,7 +12,7 @@ class RebaseLockScriptTest extends ScriptTestBase {
   private String moveToSession(
       String session, String epoch, String request, String formerSessions) {
     String[] keys = fixture.lockKeys().forSessionMove();
-    return run(Script.REBASE_LOCK, keys, session, epoch, request, formerSessions);
+    return run(Script.MOVE_REQUEST, keys, session, epoch, request, formerSessions);
   }
 
   @Test

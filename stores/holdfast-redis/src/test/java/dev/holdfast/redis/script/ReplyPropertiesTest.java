@@ -30,7 +30,7 @@ class ReplyPropertiesTest {
         .isEqualTo(new RequestAnswer.Granted(new Grant(sequence, false), units));
     assertThat(parseValue(Script.REQUEST_LOCKS, "all 1," + digits))
         .isEqualTo(new LockScripts.MultiGrant(List.of(1L, sequence), -1, false));
-    assertThat(StubbedCalls.parse(Script.TAKE_PLAIN, "granted " + sequence))
+    assertThat(StubbedCalls.parse(Script.ACQUIRE_PLAIN, "granted " + sequence))
         .isEqualTo(new PlainLockScripts.Granted(sequence));
   }
 
@@ -40,7 +40,7 @@ class ReplyPropertiesTest {
     assertRejected(Script.REQUEST_LOCK, "shared " + word + " alone 1");
     assertRejected(Script.REQUEST_LOCKS, "all 1," + word);
     assertRejected(Script.REQUEST_LOCKS, "held 3 1," + word);
-    assertRejected(Script.TAKE_PLAIN, "granted " + word);
+    assertRejected(Script.ACQUIRE_PLAIN, "granted " + word);
   }
 
   @Property(seed = "3")
@@ -48,7 +48,7 @@ class ReplyPropertiesTest {
     assertRejected(Script.REQUEST_LOCK, "?" + text);
     assertRejected(Script.REQUEST_LOCK, "granted 1 alone?" + text);
     assertRejected(Script.REQUEST_LOCKS, "?" + text);
-    assertRejected(Script.TAKE_PLAIN, "?" + text);
+    assertRejected(Script.ACQUIRE_PLAIN, "?" + text);
   }
 
   @Provide

@@ -120,7 +120,7 @@ final class ScriptFixture implements AutoCloseable {
 
   /** Returns the record keys that the sweep would check next. */
   List<String> dueForSweep() {
-    return ((List<?>) run(Script.SAMPLE_INDEX, KEYS.forClosing()))
+    return ((List<?>) run(Script.SAMPLE_SWEEP_CANDIDATES, KEYS.sessionsAndDescriptions()))
         .stream().map(String::valueOf).toList();
   }
 

@@ -10,7 +10,7 @@ class SettleLockScriptTest extends ScriptTestBase {
 
   private String startLeaseTime(String session, String epoch, String request, String leaseMillis) {
     String[] keys = fixture.lockKeys().forHolders();
-    return run(Script.SETTLE_LOCK, keys, session, epoch, request, leaseMillis);
+    return run(Script.START_LEASE_TIME, keys, session, epoch, request, leaseMillis);
   }
 
   private long leaseDeadline() {

@@ -56,7 +56,7 @@ class SharedCostTest extends ScriptTestBase {
     assertThat(sum(release("s", "r1"))).isEqualTo(9);
     assertThat(sum(release("s", "r2"))).isEqualTo(6);
     request("s", "r3", "all");
-    assertThat(sum(countCommands(Script.SHRINK_LOCK, "s", "3", "r3", "1"))).isEqualTo(12);
+    assertThat(sum(countCommands(Script.RELEASE_SOME_UNITS, "s", "3", "r3", "1"))).isEqualTo(12);
     fixture.semaphore();
     assertThat(sum(countCommands(Script.CHANGE_PERMITS, "s", "3", "c1", "set", "5", "0")))
         .isEqualTo(8);

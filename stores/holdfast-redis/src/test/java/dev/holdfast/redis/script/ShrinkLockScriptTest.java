@@ -11,7 +11,7 @@ class ShrinkLockScriptTest extends ScriptTestBase {
 
   private String shrink(String session, String epoch, String request, String keptUnits) {
     String[] keys = fixture.lockKeys().forRequests();
-    return run(Script.SHRINK_LOCK, keys, session, epoch, request, keptUnits);
+    return run(Script.RELEASE_SOME_UNITS, keys, session, epoch, request, keptUnits);
   }
 
   /**

@@ -62,7 +62,7 @@ record StubbedCalls(Script expected, String reply) implements ScriptRunner {
       case "close-session" -> SessionScripts.close(this, SHARD, CALLER, "");
       case "acknowledge-revocation" ->
           SessionScripts.acknowledgeRevocation(this, SHARD, CALLER, ID);
-      case "mark-write" -> SessionScripts.markWrite(this, "k");
+      case "mark-write" -> SessionScripts.writeReplicationMarker(this, "k");
       case "await-latch" -> latch(new LatchRequest.Await(ID, LATCH));
       case "set-latch" -> latch(new LatchRequest.SetCount(ID, LATCH, 0, 1));
       case "count-latch-down" -> latch(new LatchRequest.CountDown(ID, LATCH, 1));

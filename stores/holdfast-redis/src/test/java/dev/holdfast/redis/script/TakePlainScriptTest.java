@@ -10,7 +10,7 @@ class TakePlainScriptTest extends ScriptTestBase {
 
   private String acquire(String value) {
     return String.valueOf(
-        fixture.run(Script.TAKE_PLAIN, new String[] {"n", FENCING_COUNTER_KEY}, value, "50000"));
+        fixture.run(Script.ACQUIRE_PLAIN, new String[] {"n", FENCING_COUNTER_KEY}, value, "50000"));
   }
 
   private long sequence(String reply) {

@@ -3,7 +3,7 @@ package dev.holdfast.redis.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.redis.WarningCapture;
-import dev.holdfast.redis.layout.PartyCodec;
+import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.RevocationCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.spi.Grant;
@@ -39,14 +39,14 @@ class PushMessagePropertiesTest {
 
   @Property(seed = "2")
   void revocation_isDeliveredForAnyName(@ForAll @NotEmpty String name, @ForAll String client) {
-    String revokedBy = PartyCodec.ofClient(42, "host", client);
+    String revokedBy = ClientDescriptionCodec.ofClient(42, "host", client);
     String storedRevocation =
         RevocationCodec.of("r1", OptionalLong.of(7), false, recordKey(name), revokedBy);
 
     assertThat(deliver("revoke " + storedRevocation).revocations())
         .containsExactly(
             new Revocation(
-                ID, lock(name), OptionalLong.of(7), false, PartyCodec.parse(revokedBy, "")));
+                ID, lock(name), OptionalLong.of(7), false, ClientDescriptionCodec.parse(revokedBy, "")));
   }
 
   @Property(seed = "3", tries = 50)

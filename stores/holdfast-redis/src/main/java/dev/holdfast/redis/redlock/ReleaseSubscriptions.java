@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>Thread-safe.
  */
-final class Subscriptions {
+final class ReleaseSubscriptions {
 
   private static final int CALLS_IN_FLIGHT_MAX = 32;
   private static final int UNSUBSCRIBES_PER_REPLY = 8;
@@ -29,7 +29,7 @@ final class Subscriptions {
   // Accessed only by the limiter's tasks.
   private long unsubscribes;
 
-  Subscriptions(RedlockContext redlock, RedlockNode node) {
+  ReleaseSubscriptions(RedlockContext redlock, RedlockNode node) {
     this.redlock = redlock;
     this.node = node;
   }

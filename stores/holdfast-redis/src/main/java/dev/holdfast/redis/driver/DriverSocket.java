@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * before it closes the connection, which fails all pending commands, and a sender checks for a
  * cause again after passing its command to Lettuce.
  */
-public final class DriverChannel {
+public final class DriverSocket {
 
   private final StatefulRedisConnection<String, String> connection;
   private final SilenceDetector silenceDetector;
@@ -35,7 +35,7 @@ public final class DriverChannel {
    *
    * @param onFailure receives failures of the connection, and must then close this channel
    */
-  public DriverChannel(
+  public DriverSocket(
       StatefulRedisConnection<String, String> connection,
       StoreContext context,
       Duration timeout,

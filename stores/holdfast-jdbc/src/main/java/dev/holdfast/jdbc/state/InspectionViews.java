@@ -14,55 +14,55 @@ import java.util.List;
 import java.util.Optional;
 
 /** Converts a row to the result of an inspection: its holders and waiters. */
-public final class Views {
+public final class InspectionViews {
 
-  private Views() {}
+  private InspectionViews() {}
 
-  public static LockView of(Draft draft) {
-    return of(draft, Integer.MAX_VALUE);
+  public static LockView of(MutableRow row) {
+    return of(row, Integer.MAX_VALUE);
   }
 
   /** Includes only the first waiters, because this is called after every acquire that times out. */
-  public static QueueHead head(Draft draft) {
-    QueueHead head = QueueHead.of(of(draft, QueueHead.LISTED_MAX));
-    int omitted = draft.entries().size() - head.holders() - head.waiters();
+  public static QueueHead head(MutableRow row) {
+    QueueHead head = QueueHead.of(of(row, QueueHead.LISTED_MAX));
+    int omitted = row.entries().size() - head.holders() - head.waiters();
     return new QueueHead(head.view(), head.omittedHolders(), head.omittedUnits(), omitted, true);
   }
 
-  private static LockView of(Draft draft, int waitersMax) {
-    ResourceId resource = draft.key().resource();
-    if (draft.key().isLatch()) {
-      long count = LatchRules.state(draft).count();
+  private static LockView of(MutableRow row, int waitersMax) {
+    ResourceId resource = row.key().resource();
+    if (row.key().isLatch()) {
+      long count = LatchRules.state(row).count();
       return new LockView(resource.name(), LockKind.LATCH, count, List.of(), List.of());
     }
     return new LockView(
         resource.name(),
         resource.kind().shown(),
-        LockRules.capacity(draft),
-        LockRules.holders(draft).stream().map(holder -> holder(draft, holder)).toList(),
-        draft.entries().stream()
+        LockRules.capacity(row),
+        LockRules.holders(row).stream().map(holder -> holder(row, holder)).toList(),
+        row.entries().stream()
             .filter(entry -> !entry.granted())
             .limit(waitersMax)
-            .map(Views::waiter)
+            .map(InspectionViews::waiter)
             .toList());
   }
 
-  private static Holder holder(Draft draft, Entry entry) {
+  private static Holder holder(MutableRow row, Entry entry) {
     Holder holder =
         new Holder(
-            entry.party(),
+            entry.requester(),
             entry.since(),
-            draft.leaseRemaining(entry),
+            row.leaseRemaining(entry),
             Token.of(entry.sequence(), 0),
             entry.units());
-    Duration minimumHold = draft.timeUntil(entry.holdUntil());
-    Instant now = Instant.EPOCH.plus(draft.now(), ChronoUnit.MICROS);
+    Duration minimumHold = row.timeUntil(entry.holdUntil());
+    Instant now = Instant.EPOCH.plus(row.now(), ChronoUnit.MICROS);
     return minimumHold.isZero()
         ? holder
         : holder.withMinimumHold(now, minimumHold, entry.released());
   }
 
   private static Waiter waiter(Entry entry) {
-    return new Waiter(entry.party(), Optional.of(entry.since()), entry.id().value(), entry.units());
+    return new Waiter(entry.requester(), Optional.of(entry.since()), entry.id().value(), entry.units());
   }
 }

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * Deletes the keys that remain after {@code holdfast doctor} has tested a temporary (scratch) lock.
  * Runs on network threads.
  */
-final class ScratchCleanup {
+final class DoctorCleanup {
 
   /**
    * Deletes nothing if another client has opened a session. KEYS[1] is the session table, whose
@@ -36,7 +36,7 @@ final class ScratchCleanup {
   private final ShardReconnector reconnector;
   private final RedisErrors errors;
 
-  ScratchCleanup(ShardReconnector reconnector, RedisErrors errors) {
+  DoctorCleanup(ShardReconnector reconnector, RedisErrors errors) {
     this.reconnector = reconnector;
     this.errors = errors;
   }

@@ -10,12 +10,12 @@ import java.util.regex.Pattern;
  * is stored as {@code PID HOST NAME}; a request as its thread name and the caller's note, separated
  * by a tab.
  */
-public final class PartyCodec {
+public final class ClientDescriptionCodec {
 
   private static final int TEXT_MAX = 1_000;
   private static final Pattern CONTROL_CHARACTERS = Pattern.compile("[\\x00-\\x1f\\x7f-\\x9f]");
 
-  private PartyCodec() {}
+  private ClientDescriptionCodec() {}
 
   /** Describes a client. */
   public static String ofClient(long pid, String host, String client) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.LockView.Party;
 import org.junit.jupiter.api.Test;
 
-class PartyCodecTest {
+class ClientDescriptionCodecTest {
 
   @Test
   void bracketsInStoredNames_areReplacedSoTheyCannotForgeAStatusLabel() {
@@ -13,8 +13,8 @@ class PartyCodecTest {
     String sanitized = "a (holder gone, minimum hold until 2030-01-01T00:00:00Z)";
 
     Party party =
-        PartyCodec.parse(
-            PartyCodec.ofClient(1, "host", forged), PartyCodec.ofRequest(forged, forged));
+        ClientDescriptionCodec.parse(
+            ClientDescriptionCodec.ofClient(1, "host", forged), ClientDescriptionCodec.ofRequest(forged, forged));
 
     assertThat(party).isEqualTo(new Party(sanitized, "host", 1, sanitized, sanitized));
   }

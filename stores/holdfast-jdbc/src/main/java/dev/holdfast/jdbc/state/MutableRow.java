@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * the server's clock. No edit or result is valid until the row is written. Times are in
  * microseconds. Not thread-safe.
  */
-public final class Draft {
+public final class MutableRow {
 
   /** The size above which no lines are added, because every write processes the whole row. */
   private static final int SIZE_MAX = 1_000_000;
@@ -52,7 +52,7 @@ public final class Draft {
    * @param sequenceFloor the highest version that this client has seen, so that tokens increase
    *     even if the database has lost writes
    */
-  public Draft(Row base, long now, Map<String, Long> sessionExpiries, long sequenceFloor) {
+  public MutableRow(Row base, long now, Map<String, Long> sessionExpiries, long sequenceFloor) {
     this.base = base;
     this.now = now;
     this.sessionExpiries = sessionExpiries;
@@ -63,7 +63,7 @@ public final class Draft {
     size = base.state().length;
     base.entries().forEach(entry -> entries.put(entry.id(), entry));
     for (Entry entry : base.entries()) {
-      if (!isLeased(entry)) {
+      if (!isLive(entry)) {
         endLease(entry);
       }
     }
@@ -101,7 +101,7 @@ public final class Draft {
    * Whether the edits are idempotent, so that they can be retried after a write with an unknown
    * outcome. That is true if only holders and waiters were changed, because they are found by id.
    */
-  public boolean isRepeatable() {
+  public boolean isIdempotent() {
     return key().hasQueue()
         && header.equals(base.header())
         && appliedCommands()
@@ -148,7 +148,7 @@ public final class Draft {
     return lastSequence;
   }
 
-  boolean isLeased(Entry entry) {
+  boolean isLive(Entry entry) {
     return !entry.released() && !entry.isPastDeadline(now) && isAlive(entry.session());
   }
 

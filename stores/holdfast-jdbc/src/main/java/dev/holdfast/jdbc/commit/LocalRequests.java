@@ -1,7 +1,7 @@
 package dev.holdfast.jdbc.commit;
 
 import dev.holdfast.jdbc.state.Cleanup;
-import dev.holdfast.jdbc.state.Draft;
+import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.state.LatchRules;
 import dev.holdfast.jdbc.state.LockRules;
@@ -30,16 +30,16 @@ import java.util.stream.Collectors;
  * that is not recorded is therefore an <i>orphan</i>, which nobody will release: a failover has
  * lost its release, or it is a latch subscription whose end was delivered.
  */
-final class OwnRequests {
+final class LocalRequests {
 
   /** The value of {@code sequence} until the engine has received the result of the request. */
-  private static final long UNANSWERED = -1;
+  private static final long RESULT_PENDING = -1;
 
   private static final class TrackedRequest {
     final LocalSession session;
 
     /** The grant's sequence number, as reported to the engine; 0 if the request waits. */
-    long sequence = UNANSWERED;
+    long sequence = RESULT_PENDING;
 
     /** The end of the lease time, which the engine detects by itself; 0 for none. */
     long deadline;
@@ -69,8 +69,8 @@ final class OwnRequests {
      * Whether changes must be reported as events, because no call is pending that would report
      * them.
      */
-    boolean awaitsEvents() {
-      return !releasing && sequence != UNANSWERED;
+    boolean needsEvents() {
+      return !releasing && sequence != RESULT_PENDING;
     }
   }
 
@@ -78,7 +78,7 @@ final class OwnRequests {
   private final Map<String, LocalSession> sessions;
 
   /** The argument is the committer's live map of open sessions. */
-  OwnRequests(Map<String, LocalSession> sessions) {
+  LocalRequests(Map<String, LocalSession> sessions) {
     this.sessions = sessions;
   }
 
@@ -110,14 +110,14 @@ final class OwnRequests {
   }
 
   /** Applies the releases that are missing from the row to its draft. */
-  void repair(Row row, Draft draft) {
-    orphansIn(row).forEach(draft::endLease);
+  void repair(Row row, MutableRow edited) {
+    orphansIn(row).forEach(edited::endLease);
     for (Entry entry : row.entries()) {
       if (hasLostPartialRelease(entry)) {
-        LockRules.shrink(draft, entry.id(), Objects.requireNonNull(requests.get(entry.id())).units);
+        LockRules.shrink(edited, entry.id(), Objects.requireNonNull(requests.get(entry.id())).units);
       }
     }
-    Cleanup.apply(draft);
+    Cleanup.apply(edited);
   }
 
   private boolean hasLostPartialRelease(Entry entry) {
@@ -136,17 +136,17 @@ final class OwnRequests {
   }
 
   /** Called before a draft is written, whatever the outcome will be. */
-  void beforeWrite(Draft draft, Row next) {
+  void beforeWrite(MutableRow edited, Row next) {
     for (Entry entry : next.entries()) {
       LocalSession session = sessions.get(entry.session());
       TrackedRequest request = requests.get(entry.id());
       if (session != null
-          && draft.reportedSequences().containsKey(entry.id())
+          && edited.reportedSequences().containsKey(entry.id())
           && (request == null || !request.session.equals(session))) {
         requests.put(entry.id(), new TrackedRequest(session));
       }
     }
-    for (RequestId id : draft.releasedRequests()) {
+    for (RequestId id : edited.releasedRequests()) {
       TrackedRequest request = requests.get(id);
       if (request != null) {
         request.releasing = true;
@@ -155,8 +155,8 @@ final class OwnRequests {
   }
 
   /** Records the results of a draft's calls, once it is written or needs no write. */
-  void onAnswered(Draft draft) {
-    draft
+  void recordResults(MutableRow edited) {
+    edited
         .reportedSequences()
         .forEach(
             (id, sequence) -> {
@@ -164,7 +164,7 @@ final class OwnRequests {
               if (request != null) {
                 request.units = request.sequence == sequence ? request.units : Request.ALL;
                 request.sequence = sequence;
-                request.releasing = draft.releasedRequests().contains(id);
+                request.releasing = edited.releasedRequests().contains(id);
               }
             });
   }
@@ -203,11 +203,11 @@ final class OwnRequests {
       request.units = entry.granted() ? Math.min(request.units, entry.units()) : request.units;
       if (row.key().isLatch()) {
         reportLatchEnd(request, entry);
-      } else if (request.awaitsEvents() && entry.granted()) {
+      } else if (request.needsEvents() && entry.granted()) {
         boolean othersWait =
             othersWaitBySession.computeIfAbsent(entry.session(), row::hasWaiterOtherThan);
         reportGrant(request, entry, row.key(), othersWait, listening);
-      } else if (request.awaitsEvents()
+      } else if (request.needsEvents()
           && minimumHoldStarted
           && sessionsPromptedToResend.add(entry.session())) {
         // Makes the engine resend the request, whose result says when the minimum hold ends.
@@ -247,7 +247,7 @@ final class OwnRequests {
 
   private void onAbsent(RequestId id, boolean inDoubt, long now) {
     TrackedRequest request = Objects.requireNonNull(requests.get(id));
-    boolean absenceExpected = !request.awaitsEvents();
+    boolean absenceExpected = !request.needsEvents();
     if (absenceExpected && inDoubt) {
       return;
     }

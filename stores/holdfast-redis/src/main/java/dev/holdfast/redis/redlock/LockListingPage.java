@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
  * fencing counters, which other programs do not write. A quorum of the nodes is scanned in turn,
  * because every held lock is on at least one node of any quorum. Immutable.
  */
-final class CounterScan {
+final class LockListingPage {
 
   private static final String START = "0";
 
@@ -35,7 +35,7 @@ final class CounterScan {
    * connection's epoch, and the SCAN cursor. The epoch changes with each reconnect, which restarts
    * the scan of that node.
    */
-  CounterScan(RedlockContext redlock, NamePattern pattern, String cursor) {
+  LockListingPage(RedlockContext redlock, NamePattern pattern, String cursor) {
     String[] fields = (cursor.isEmpty() ? cursor(0, 0, "", START) : cursor).split(" ", -1);
     this.redlock = redlock;
     this.pattern = pattern;

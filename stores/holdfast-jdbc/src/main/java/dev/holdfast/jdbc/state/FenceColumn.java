@@ -7,9 +7,9 @@ import dev.holdfast.spi.Token;
  * grant has followed its own. It is the token of the last exclusive grant, plus 1 once readers were
  * admitted or the writer downgraded. A release leaves it unchanged.
  */
-public final class Fence {
+public final class FenceColumn {
 
-  private Fence() {}
+  private FenceColumn() {}
 
   static long afterExclusiveGrant(long sequence) {
     return Token.of(sequence, 0);
@@ -24,12 +24,12 @@ public final class Fence {
   }
 
   /** Whether no grant or downgrade has followed the exclusive grant with this sequence number. */
-  public static boolean admitsWriter(long fence, long sequence) {
+  public static boolean isValidForWriter(long fence, long sequence) {
     return fence == Token.of(sequence, 0);
   }
 
   /** Whether no exclusive grant has followed the shared grant with this sequence number. */
-  public static boolean admitsReader(long fence, long sequence) {
+  public static boolean isValidForReader(long fence, long sequence) {
     return (fence & 1) == 1 && fence <= Token.of(sequence, 0) + 1;
   }
 }

@@ -18,9 +18,9 @@ import java.util.Set;
  * Sends PostgreSQL notifications. Each client has one channel, whose name follows from the ids of
  * its sessions. A message only names a row to read, so a lost or false one is harmless.
  */
-public final class Channels {
+public final class NotificationChannels {
 
-  private Channels() {}
+  private NotificationChannels() {}
 
   /** Returns a random client id. */
   public static String newClientId() {
