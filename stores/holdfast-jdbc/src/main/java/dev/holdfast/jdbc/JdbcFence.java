@@ -32,12 +32,13 @@ import org.jspecify.annotations.Nullable;
  * or not at all. A later holder therefore reads what it wrote. This requires READ COMMITTED or
  * above, and a transaction that begins after the lease was acquired.
  *
- * <p><b>Cost.</b> The lock's row is locked from the check to the commit, and the lease is released
- * through the database instead of being handed to another thread. The database ends the connection
- * if the transaction stays idle, so that a paused holder cannot block others.
+ * <p><b>Cost.</b> The lock's row stays locked from the check to the commit. Releasing the lease
+ * always goes through the database; it is never handed directly to another thread of this client.
+ * The database ends the connection if the transaction stays idle, so that a paused holder cannot
+ * block others.
  *
- * <p><b>Limit.</b> It does not stop a writer that checks only a {@code JdbcGuard}. While there are
- * such writers for a name, check that guard too.
+ * <p><b>Limit.</b> A fence does not exclude a writer that uses only a {@code JdbcGuard}. As long as
+ * a lock has such writers, check the guard in fenced transactions too.
  *
  * <p>Like its connection, an instance is used by one thread at a time.
  */
@@ -91,7 +92,7 @@ public final class JdbcFence implements AutoCloseable {
    * @throws SQLException if the database is not supported, or a statement fails
    */
   public static JdbcFence begin(Connection connection, Lease lease) throws SQLException {
-    return new JdbcFence(connection, lease, true, null);
+    return new JdbcFence(connection, lease, /* exclusive= */ true, /* idleTimeout= */ null);
   }
 
   /**
@@ -100,15 +101,18 @@ public final class JdbcFence implements AutoCloseable {
    * @param connection a connection to the lock's database, with auto-commit off
    * @param lease a lease of a lock, a write lock or a multi-lock of those
    * @param idleTimeout positive; the longest pause between two statements, and so the longest time
-   *     for which a paused holder blocks others. MariaDB and MySQL round it up to seconds. A
-   *     shorter timeout of the connection is kept
+   *     for which a paused holder blocks others. MariaDB and MySQL round it up to seconds. If the
+   *     connection already has a shorter timeout, that one is kept
    * @return the fence, which the caller must close
    * @throws SQLException if the database is not supported, or a statement fails
    */
   public static JdbcFence begin(Connection connection, Lease lease, Duration idleTimeout)
       throws SQLException {
     return new JdbcFence(
-        connection, lease, true, Objects.requireNonNull(idleTimeout, "idleTimeout"));
+        connection,
+        lease,
+        /* exclusive= */ true,
+        Objects.requireNonNull(idleTimeout, "idleTimeout"));
   }
 
   /**
@@ -120,7 +124,7 @@ public final class JdbcFence implements AutoCloseable {
    * @throws SQLException if the database is not supported, or a statement fails
    */
   public static JdbcFence beginReader(Connection connection, Lease lease) throws SQLException {
-    return new JdbcFence(connection, lease, false, null);
+    return new JdbcFence(connection, lease, /* exclusive= */ false, /* idleTimeout= */ null);
   }
 
   /**
@@ -135,7 +139,10 @@ public final class JdbcFence implements AutoCloseable {
   public static JdbcFence beginReader(Connection connection, Lease lease, Duration idleTimeout)
       throws SQLException {
     return new JdbcFence(
-        connection, lease, false, Objects.requireNonNull(idleTimeout, "idleTimeout"));
+        connection,
+        lease,
+        /* exclusive= */ false,
+        Objects.requireNonNull(idleTimeout, "idleTimeout"));
   }
 
   private static IllegalArgumentException foreignLease(Lease lease) {
@@ -172,7 +179,7 @@ public final class JdbcFence implements AutoCloseable {
    *     snapshot is older than the lease, the lease is not exclusive although {@link #begin}
    *     requires that, or the transaction has ended
    * @throws SQLException if a database error occurs. PostgreSQL refuses the check in a read-only
-   *     transaction, which needs only {@link Lease#requireRemaining} after its last query
+   *     transaction; there, call {@link Lease#requireRemaining} after the last query instead
    */
   public void check() throws SQLException {
     if (ended || connection.getAutoCommit()) {
@@ -196,7 +203,10 @@ public final class JdbcFence implements AutoCloseable {
     }
   }
 
-  /** A lease's own exception advises not to start the work, which here has been done. */
+  /**
+   * Rewords a lease's exception to say that the transaction was rolled back. The original message
+   * advises not to start the work, but here the work has already been done.
+   */
   private LockLostException rolledBackError(LockLostException lost) {
     String name = lost.lockName();
     return locks.stream()
@@ -242,7 +252,7 @@ public final class JdbcFence implements AutoCloseable {
       }
       error = failure;
     }
-    // The store may need the rows that this transaction has locked.
+    // Roll back before asking the store, which may need the rows that this transaction has locked.
     connection.rollback();
     lock.requireHeldInStore();
     if (error != null && !isMissingTable(error)) {
@@ -274,9 +284,10 @@ public final class JdbcFence implements AutoCloseable {
    * timeout. Does not close the connection or the lease. Later calls do nothing.
    *
    * <p>On MariaDB and MySQL, call this after the commit but before the connection returns to its
-   * pool. Any earlier, the commit has no idle timeout; any later, the connection keeps it.
+   * pool. If it is called earlier, the idle timeout no longer protects the commit. If it is called
+   * later, the pooled connection keeps the short timeout.
    *
-   * @throws SQLException if a statement fails, and the transaction was not checked
+   * @throws SQLException if a statement fails; not thrown once {@link #check} has run
    */
   @Override
   public void close() throws SQLException {

@@ -10,10 +10,10 @@ import dev.holdfast.jdbc.commit.Change;
 import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.connection.Connector;
 import dev.holdfast.jdbc.session.SessionManager;
+import dev.holdfast.jdbc.state.InspectionViews;
 import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.PermitRules;
 import dev.holdfast.jdbc.state.RowKey;
-import dev.holdfast.jdbc.state.InspectionViews;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
@@ -68,6 +68,7 @@ final class JdbcStore implements LockStore {
     return Optional.empty();
   }
 
+  /** Whether a holder can be notified when another request starts to wait. */
   @Override
   public boolean notifiesHolders() {
     return sessionManager.listener().mayListen();
@@ -118,7 +119,7 @@ final class JdbcStore implements LockStore {
   private <T> CompletionStage<T> read(ResourceId resource, Function<MutableRow, T> view) {
     return sessionManager
         .committer()
-        .submit(new Change<>(RowKey.of(resource), null, Mode.READ_ONLY, view));
+        .submit(new Change<>(RowKey.of(resource), /* session= */ null, Mode.READ_ONLY, view));
   }
 
   @Override

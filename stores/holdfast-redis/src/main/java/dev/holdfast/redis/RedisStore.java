@@ -46,14 +46,14 @@ import org.jspecify.annotations.Nullable;
 final class RedisStore implements LockStore {
 
   /**
-   * The TTL that clients of release 0.1 may set on a lock's record, the key that names its holder.
-   * This client resends each held request before that TTL elapses, which removes the TTL.
+   * Version 0.1 clients may set this TTL on a lock's record (the key that stores its holder). This
+   * client removes the TTL by resending each held request before the TTL elapses.
    */
   private static final Duration LEGACY_RECORD_TTL = Duration.ofDays(1);
 
   /**
-   * Successive attempts use shards that are far apart in the slot range, so each attempt reaches a
-   * different primary if the Cluster has at least three primaries.
+   * How many shards {@link #connect()} tries. They are far apart in the slot range, so each is on a
+   * different primary if the Cluster has at least three.
    */
   private static final int CONNECT_ATTEMPTS = 3;
 
@@ -160,6 +160,7 @@ final class RedisStore implements LockStore {
     return new RedisDoctor(connectionManager).prepareCleanup(shardOf(testLock));
   }
 
+  /** Whether a holder is notified when another request starts to wait. */
   @Override
   public boolean notifiesHolders() {
     return redissonCommands == null;
@@ -171,7 +172,7 @@ final class RedisStore implements LockStore {
     return redissonCommands == null;
   }
 
-  /** Returns the advice for the error about an unsupported read lock, semaphore or latch. */
+  /** Returns advice to append to the error for an unsupported read lock, semaphore or latch. */
   @Override
   public String elsewhere() {
     return "a client without layout=redisson has them, but does not share them with Redisson";

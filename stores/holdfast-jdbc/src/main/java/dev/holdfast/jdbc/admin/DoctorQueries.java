@@ -26,7 +26,7 @@ interface DoctorQueries {
   /** The privilege that shows other users' transactions. */
   String monitoringPrivilege();
 
-  /** The settings with which a crash can undo a commit. */
+  /** Returns the current settings that allow a crash to undo a commit. */
   List<String> relaxedDurability() throws SQLException;
 
   StoreFinding replication(StoreCheck check) throws SQLException;
@@ -37,10 +37,13 @@ interface DoctorQueries {
   /** Whether there are open transactions whose age this user lacks the privilege to see. */
   boolean hidesTransactions() throws SQLException;
 
-  /** Identifies the current locks on the lock tables, so that two samples can be compared. */
+  /**
+   * Returns ids for the database locks that are now held on Holdfast's tables, so that two samples
+   * can be compared.
+   */
   List<String> sampleLocks() throws SQLException;
 
-  /** Describes who holds the given locks of {@link #sampleLocks}. */
+  /** Describes the holders of database locks that {@link #sampleLocks} returned. */
   String describeBlockers(List<String> locks) throws SQLException;
 
   /** How many more connections this user can open. */

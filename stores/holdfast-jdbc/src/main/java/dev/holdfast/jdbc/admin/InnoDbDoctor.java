@@ -82,7 +82,10 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
             + " every write.");
   }
 
-  /** Returns variables and status, under MySQL's current names for the semisynchronous ones. */
+  /**
+   * Returns the replication variables and status. "master" in a name is replaced by "source", as in
+   * current MySQL versions.
+   */
   private Map<String, String> replicationState() throws SQLException {
     Map<String, String> state = new HashMap<>();
     for (String kind : List.of("VARIABLES", "STATUS")) {
@@ -111,7 +114,10 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
     return transactions(age.toSeconds(), 0);
   }
 
-  /** InnoDB reports the start in the system's time zone, whatever the session's is. */
+  /**
+   * Describes the oldest matching transactions. InnoDB reports their start times in the system time
+   * zone, regardless of the session time zone.
+   */
   private List<String> transactions(long secondsMin, int lockedRowsMin) throws SQLException {
     return sql.query(
         """
@@ -134,7 +140,10 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
     return false;
   }
 
-  /** MariaDB lists only the row locks that are awaited, so this probes the rows without waiting. */
+  /**
+   * MariaDB lists a row lock only if a transaction waits for it, so this finds locked rows with
+   * {@code SKIP LOCKED}.
+   */
   @Override
   public List<String> sampleLocks() throws SQLException {
     List<String> locks = new ArrayList<>(lockedRows(names.resource(), "name", "version"));
@@ -160,7 +169,7 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
     try {
       return rows
           + "; the oldest transactions with row locks: "
-          + String.join("; ", transactions(1, 1));
+          + String.join("; ", transactions(/* secondsMin= */ 1, /* lockedRowsMin= */ 1));
     } catch (SQLException notPermitted) {
       return rows + "; naming the transaction needs " + monitoringPrivilege();
     }

@@ -36,7 +36,10 @@ public final class JdbcDoctor {
 
   private static final long WARNINGS_AGE_NANOS_MAX = Duration.ofMinutes(1).toNanos();
 
-  /** Far longer than a write or the commit of a fenced transaction keeps a row locked. */
+  /**
+   * A row lock that lasts this long counts as blocking. Normal writes and fenced commits hold
+   * theirs far more briefly.
+   */
   private static final Duration BLOCKING_TIME = Duration.ofSeconds(1);
 
   private static final int OLD_TRANSACTION_AGE_IN_TTLS = 2;
@@ -98,7 +101,8 @@ public final class JdbcDoctor {
     return previous.handle(
         (done, failure) -> {
           if (failure != null) {
-            findings.add(newCheck("connection").unusable(toHoldfastException(Futures.cause(failure))));
+            findings.add(
+                newCheck("connection").unusable(toHoldfastException(Futures.cause(failure))));
           }
           return List.copyOf(findings);
         });

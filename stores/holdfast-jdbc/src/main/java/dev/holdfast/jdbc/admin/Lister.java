@@ -2,11 +2,11 @@ package dev.holdfast.jdbc.admin;
 
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
+import dev.holdfast.jdbc.state.InspectionViews;
 import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.RefusedChangeException;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
-import dev.holdfast.jdbc.state.InspectionViews;
 import dev.holdfast.jdbc.table.RowReader;
 import dev.holdfast.jdbc.table.RowReader.Summary;
 import dev.holdfast.jdbc.table.Snapshot;
@@ -64,9 +64,13 @@ public final class Lister {
     }
     Map<String, Long> expiries = new HashMap<>();
     tables.reader().addSessions(rows, expiries);
+    // An expiry of 0 marks a session as ended.
     expiries.replaceAll((session, expiry) -> expiry <= snapshot.clock() ? 0 : expiry);
     return rows.stream()
-        .map(row -> InspectionViews.of(new MutableRow(row, snapshot.clock(), expiries, 0)))
+        .map(
+            row ->
+                InspectionViews.of(
+                    new MutableRow(row, snapshot.clock(), expiries, /* sequenceFloor= */ 0)))
         .filter(LockView::inUse)
         .map(LockSummary::of)
         .toList();

@@ -9,7 +9,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 
-/** The checks of PostgreSQL. Only the age and state of other users' sessions need a privilege. */
+/**
+ * The checks for PostgreSQL. They need no privilege, except to see the age and state of other
+ * users' sessions.
+ */
 record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
 
   /** Describes a row of pg_stat_activity. A hidden column is null, and is left out. */
@@ -32,7 +35,7 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
     return "the role pg_read_all_stats";
   }
 
-  /** The store overrides synchronous_commit=off for its own writes. */
+  /** Does not report synchronous_commit=off, because the store overrides it for its own writes. */
   @Override
   public List<String> relaxedDurability() throws SQLException {
     return sql.query(
@@ -90,8 +93,8 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
   }
 
   /**
-   * pg_locks does not list row locks, so this lists the table locks that their transactions also
-   * hold.
+   * pg_locks does not list row locks. A transaction that locks a row also locks its table, so this
+   * lists the table locks instead.
    */
   @Override
   public List<String> sampleLocks() throws SQLException {

@@ -15,7 +15,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Revokes a lease in two steps. The first finds the holder in the resource's row and removes its
- * minimum hold. The second records the revocation in a row of the holder's session.
+ * minimum hold (the time for which the lock stays unavailable even after a release). The second
+ * adds the revocation to the row that lists the pending revocations of the holder's session.
  */
 public final class Revoker {
 
@@ -26,7 +27,7 @@ public final class Revoker {
     Change<Optional<Entry>> findHolder =
         new Change<>(
             RowKey.of(revocation.resource()),
-            null,
+            /* session= */ null,
             Mode.NEEDS_SERVER_TIME,
             row -> LockRules.removeMinimumHold(row, sequence));
     return committer

@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Deletes unused rows and expired sessions. Once a minute, it scans the next pages of the resource
- * table: enough to cover more rows than this client has created since the last sweep, and further
- * pages as long as most rows of each are deleted. Thread-safe; the cursor is confined to the one
+ * table. Each sweep scans more rows than this client has created since the last one, and keeps
+ * going while most rows of a page can be deleted. Thread-safe; the cursor is confined to the one
  * running sweep.
  */
 public final class Sweeper {
@@ -32,8 +32,8 @@ public final class Sweeper {
   private static final long INTERVAL_NANOS = MINUTES.toNanos(1);
 
   /**
-   * The minimum age of a row to delete. It far exceeds the time for which a delayed write can still
-   * be applied, because such a write could recreate a deleted row.
+   * The minimum age of a row to delete. A delayed write could recreate a deleted row, so this far
+   * exceeds the deadline for delayed writes.
    */
   private static final long AGE_MICROS_MIN = MINUTES.toMicros(10);
 
@@ -71,7 +71,8 @@ public final class Sweeper {
         1 + committer.takeCreatedRowCount() * SCANNED_PER_CREATED_ROW / RowReader.PAGE_SIZE;
     var unusedStart =
         committer
-            .submit(new Change<>(RowKey.SWEEP, null, Mode.READ_ONLY, SweepCursor::get))
+            .submit(
+                new Change<>(RowKey.SWEEP, /* session= */ null, Mode.READ_ONLY, SweepCursor::get))
             .whenComplete(
                 (stored, failure) -> {
                   cursor = stored == null ? START : stored;
@@ -108,7 +109,10 @@ public final class Sweeper {
     var unused =
         committer.submit(
             new Change<>(
-                RowKey.SWEEP, null, Mode.NEEDS_SERVER_TIME, row -> SweepCursor.set(row, last)));
+                RowKey.SWEEP,
+                /* session= */ null,
+                Mode.NEEDS_SERVER_TIME,
+                row -> SweepCursor.set(row, last)));
     dueNanos = time.nanos() + INTERVAL_NANOS;
     running.set(false);
   }

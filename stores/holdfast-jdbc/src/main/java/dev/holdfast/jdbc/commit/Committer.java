@@ -128,13 +128,13 @@ public final class Committer {
           for (TrackedRow row : schedule.activeRows()) {
             row.localRequests.removeSession(session);
             if (row.isIdle()) {
-              schedule.reschedule(row, false, time.nanos());
+              schedule.reschedule(row, /* listening= */ false, time.nanos());
             }
           }
         });
   }
 
-  /** Whether this client recently held or awaited anything. */
+  /** Whether this client had any held or waiting requests at the end of the last cycle. */
   public boolean hasRequests() {
     return hasRequests;
   }
@@ -192,8 +192,8 @@ public final class Committer {
   }
 
   /**
-   * Queues a cleanup if the row has no other call. It resolves a write with an unknown outcome, and
-   * removes the entries that no request owns, even if the lock is never used again.
+   * Queues a cleanup if the row has no other call. The cleanup resolves a write whose outcome is
+   * unknown and removes orphaned entries, which would otherwise remain until the lock's next use.
    */
   private void addCleanup(TrackedRow row) {
     if (row.calls.isEmpty()) {

@@ -6,10 +6,10 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import dev.holdfast.jdbc.commit.Change.Mode;
-import dev.holdfast.jdbc.connection.NotificationChannels;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
-import dev.holdfast.jdbc.state.MutableRow;
+import dev.holdfast.jdbc.connection.NotificationChannels;
 import dev.holdfast.jdbc.state.Entry;
+import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.RefusedChangeException;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt to execute the pending calls of several rows. It reads the rows, applies each call's
- * {@link Change} to a {@link MutableRow} (a mutable copy of its row), and writes the changed rows
- * together. Each write is a compare-and-set on the row's version, so the changes of a row are
- * serialized. After a conflict, a row's calls stay pending for the next attempt.
+ * {@link Change} to a {@link MutableRow}, and writes the changed rows together. Each write is a
+ * compare-and-set on the row's version, so the changes of a row are serialized. After a conflict, a
+ * row's calls stay pending for the next attempt.
  *
  * <p>A client that keeps losing the compare-and-set reserves a <i>turn</i>, during which other
  * clients do not write the row: see {@link WriteTurns}.
@@ -46,7 +46,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupCommit {
 
-  /** How long after the clock reading a delayed write may still be applied. */
+  /**
+   * A write has no effect if it reaches the server more than this long after the clock was read.
+   */
   private static final long WRITE_DEADLINE_MICROS = SECONDS.toMicros(5);
 
   /** A write of more bytes than this gets its own statement, which bounds a statement's size. */
@@ -59,7 +61,7 @@ final class GroupCommit {
   private static final int ATTEMPTS_PER_TURN = 6;
 
   /**
-   * A draft that needs a write.
+   * An edited row that must be written.
    *
    * @param unverifiedSession the session that was assumed to be alive; null if the row was read
    */
@@ -125,9 +127,10 @@ final class GroupCommit {
   }
 
   /**
-   * Skips the read if the cached row involves no other session and no deadline. The write then
-   * verifies the row's version and that the session is alive. A result must never rely on the cache
-   * alone, so this returns false, and the row is read, if there is nothing to write.
+   * Applies the calls to the cached row, without reading it, if that row has no entries of other
+   * sessions and no deadlines. The write then verifies the row's version and that the session is
+   * alive. A result must never rely on the cache alone, so this returns false, and the row is read,
+   * if there is nothing to write.
    */
   private boolean prepareWriteFromCache(TrackedRow row) {
     if (sessions.size() != 1
@@ -176,6 +179,7 @@ final class GroupCommit {
     }
     tables.reader().addSessions(withCalls.stream().map(row -> row.committed).toList(), expiries);
     reapExpiredSessions(withCalls, expiries, now);
+    // Read-only calls delete no sessions, so they treat an expired session as ended (expiry 0).
     Map<String, Long> unexpired = new HashMap<>(expiries);
     unexpired.replaceAll((session, expiry) -> expiry <= now ? 0 : expiry);
     for (TrackedRow row : withCalls) {
@@ -190,7 +194,10 @@ final class GroupCommit {
     }
   }
 
-  /** A failover may have reused a version, so only rows of this connection count as cached. */
+  /**
+   * Returns the cached row if it was read on the current connection. After a failover, the same
+   * version number may refer to different content.
+   */
   private Row cached(TrackedRow row) {
     return row.generation == generation ? row.committed : Row.absent(row.key);
   }
@@ -215,8 +222,8 @@ final class GroupCommit {
   }
 
   /**
-   * Reports the local sessions whose rows are gone. Must precede the rows' events, so that an ended
-   * session receives none.
+   * Ends the local sessions that are no longer in the session table. Must run before lock events
+   * are delivered, so that an ended session receives none.
    */
   private void endAbsentSessions(Map<String, Long> expiries) {
     for (LocalSession session : sessions.values()) {
@@ -273,7 +280,8 @@ final class GroupCommit {
       return;
     }
     WriteTurns.endTurn(edited, clientId);
-    attempts.add(new Attempt(row, edited, new RowWrite(row.committed, edited.toRow()), unverifiedSession));
+    attempts.add(
+        new Attempt(row, edited, new RowWrite(row.committed, edited.toRow()), unverifiedSession));
     earliestClockReading = Math.min(earliestClockReading, now);
   }
 
@@ -381,8 +389,8 @@ final class GroupCommit {
     Set<String> others =
         new HashSet<>(row.hasCallThatMayWrite() ? edited.sessionsToNotify() : Set.of());
     if (row.key.isResource()) {
-      // Local sessions have already received their events. Revocations are delivered only after a
-      // read.
+      // Local sessions have already received their lock events. They still need a notification for
+      // a revocation row, because revocations are delivered only by reading it.
       others.removeAll(sessions.keySet());
     }
     sessionsToNotify.put(row.key, others);

@@ -1,10 +1,10 @@
 package dev.holdfast.jdbc.commit;
 
 import dev.holdfast.jdbc.state.Cleanup;
-import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.state.LatchRules;
 import dev.holdfast.jdbc.state.LockRules;
+import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.spi.Grant;
@@ -26,9 +26,9 @@ import java.util.stream.Collectors;
  * row yields the events to deliver, such as a grant or a loss. Confined to the {@link Committer}'s
  * thread.
  *
- * <p>A request is recorded before the write that creates it is sent. An entry of a local session
- * that is not recorded is therefore an <i>orphan</i>, which nobody will release: a failover has
- * lost its release, or it is a latch subscription whose end was delivered.
+ * <p>A request is recorded before the write that creates it is sent. If a local session's entry has
+ * no recorded request, it is therefore an <i>orphan</i> that nobody will release. Either a failover
+ * has lost its release, or it is a latch subscription whose end was already delivered.
  */
 final class LocalRequests {
 
@@ -41,7 +41,10 @@ final class LocalRequests {
     /** The grant's sequence number, as reported to the engine; 0 if the request waits. */
     long sequence = RESULT_PENDING;
 
-    /** The end of the lease time, which the engine detects by itself; 0 for none. */
+    /**
+     * The end of the lease time; 0 for none. The engine has its own timer, so no loss is reported
+     * after this time.
+     */
     long deadline;
 
     /** Whether a release may have been written, after which no event is due. */
@@ -57,7 +60,7 @@ final class LocalRequests {
     }
 
     /**
-     * Whether the entry is still this request's, and has the grant that was reported to the engine.
+     * Whether the entry still belongs to this request and, if a grant was reported, to that grant.
      */
     boolean matches(Entry entry) {
       return entry.session().equals(session.id())
@@ -109,12 +112,13 @@ final class LocalRequests {
         || row.entries().stream().anyMatch(this::hasLostPartialRelease);
   }
 
-  /** Applies the releases that are missing from the row to its draft. */
+  /** Repeats, on {@code edited}, the releases that are missing from the row. */
   void repair(Row row, MutableRow edited) {
     orphansIn(row).forEach(edited::endLease);
     for (Entry entry : row.entries()) {
       if (hasLostPartialRelease(entry)) {
-        LockRules.shrink(edited, entry.id(), Objects.requireNonNull(requests.get(entry.id())).units);
+        LockRules.shrink(
+            edited, entry.id(), Objects.requireNonNull(requests.get(entry.id())).units);
       }
     }
     Cleanup.apply(edited);
@@ -135,7 +139,7 @@ final class LocalRequests {
         .toList();
   }
 
-  /** Called before a draft is written, whatever the outcome will be. */
+  /** Records the requests that a write creates or releases, before the write is sent. */
   void beforeWrite(MutableRow edited, Row next) {
     for (Entry entry : next.entries()) {
       LocalSession session = sessions.get(entry.session());
@@ -154,7 +158,7 @@ final class LocalRequests {
     }
   }
 
-  /** Records the results of a draft's calls, once it is written or needs no write. */
+  /** Records the results of the calls, once the edited row is written or needs no write. */
   void recordResults(MutableRow edited) {
     edited
         .reportedSequences()
@@ -169,7 +173,10 @@ final class LocalRequests {
             });
   }
 
-  /** Lets the next committed row report its waiters to the holders again. */
+  /**
+   * Makes the next committed row notify holders of waiters again, even if they were notified
+   * before.
+   */
   void resetWaiterReports() {
     requests.values().forEach(request -> request.waitersReported = false);
   }
@@ -210,7 +217,8 @@ final class LocalRequests {
       } else if (request.needsEvents()
           && minimumHoldStarted
           && sessionsPromptedToResend.add(entry.session())) {
-        // Makes the engine resend the request, whose result says when the minimum hold ends.
+        // Despite its name, onRefused only makes the engine resend the request. The result tells
+        // the engine when the minimum hold ends.
         request.session.events().onRefused(entry.id());
       }
     }

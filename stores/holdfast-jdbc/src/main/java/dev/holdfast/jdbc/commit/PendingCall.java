@@ -36,7 +36,7 @@ final class PendingCall<T> {
     return result;
   }
 
-  /** Applies the change to a draft of its row. The result is withheld until {@link #complete}. */
+  /** Applies the change to a copy of its row. The result is withheld until {@link #complete}. */
   void attempt(MutableRow edited, long nowNanos) {
     if (!attempted) {
       attempted = true;

@@ -48,7 +48,10 @@ final class RowSchedule {
    */
   private static final long FALLBACK_POLL_NANOS = SECONDS.toNanos(1);
 
-  /** The longest poll interval grows by its base value for every this many polled rows. */
+  /**
+   * Polling slows down with the number of polled rows: the longest interval doubles at this many
+   * rows, triples at twice as many, and so on.
+   */
   private static final int POLLED_ROWS_PER_INTERVAL = 512;
 
   private final Map<RowKey, TrackedRow> active = new HashMap<>();
@@ -116,8 +119,8 @@ final class RowSchedule {
     if (row.isIdle()) {
       deactivate(row);
     } else if (!row.calls.isEmpty()) {
-      // A starving row has reserved a short turn (see WriteTurns), so it retries sooner to not miss
-      // it.
+      // A client that keeps losing the compare-and-set has reserved a short turn to write (see
+      // WriteTurns). Retry sooner, so as not to miss it.
       long backoff = backoff(row);
       schedule(row, nowNanos + (row.isStarving(nowNanos) ? backoff / 8 : backoff));
     } else if (row.inDoubt || row.outdated) {
@@ -130,7 +133,10 @@ final class RowSchedule {
     }
   }
 
-  /** Caches an unused row, unless it has entries: their sessions will change it. */
+  /**
+   * Moves an unused row to the cache. A row with entries is dropped instead, because other sessions
+   * will soon change it.
+   */
   private void deactivate(TrackedRow row) {
     active.remove(row.key);
     if (row.committed.entries().isEmpty() && row.committed.state().length <= IDLE_ROW_BYTES_MAX) {
@@ -154,7 +160,8 @@ final class RowSchedule {
   }
 
   /**
-   * Polls often near the head of a queue that changes, and rarely far back or if nothing changes.
+   * A waiter polls more often the closer it is to the head of the queue, and the more recently the
+   * row has changed.
    */
   private long pollInterval(TrackedRow row, int position, boolean listening, long nowNanos) {
     long scale = 1L + scheduled.size() / POLLED_ROWS_PER_INTERVAL;
@@ -165,7 +172,10 @@ final class RowSchedule {
     return Math.min(wanted, scale * POLL_NANOS_MAX);
   }
 
-  /** Rounds the time down to a grid, so that rows with similar intervals share a statement. */
+  /**
+   * Rounds the due time down to a multiple of a power of two, so that rows with similar intervals
+   * are read in the same statement.
+   */
   private void schedulePoll(TrackedRow row, long intervalNanos, long nowNanos) {
     schedule(row, (nowNanos + intervalNanos) & -Long.highestOneBit(intervalNanos / 2));
   }

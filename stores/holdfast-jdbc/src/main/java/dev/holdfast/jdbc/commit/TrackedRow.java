@@ -46,12 +46,16 @@ final class TrackedRow {
    */
   boolean inDoubt;
 
-  /** Whether the last write found a row locked, or may have timed out waiting for it. */
+  /**
+   * Whether the last write found the row locked by another transaction, or may have timed out
+   * waiting for that row lock.
+   */
   boolean blocked;
 
   /** The consecutive attempts that have failed because of other clients. */
   int conflicts;
 
+  /** When this client last saw the row's version change. */
   long changedNanos;
 
   /** When to read or retry next. Changed only while the row is not in the schedule. */
@@ -70,7 +74,7 @@ final class TrackedRow {
     return calls.isEmpty() && localRequests.isEmpty() && !inDoubt;
   }
 
-  /** Whether the row still has an entry, or permits, that this client has released. */
+  /** Whether the row still shows a request or permits that this client has already released. */
   boolean needsCleanup() {
     return !outdated && !inDoubt && localRequests.needsRepair(committed);
   }

@@ -153,8 +153,8 @@ public final class Connector {
     } else if (PostgresDriver.isUsedBy(connection) && PostgresDriver.isBehindPooler(sql)) {
       PostgresDriver.disableNamedStatements(connection);
     } else {
-      // A backend that waits for a table lock outlives its connection, so each timeout would leak
-      // one.
+      // A PostgreSQL backend keeps waiting for a table lock after its client disconnects. Without a
+      // lock timeout, each client-side timeout would leak a backend.
       sql.queryString(
           "SELECT set_config('lock_timeout', ?, false)", options.timeout().toMillis() / 2 + "ms");
     }

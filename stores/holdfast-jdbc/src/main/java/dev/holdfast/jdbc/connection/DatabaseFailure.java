@@ -42,7 +42,8 @@ public final class DatabaseFailure extends RuntimeException {
   /**
    * Creates a failure.
    *
-   * @param problem completes a sentence that starts with the database's description
+   * @param problem the text that follows the database's name in the message, such as "is
+   *     unavailable: …"
    * @param refused whether nothing was changed and retrying does not help
    */
   private DatabaseFailure(String problem, boolean refused, @Nullable Throwable cause) {
@@ -110,7 +111,7 @@ public final class DatabaseFailure extends RuntimeException {
         && causes(error).noneMatch(SocketTimeoutException.class::isInstance);
   }
 
-  /** The first line of the message, and of the root cause's. */
+  /** Returns the first line of the error's message, followed by that of its root cause. */
   private static String describe(SQLException error) {
     List<Throwable> chain = causes(error).toList();
     String first = firstLine(error);
@@ -132,8 +133,13 @@ public final class DatabaseFailure extends RuntimeException {
     return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(CAUSES_MAX);
   }
 
-  /** Converts any failure of a call about a resource, or about none if the name is empty. */
-  public static HoldfastException toHoldfastException(Throwable failure, JdbcOptions options, String name) {
+  /**
+   * Converts any failure of a call to a public exception.
+   *
+   * @param name the affected resource; empty if none
+   */
+  public static HoldfastException toHoldfastException(
+      Throwable failure, JdbcOptions options, String name) {
     String database = options.description();
     if (failure instanceof RefusedChangeException) {
       return new StoreRefusedException(

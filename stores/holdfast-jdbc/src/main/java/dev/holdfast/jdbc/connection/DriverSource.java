@@ -133,7 +133,7 @@ public final class DriverSource implements ConnectionSource {
     }
   }
 
-  /** Not an error, because drivers also accept aliases and the options of plugins. */
+  /** Only warns, because drivers also accept unlisted aliases and the options of plugins. */
   private void warnOfUnknownOptions(Set<String> names) {
     Set<String> known = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
     known.addAll(List.of("user", "password", "useSSL", "serverTimezone", "useUnicode"));
@@ -143,6 +143,8 @@ public final class DriverSource implements ConnectionSource {
     } catch (SQLException unavailable) {
       return;
     }
+    // An option that follows a password may be part of it, split off by an unescaped '&'. Such an
+    // option is logged by position, not by name.
     boolean afterPassword = false;
     int position = 0;
     for (String name : names) {
@@ -228,7 +230,10 @@ public final class DriverSource implements ConnectionSource {
     return connection;
   }
 
-  /** MariaDB's driver gives these configuration errors no SQLState that marks them as permanent. */
+  /**
+   * Marks two configuration errors as permanent, because the SQLStates from MariaDB's driver do
+   * not.
+   */
   private static SQLException withAdvice(SQLException error) {
     String message = String.valueOf(error.getMessage());
     if (message.contains("RSA public key is not available")) {

@@ -57,7 +57,9 @@ public final class JdbcOptions extends StoreOptions {
         address.scheme(), address.user(), address.password(), address.hosts(), address.path(), own);
   }
 
-  /** The drivers have a {@code connectTimeout} too, which they write without a unit. */
+  /**
+   * The drivers also have a {@code connectTimeout} option. A value without a unit is the driver's.
+   */
   private static boolean isDriverOption(Map.Entry<String, String> option) {
     return !SUPPORTED.contains(option.getKey())
         || (option.getKey().equals("connectTimeout") && option.getValue().matches("[0-9]+"));

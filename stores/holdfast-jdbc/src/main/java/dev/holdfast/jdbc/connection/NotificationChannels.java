@@ -15,8 +15,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Sends PostgreSQL notifications. Each client has one channel, whose name follows from the ids of
- * its sessions. A message only names a row to read, so a lost or false one is harmless.
+ * Sends PostgreSQL notifications. Each client listens on one channel, named after its client id. A
+ * session id starts with that id, so any client can derive a session's channel. A message only
+ * names a row to read, so a lost or false one is harmless.
  */
 public final class NotificationChannels {
 

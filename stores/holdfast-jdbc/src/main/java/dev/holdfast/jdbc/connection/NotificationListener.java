@@ -28,7 +28,7 @@ public final class NotificationListener {
 
   private static final Logger LOGGER = System.getLogger(NotificationListener.class.getName());
 
-  /** The silence after which a test message checks that notifications still arrive. */
+  /** After this long without a notification, a test message checks that they still arrive. */
   private static final Duration TEST_INTERVAL = Duration.ofSeconds(15);
 
   private static final long RETRY_MILLIS_MIN = 50;
@@ -127,8 +127,9 @@ public final class NotificationListener {
   }
 
   /**
-   * Returns false for another driver, or behind a pooler. There, LISTEN would subscribe a server
-   * connection that the application shares, whose driver would buffer the messages without limit.
+   * Returns false unless the connection uses PostgreSQL's own driver and no pooler. Behind a
+   * pooler, LISTEN would subscribe a server connection that the application also uses, and the
+   * application's driver would buffer the messages without limit.
    */
   private boolean canListen(Connection connection) throws SQLException {
     Connector.setTimeout(connection, connector.options().connectTimeout());
@@ -148,7 +149,7 @@ public final class NotificationListener {
     return false;
   }
 
-  /** Ends with an exception, when the connection fails or is closed. */
+  /** Receives notifications until the connection fails or is closed, and then throws. */
   private void listen(Connection connection, Consumer<RowKey> receiver) throws SQLException {
     new Sql(connection).update("LISTEN " + NotificationChannels.channelOf(clientId));
     while (true) {

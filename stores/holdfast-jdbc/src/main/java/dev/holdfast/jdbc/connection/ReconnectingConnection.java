@@ -166,21 +166,20 @@ public final class ReconnectingConnection {
     return failure;
   }
 
-  /**
-   * Returns why the connection is down; null unless it has failed and was not replaced. Any thread.
-   */
+  /** Returns why the connection is down, or null if it is not. May be called by any thread. */
   public @Nullable DatabaseFailure outage() {
     return down ? lastFailure : null;
   }
 
-  /** Returns the latest failure of the connection. Any thread. */
+  /** Returns the latest failure of the connection. May be called by any thread. */
   public @Nullable DatabaseFailure lastFailure() {
     return lastFailure;
   }
 
   /**
-   * Returns the failure that has occurred since {@link #lastFailure} returned the argument. A call
-   * that was queued meanwhile fails with it, so that timeouts do not add up.
+   * Returns the latest failure if it is newer than {@code earlier}, a previous result of {@link
+   * #lastFailure}; otherwise null. Calls that were already queued fail with it at once, instead of
+   * each waiting for its own timeout.
    */
   @SuppressWarnings("ReferenceEquality") // Each failure is a new instance.
   public @Nullable DatabaseFailure failureSince(@Nullable DatabaseFailure earlier) {

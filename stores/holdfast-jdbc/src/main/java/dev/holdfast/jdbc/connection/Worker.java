@@ -92,9 +92,10 @@ public final class Worker {
     return result;
   }
 
-  /** Fails a call about the named resource with a public exception. */
+  /** Fails a call with a public exception. {@code name} is the affected resource, or empty. */
   public void fail(CompletableFuture<?> call, Throwable failure, String name) {
-    call.completeExceptionally(DatabaseFailure.toHoldfastException(failure, connector.displayOptions(), name));
+    call.completeExceptionally(
+        DatabaseFailure.toHoldfastException(failure, connector.displayOptions(), name));
   }
 
   public static DatabaseFailure closedFailure() {

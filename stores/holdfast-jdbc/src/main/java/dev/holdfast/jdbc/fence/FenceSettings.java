@@ -17,7 +17,10 @@ public final class FenceSettings {
   private static final Pattern MARIADB_VERSION =
       Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)(?:-\\d+)?-MariaDB");
 
-  /** The first release of each series that has innodb_snapshot_isolation; from 11.5, all have. */
+  /**
+   * The first patch release with innodb_snapshot_isolation, by MariaDB series (1006 is 10.6). All
+   * releases from 11.5 have it.
+   */
   private static final Map<Integer, Integer> FIRST_PATCH_WITH_SNAPSHOT_ISOLATION =
       Map.of(1006, 18, 1011, 8, 1100, 6, 1101, 5, 1102, 4, 1104, 2);
 

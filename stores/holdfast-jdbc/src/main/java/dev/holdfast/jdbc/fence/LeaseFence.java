@@ -29,11 +29,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Looks for the grant of one lease in its lock's row, through a connection of the application.
+ * Checks, on the application's connection, that a lock's row still shows a lease's grant.
  *
  * <p>A row shows the grant if it contains the lease's request and no conflicting grant has changed
- * its {@link FenceColumn}. Request ids are unique, so this also proves that the connection leads to the
- * lock's database or to a replica that has caught up. The session table is never read: at
+ * its {@link FenceColumn}. Request ids are unique, so this also proves that the connection leads to
+ * the lock's database or to a replica that has caught up. The session table is never read: at
  * SERIALIZABLE, InnoDB would lock the session's row and block its renewal.
  *
  * <p>Immutable. Methods block on the caller's thread.
@@ -80,7 +80,7 @@ public final class LeaseFence {
    * Returns the fence of a single lock's lease; empty if it is not a lock of the SQL store. Also
    * disables the lease's local handoff, which would not wait for a locked row.
    *
-   * @param exclusive whether the grant counts only while it excludes readers
+   * @param exclusive whether the lease must be exclusive; if false, a read lease is valid too
    * @throws LockLostException if the lease has ended
    */
   public static Optional<LeaseFence> of(Lease lease, boolean exclusive) {
@@ -142,6 +142,8 @@ public final class LeaseFence {
     query.execute();
     try (ResultSet row = query.getResultSet()) {
       long sequence = request.sequence();
+      // Column 2 is the position of the request's entry, and column 3 is the row's version in this
+      // transaction's snapshot.
       if (!row.next() || row.getLong(2) == 0 || row.getLong(3) < sequence) {
         return Grant.ABSENT;
       }
@@ -164,7 +166,8 @@ public final class LeaseFence {
   public void requireHeldInStore() {
     lease.requireRemaining(Duration.ZERO);
     try {
-      // Shrinking to all units changes nothing, but reports whether the request is a holder.
+      // shrink() releases all but the given number of units. Keeping all of them changes nothing,
+      // but reports whether the request still holds the lock.
       ShrinkAnswer answer =
           session
               .shrink(request.resource(), request.id(), Request.ALL)
@@ -178,7 +181,9 @@ public final class LeaseFence {
       throw unconfirmed(interrupted);
     } catch (ExecutionException | TimeoutException failure) {
       lease.requireRemaining(Duration.ZERO);
-      throw failure.getCause() instanceof HoldfastException translated ? translated : unconfirmed(failure);
+      throw failure.getCause() instanceof HoldfastException translated
+          ? translated
+          : unconfirmed(failure);
     }
   }
 
@@ -190,7 +195,10 @@ public final class LeaseFence {
         cause);
   }
 
-  /** The exception for a row that no longer shows the grant. */
+  /**
+   * Returns the exception for a row that no longer shows the grant. Its reason, {@code STORE_SAID},
+   * means that the store reported the loss.
+   */
   public LockLostException lost() {
     return new LockLostException(
         "Lease of '%s' was lost: its row in %s no longer shows its grant. Stop this work."

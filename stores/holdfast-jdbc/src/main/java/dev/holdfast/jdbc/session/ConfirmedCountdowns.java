@@ -6,15 +6,15 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * A session's recent latch countdowns that were confirmed to the caller, and so will not be
- * retried. A latch's row stores countdown ids to detect retries, and can drop these to stay small.
- * Thread-safe; the fields are guarded by this.
+ * Remembers which of a session's recent latch countdowns were confirmed to the caller. A latch's
+ * row stores countdown ids to detect retries. A confirmed countdown is never retried, so its id can
+ * be dropped to keep the row small. Thread-safe; the fields are guarded by this.
  */
 final class ConfirmedCountdowns {
 
   private static final int REMEMBERED_MAX = 1024;
 
-  /** The number of earlier confirmations, by id. */
+  /** The position of each countdown in the order of confirmation. */
   private final Map<RequestId, Long> ordinals = new LinkedHashMap<>();
 
   private long count;

@@ -6,9 +6,9 @@ import dev.holdfast.jdbc.commit.Change;
 import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.commit.LocalSession;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
-import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.LatchRules;
 import dev.holdfast.jdbc.state.LockRules;
+import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.PermitRules;
 import dev.holdfast.jdbc.state.RevocationRules;
 import dev.holdfast.jdbc.state.RowKey;
@@ -81,14 +81,17 @@ public final class JdbcSession implements StoreSession {
   }
 
   @Override
-  public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) { return renewer.renew(heldRequests);
+  public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
+    return renewer.renew(heldRequests);
   }
 
   /** Returns the error with which a call would fail without being sent; empty if it can be sent. */
   @Override
   public Optional<HoldfastException> unavailable(String name) {
     return Optional.ofNullable(manager.changeWorker().connection().outage())
-        .map(failure -> DatabaseFailure.toHoldfastException(failure, manager.displayOptions(), name));
+        .map(
+            failure ->
+                DatabaseFailure.toHoldfastException(failure, manager.displayOptions(), name));
   }
 
   @Override
@@ -135,6 +138,7 @@ public final class JdbcSession implements StoreSession {
         });
   }
 
+  /** Starts the lease time of a request that was granted after a wait. */
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
@@ -155,6 +159,7 @@ public final class JdbcSession implements StoreSession {
         row -> LockRules.holdAtLeast(row, id, minimum));
   }
 
+  /** Releases all but {@code units} of a request's permits or lock shares. */
   @Override
   public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
     return ifAlive(
@@ -166,7 +171,8 @@ public final class JdbcSession implements StoreSession {
 
   @Override
   public CompletionStage<PermitsAnswer> changePermits(PermitsChange change) {
-    // A retry carries its age, the time since its first attempt, which grows while it is queued.
+    // A retry carries its age, the time since its first attempt. again() returns a copy whose age
+    // includes the time spent in the queue.
     long submittedNanos = manager.time().nanos();
     return ifAlive(
         change.semaphore(),

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * Repeats the releases that a failover or crash may have lost, whose locks would otherwise stay
+ * Repeats the releases that a failover or crash may have lost. Their locks would otherwise stay
  * held for as long as the session lives. Scans the table for rows that refer to the session, and
  * removes the entries of requests that this client no longer has. Has no mutable state.
  */
@@ -44,7 +44,9 @@ final class Reconciler {
     this.superseded = superseded;
   }
 
-  /** Scans one page at a time, and retries a page until it succeeds. Any thread. */
+  /**
+   * Scans one page at a time, and retries a page until it succeeds. May be called by any thread.
+   */
   void scanFrom(byte[] afterName) {
     if (session.events().hasEnded() || superseded.getAsBoolean()) {
       return;

@@ -44,7 +44,10 @@ final class Renewer {
   private final Duration timeout;
   private final AtomicInteger attemptsInProgress = new AtomicInteger();
 
-  /** The requests whose release is unconfirmed, and which may therefore be absent. */
+  /**
+   * The requests whose release is unconfirmed. They may already be gone from their rows, which must
+   * not be reported as a loss.
+   */
   private final Map<RequestId, Release> releasing = new ConcurrentHashMap<>();
 
   private final AtomicBoolean checksAreFailing = new AtomicBoolean();
@@ -61,7 +64,9 @@ final class Renewer {
     generation = manager.renewalWorker().connection().generation();
     Duration sixthOfTtl = session.ttl().dividedBy(6);
     timeout =
-        sixthOfTtl.compareTo(manager.options().timeout()) < 0 ? sixthOfTtl : manager.options().timeout();
+        sixthOfTtl.compareTo(manager.options().timeout()) < 0
+            ? sixthOfTtl
+            : manager.options().timeout();
   }
 
   void onReleaseStarted(RequestId id) {
@@ -73,8 +78,9 @@ final class Renewer {
   }
 
   /**
-   * Forgets the failed releases, which the caller may never retry, except those of requests that
-   * this renewal verifies. No later renewal verifies a request whose release has begun.
+   * Forgets failed releases, because the caller may never retry them. Keeps those whose requests
+   * this renewal still verifies. Later renewals do not need them, because a request is no longer
+   * listed as held once its release has begun.
    */
   private void forgetFailedReleases(List<Known> heldRequests) {
     for (RequestId id : List.copyOf(releasing.keySet())) {
@@ -84,7 +90,10 @@ final class Renewer {
     }
   }
 
-  /** An attempt that overlaps another skips the checks, so that slow checks do not add up. */
+  /**
+   * Extends the session, then runs the checks. If another renewal is still in progress, this one
+   * skips the checks, so that slow checks do not pile up.
+   */
   CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
     boolean isOnlyAttempt = attemptsInProgress.getAndIncrement() == 0;
     if (isOnlyAttempt) {

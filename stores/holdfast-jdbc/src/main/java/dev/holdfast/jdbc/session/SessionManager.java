@@ -4,9 +4,9 @@ import dev.holdfast.LockView.Party;
 import dev.holdfast.jdbc.admin.Sweeper;
 import dev.holdfast.jdbc.commit.Committer;
 import dev.holdfast.jdbc.commit.LocalSession;
-import dev.holdfast.jdbc.connection.NotificationChannels;
 import dev.holdfast.jdbc.connection.Connector;
 import dev.holdfast.jdbc.connection.JdbcOptions;
+import dev.holdfast.jdbc.connection.NotificationChannels;
 import dev.holdfast.jdbc.connection.NotificationListener;
 import dev.holdfast.jdbc.connection.Worker;
 import dev.holdfast.jdbc.state.RowKey;
@@ -132,7 +132,7 @@ public final class SessionManager {
         .scanFrom(new byte[0]);
   }
 
-  /** The worker for everything except sessions' renewals. */
+  /** The worker for everything except opening and renewing sessions. */
   public Worker changeWorker() {
     return changeWorker;
   }
@@ -145,7 +145,7 @@ public final class SessionManager {
     return listener;
   }
 
-  /** Identifies this client to operators. */
+  /** Describes this client and one of its threads, as inspections show them. */
   public Party requester(String thread, String note) {
     return new Party(context.clientName(), context.host(), context.pid(), thread, note);
   }

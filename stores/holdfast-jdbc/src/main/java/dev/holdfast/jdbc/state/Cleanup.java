@@ -1,8 +1,8 @@
 package dev.holdfast.jdbc.state;
 
 /**
- * Brings a row up to date without executing a command. The {@link MutableRow} has already dropped its
- * expired entries.
+ * Brings a row up to date without executing a command. The {@link MutableRow} has already dropped
+ * its expired entries.
  */
 public final class Cleanup {
 

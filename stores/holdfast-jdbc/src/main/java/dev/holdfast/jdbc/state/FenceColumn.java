@@ -3,9 +3,10 @@ package dev.holdfast.jdbc.state;
 import dev.holdfast.spi.Token;
 
 /**
- * The {@code fence} column of a lock's row, from which a transaction can prove that no conflicting
- * grant has followed its own. It is the token of the last exclusive grant, plus 1 once readers were
- * admitted or the writer downgraded. A release leaves it unchanged.
+ * Computes and checks the {@code fence} column of a lock's row. A transaction reads it to prove
+ * that no conflicting grant has followed its own. The value is the fencing token of the last
+ * exclusive grant. Its lowest bit is set once a reader is granted or the writer downgrades. A
+ * release leaves it unchanged.
  */
 public final class FenceColumn {
 
@@ -16,8 +17,9 @@ public final class FenceColumn {
   }
 
   /**
-   * A new row starts at its first reader's token. That rejects readers from an earlier, deleted row
-   * of the same name, because a writer may have followed them without leaving a record.
+   * In a new row, the value starts at the first reader's token. This invalidates readers from
+   * before the lock's row was deleted: a writer may have followed them, and the deletion removed
+   * any trace of it.
    */
   static long afterSharedGrant(long fence, long sequence) {
     return (fence == 0 ? Token.of(sequence, 0) : fence) | 1;

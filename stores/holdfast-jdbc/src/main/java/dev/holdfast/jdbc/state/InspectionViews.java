@@ -22,11 +22,19 @@ public final class InspectionViews {
     return of(row, Integer.MAX_VALUE);
   }
 
-  /** Includes only the first waiters, because this is called after every acquire that times out. */
+  /**
+   * Lists only the first few waiters. This must be cheap, because it runs after every acquire that
+   * times out.
+   */
   public static QueueHead head(MutableRow row) {
     QueueHead head = QueueHead.of(of(row, QueueHead.LISTED_MAX));
     int omitted = row.entries().size() - head.holders() - head.waiters();
-    return new QueueHead(head.view(), head.omittedHolders(), head.omittedUnits(), omitted, true);
+    return new QueueHead(
+        head.view(),
+        head.omittedHolders(),
+        head.omittedUnits(),
+        omitted,
+        /* holdersCounted= */ true);
   }
 
   private static LockView of(MutableRow row, int waitersMax) {
@@ -63,6 +71,7 @@ public final class InspectionViews {
   }
 
   private static Waiter waiter(Entry entry) {
-    return new Waiter(entry.requester(), Optional.of(entry.since()), entry.id().value(), entry.units());
+    return new Waiter(
+        entry.requester(), Optional.of(entry.since()), entry.id().value(), entry.units());
   }
 }

@@ -26,7 +26,7 @@ public final class LatchRules {
   /** How long an ended round is retained for waiters that missed its end. */
   private static final Duration RETENTION = Duration.ofDays(1);
 
-  /** The number of countdown ids above which a client removes those that it will not resend. */
+  /** Once a row has this many countdown ids, a client removes the ones that it will not resend. */
   private static final int COUNTDOWN_IDS_RETAINED = 256;
 
   private LatchRules() {}
@@ -74,15 +74,15 @@ public final class LatchRules {
   /** Cancels a subscription. */
   public static ReleaseAnswer unsubscribe(MutableRow row, String session, RequestId id) {
     if (!row.isAlive(session)) {
-      return new ReleaseAnswer(Outcome.GONE, false);
+      return new ReleaseAnswer(Outcome.GONE, /* heldByOther= */ false);
     }
     Entry entry = row.find(id);
     if (entry == null || endOf(entry).isPresent()) {
-      return new ReleaseAnswer(Outcome.NOT_HOLDING, false);
+      return new ReleaseAnswer(Outcome.NOT_HOLDING, /* heldByOther= */ false);
     }
     row.remove(entry);
     row.releasedRequests().add(id);
-    return new ReleaseAnswer(Outcome.RELEASED, false);
+    return new ReleaseAnswer(Outcome.RELEASED, /* heldByOther= */ false);
   }
 
   /** How a subscription's round ended; empty while it is open. */
@@ -128,8 +128,7 @@ public final class LatchRules {
     // count, which identifies its retry.
     long round = row.nextSequence();
     row.setHeader(
-        row
-            .header()
+        row.header()
             .with("round", round)
             .with("from", previous.round() == 0 ? round : previous.unbrokenFrom())
             .with("by", set.id().value())
@@ -137,7 +136,8 @@ public final class LatchRules {
     setCount(row, set.count());
   }
 
-  private static void recordCountdown(MutableRow row, RequestId id, Predicate<RequestId> confirmed) {
+  private static void recordCountdown(
+      MutableRow row, RequestId id, Predicate<RequestId> confirmed) {
     if (row.appliedCommands().size() >= COUNTDOWN_IDS_RETAINED) {
       row.forgetApplied(line -> confirmed.test(new RequestId(line.get("done"))));
     }

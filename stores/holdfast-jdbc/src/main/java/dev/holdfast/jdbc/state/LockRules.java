@@ -59,9 +59,7 @@ public final class LockRules {
       row.append(entry);
       if (fits) {
         entry =
-            grant(
-                row,
-                entry.with("deadline", request.leaseTime().map(row::timeAfter).orElse(0L)));
+            grant(row, entry.with("deadline", request.leaseTime().map(row::timeAfter).orElse(0L)));
       }
     }
     row.reportedSequences().put(entry.id(), entry.sequence());
@@ -76,8 +74,8 @@ public final class LockRules {
   }
 
   /**
-   * Returns a waiter's position and the time until a holder may expire. Also notifies each holder
-   * for which this is the first waiter of another session.
+   * Returns a waiter's position and the time until a holder may expire. Also notifies a lock's
+   * holder if this is the first waiter from a session other than the holder's.
    */
   private static RequestAnswer queued(MutableRow row, Entry waiter) {
     Set<String> sessionsAhead = new HashSet<>();

@@ -18,9 +18,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mutable copy of a {@link Row}, which rules such as {@link LockRules} edit as of one instant on
- * the server's clock. No edit or result is valid until the row is written. Times are in
- * microseconds. Not thread-safe.
+ * A mutable copy of a {@link Row}, which rule classes such as {@link LockRules} edit. All edits use
+ * the same reading of the server's clock. No edit or result is valid until the row is written.
+ * Times are in microseconds. Not thread-safe.
  */
 public final class MutableRow {
 
@@ -33,6 +33,7 @@ public final class MutableRow {
   private final long now;
   private final Map<String, Long> sessionExpiries;
   private final Map<RequestId, Entry> entries = new LinkedHashMap<>();
+  // The lines after the entries. Those with a "done" field record applied commands.
   private final List<Fields> history;
   private final Set<String> sessionsToNotify = new HashSet<>();
   private final Map<RequestId, Long> reportedSequences = new HashMap<>();
@@ -87,7 +88,7 @@ public final class MutableRow {
     return sessionsToNotify;
   }
 
-  /** By request, the grant's sequence number that its call returns; 0 if the request waits. */
+  /** The sequence number that each request's call will return; 0 if the request waits. */
   public Map<RequestId, Long> reportedSequences() {
     return reportedSequences;
   }
@@ -108,7 +109,10 @@ public final class MutableRow {
             .equals(base.history().stream().filter(line -> line.has("done")).toList());
   }
 
-  /** Names the requests that an earlier attempt of the same calls may have released. */
+  /**
+   * Sets the requests that an earlier attempt of these calls may already have released, so that
+   * releasing them again still reports success.
+   */
   public void assumeReleased(Set<RequestId> requests) {
     possiblyReleased = requests;
   }
@@ -148,6 +152,7 @@ public final class MutableRow {
     return lastSequence;
   }
 
+  /** Whether an entry is not released, not past its lease time, and has a live session. */
   boolean isLive(Entry entry) {
     return !entry.released() && !entry.isPastDeadline(now) && isAlive(entry.session());
   }
@@ -240,7 +245,7 @@ public final class MutableRow {
     changed |= history.removeIf(line -> line.has("done") && condition.test(line));
   }
 
-  /** Removes and returns the history lines that have a field. */
+  /** Removes and returns the history lines that have the given field. */
   List<Fields> removeLines(String field) {
     List<Fields> removed = history.stream().filter(line -> line.has(field)).toList();
     history.removeIf(line -> line.has(field));

@@ -74,7 +74,10 @@ public final class PermitRules {
         : setTotal(row, change.id(), sum);
   }
 
-  /** Whether an earlier attempt of the change may have dropped out of the history. */
+  /**
+   * Whether this is a retry whose first attempt may be older than the history. The history keeps
+   * only the latest change ids, so it is then unknown whether the change was applied.
+   */
   private static boolean mayHaveLeftHistory(MutableRow row, PermitsChange change) {
     List<Fields> applied = row.appliedCommands();
     return applied.size() >= PermitsChange.REMEMBERED

@@ -7,7 +7,9 @@ import dev.holdfast.store.codec.RevocationValue;
 import java.util.List;
 import java.util.Optional;
 
-/** The row of a session's unacknowledged revocations, with one entry per revoked request. */
+/**
+ * Edits the row that lists a session's unacknowledged revocations, one entry per revoked request.
+ */
 public final class RevocationRules {
 
   private static final String VALUE = "revocation";
@@ -22,7 +24,7 @@ public final class RevocationRules {
     Entry previous = row.find(holder.id());
     boolean alreadyRecorded =
         previous != null && previous.fields().get(VALUE).equals(revocation.format());
-    // The time makes a repetition visible to a client that polls.
+    // A new timestamp lets a polling client notice that the revocation was repeated.
     Entry entry =
         Entry.of(holder.id(), holder.session())
             .with(VALUE, revocation.format())

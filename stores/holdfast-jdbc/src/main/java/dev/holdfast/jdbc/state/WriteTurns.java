@@ -57,8 +57,9 @@ public final class WriteTurns {
   }
 
   /**
-   * Turns are timed from the latest reservation, because appending one changes the row's version
-   * and so makes the other clients read it again.
+   * Returns the reservations whose turns have not ended. Each line has a timestamp ("at") and a
+   * duration ("for"). The turns run one after another from the latest timestamp, because each new
+   * reservation changes the row's version and forces the other clients to read it again.
    */
   private static List<Fields> unexpired(List<Fields> history, long now) {
     // The absolute value also ends the turns after the clock has stepped back.
@@ -66,7 +67,8 @@ public final class WriteTurns {
         history.stream()
             .filter(
                 line ->
-                    line.has(TURN_OWNER_FIELD) && Math.abs(now - line.number("at")) < ALL_TURNS_MICROS_MAX)
+                    line.has(TURN_OWNER_FIELD)
+                        && Math.abs(now - line.number("at")) < ALL_TURNS_MICROS_MAX)
             .toList();
     long elapsed = now - lines.stream().mapToLong(line -> line.number("at")).max().orElse(now);
     int first = 0;

@@ -14,8 +14,9 @@ public enum Dialect {
       "substr(state, 1, %s) || %s || substr(state, %s)"),
 
   /**
-   * MariaDB and MySQL, with InnoDB. The high bits of UUID_SHORT are the second in which the server
-   * started. It could restart within that second, so until then its identity keeps changing.
+   * MariaDB and MySQL, with InnoDB. The server identity uses the high bits of UUID_SHORT, which
+   * hold the second in which the server started. The server could restart again within that second,
+   * so during it the identity also includes the current time.
    */
   MYSQL(
       "mysql",
@@ -81,7 +82,10 @@ public enum Dialect {
             .formatted(product, database.getDatabaseProductVersion()));
   }
 
-  /** The expression for a state whose middle is replaced: see {@link RowWrite}. */
+  /**
+   * Returns the SQL expression that replaces the middle of the {@code state} column and keeps its
+   * head and tail: see {@link RowWrite}.
+   */
   String splice(String headLength, String middle, String tailStart) {
     return spliceFormat.formatted(headLength, middle, tailStart);
   }

@@ -99,8 +99,9 @@ final class InnoDbWriter extends RowWriter {
   }
 
   /**
-   * Finds out which rows were written. A row that another client has changed, before or after the
-   * statement, has an unknown outcome, unless that follows from the statement's update count.
+   * Finds out which rows were written. If another client has since written a higher version of a
+   * row, reading it back does not show whether this write happened. Its outcome is then unknown,
+   * unless the statement's update count settles it.
    */
   private List<Outcome> readBack(List<RowWrite> writes, int count) {
     Map<RowKey, StoredRow> rows;

@@ -29,7 +29,8 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
    * @param notAfter the server time after which a delayed statement has no effect. This keeps it
    *     from recreating a row that was deleted as unused, and keeps sequence numbers close to the
    *     clock.
-   * @param session a session that must be unexpired, because it was not read; or null
+   * @param session a session that the statement must verify as unexpired, because the caller did
+   *     not read it; null for none
    * @param blocked whether the row may be locked, so that the statement should not wait for it
    */
   public record Condition(long notAfter, @Nullable String session, boolean blocked) {}
@@ -85,7 +86,7 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
     }
   }
 
-  /** Deletes those of the rows that are unused and older than the given age. */
+  /** Deletes the given rows if they are unused and older than the given age. */
   public final int deleteUnused(List<byte[]> keys, long ageMicros) throws SQLException {
     List<byte[]> padded = Sql.padded(keys, new byte[0]);
     return sql.update(

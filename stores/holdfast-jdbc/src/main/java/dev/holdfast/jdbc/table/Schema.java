@@ -92,7 +92,8 @@ public final class Schema {
     verifyTable(names.session(), "id", "expires");
     verifyTable(names.resource(), "name", "version");
     if (tables.dialect() == Dialect.POSTGRESQL) {
-      // Only a change of an indexed column waits for FOR KEY SHARE, on which fencing relies.
+      // A fenced transaction locks the row with FOR KEY SHARE, which blocks only updates of columns
+      // in a unique index.
       require(
           hasUniqueIndex(names.resource(), "name,fence"),
           "the table %1$s has no unique index on (name, fence), which fencing needs; run ALTER TABLE %1$s ADD UNIQUE (name, fence)"
@@ -109,13 +110,15 @@ public final class Schema {
     }
   }
 
-  private void verifyTable(String table, String keyColumn, String numericColumn) throws SQLException {
+  private void verifyTable(String table, String keyColumn, String numericColumn)
+      throws SQLException {
     require(
         exists(table),
         "the table %s does not exist, or this user has no privileges on it; add the option createTables=true, or run %s from the holdfast-jdbc jar"
             .formatted(table, scriptPath(tables.dialect())));
     require(
-        hasUniqueIndex(table, keyColumn), "the table %s has no primary key on %s".formatted(table, keyColumn));
+        hasUniqueIndex(table, keyColumn),
+        "the table %s has no primary key on %s".formatted(table, keyColumn));
     if (tables.dialect() == Dialect.MYSQL) {
       require(
           mysqlCatalog("engine", "tables", "TRUE", table).equals(List.of("InnoDB")),
@@ -128,6 +131,7 @@ public final class Schema {
     sql.update("INSERT INTO %1$s SELECT * FROM %1$s WHERE 1 = 0".formatted(table));
   }
 
+  /** {@code columns} lists the column names in descending order, separated by commas. */
   private boolean hasUniqueIndex(String table, String columns) throws SQLException {
     if (tables.dialect() == Dialect.MYSQL) {
       return mysqlCatalog(

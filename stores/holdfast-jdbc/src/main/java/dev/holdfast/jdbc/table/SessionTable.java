@@ -64,7 +64,9 @@ public final class SessionTable {
         == 1;
   }
 
-  /** Deletes those of the sessions that have expired, unless one of their rows is locked. */
+  /**
+   * Deletes the given sessions if they have expired. Does nothing if one of their rows is locked.
+   */
   public void reap(Collection<String> ids) throws SQLException {
     List<byte[]> keys = Sql.padded(ids.stream().map(SessionTable::bytes).toList(), new byte[0]);
     try {

@@ -8,7 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows, sessions and the server's clock, as one statement read them.
+ * The rows, sessions and server clock that a single statement has read.
  *
  * @param rows the requested rows that exist
  * @param sessionExpiries the expiry of each requested session; 0 if its row is absent

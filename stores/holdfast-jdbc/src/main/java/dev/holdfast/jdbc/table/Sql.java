@@ -47,7 +47,7 @@ public final class Sql {
     this.abortTimer = abortTimer;
   }
 
-  /** Wraps a connection whose timeouts are the caller's concern. */
+  /** Wraps a connection without an abort timer. The caller must set its own timeouts. */
   public Sql(Connection connection) {
     this(connection, () -> () -> {});
   }

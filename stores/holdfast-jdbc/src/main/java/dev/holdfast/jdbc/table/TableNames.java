@@ -1,8 +1,8 @@
 package dev.holdfast.jdbc.table;
 
 /**
- * The names of the two tables. They are the only configured text in a statement, so the prefix is
- * restricted to characters that need no quoting.
+ * The names of the two tables. They are the only user input that is inserted into SQL text, so the
+ * prefix is restricted to characters that need no quoting.
  *
  * @param prefix the start of both names, optionally after a schema
  */

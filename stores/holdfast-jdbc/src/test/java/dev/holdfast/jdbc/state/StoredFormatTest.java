@@ -41,14 +41,7 @@ class StoredFormatTest {
   private static void request(MutableRow row, String session, String id, int units) {
     Request request =
         new Request(
-            new RequestId(id),
-            row.key().resource(),
-            units,
-            true,
-            false,
-            Optional.empty(),
-            "",
-            "");
+            new RequestId(id), row.key().resource(), units, true, false, Optional.empty(), "", "");
     LockRules.request(row, session, PARTY, request, true);
   }
 
@@ -154,7 +147,11 @@ class StoredFormatTest {
     assertThat(FenceColumn.isValidForReader(readers, 10)).as("a downgraded writer").isTrue();
     assertThat(FenceColumn.isValidForReader(readers, 12)).isTrue();
     assertThat(FenceColumn.isValidForReader(readers, 9)).isFalse();
-    assertThat(FenceColumn.isValidForReader(writer, 12)).as("a grant that a restore has lost").isFalse();
-    assertThat(FenceColumn.isValidForReader(FenceColumn.afterSharedGrant(0, 20), 12)).as("a swept row").isFalse();
+    assertThat(FenceColumn.isValidForReader(writer, 12))
+        .as("a grant that a restore has lost")
+        .isFalse();
+    assertThat(FenceColumn.isValidForReader(FenceColumn.afterSharedGrant(0, 20), 12))
+        .as("a swept row")
+        .isFalse();
   }
 }

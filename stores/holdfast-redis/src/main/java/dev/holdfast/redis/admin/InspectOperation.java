@@ -22,8 +22,8 @@ import java.util.concurrent.CompletionStage;
  * the server.
  *
  * <p>A minimum hold keeps a lock unavailable for a set time, even if its holder releases it or
- * dies. Redis stores it as an extra holder or waiter; this class merges it into the holder that it
- * belongs to.
+ * dies. The scripts store it as an extra holder or waiter, and this class merges it back into the
+ * real holder.
  *
  * <p>Each instance is used once. Replies update its fields one after another.
  */
@@ -39,6 +39,7 @@ final class InspectOperation {
   private final List<LockView.Holder> holders = new ArrayList<>();
   private final List<LockView.Waiter> queue = new ArrayList<>();
   private final List<LockView.Holder> minimumHolds = new ArrayList<>();
+  // The total number of permits or lock shares, or a latch's remaining count.
   private long capacity;
   // Whether the reply omitted some shared holders.
   private boolean holdersOmitted;
@@ -84,7 +85,7 @@ final class InspectOperation {
         listed.omittedHolders() + reply.omittedHolders(),
         listed.omittedUnits() + reply.omittedUnits(),
         reply.omittedWaiters(),
-        true);
+        /* holdersCounted= */ true);
   }
 
   private boolean isLatch() {
@@ -134,6 +135,7 @@ final class InspectOperation {
               ? LockRecordParser.holder(row.text(), row.remaining(), row.description())
               : LockRecordParser.sharedHolder(row.text(), row.remaining(), row.description());
       if (LockRecordParser.isMinimumHold(request)) {
+        // party() describes the holder's client and thread.
         minimumHolds.add(
             LockRecordParser.minimumHold(request, holder.units(), holder.party(), row.remaining()));
       } else {
@@ -163,9 +165,14 @@ final class InspectOperation {
     for (LockView.Holder minimumHold : minimumHolds) {
       int index = tokens.indexOf(minimumHold.fencingToken());
       if (index < 0) {
-        holders.add(minimumHold.withMinimumHold(now, minimumHold.remaining(), true));
+        holders.add(
+            minimumHold.withMinimumHold(now, minimumHold.remaining(), /* holderGone= */ true));
       } else {
-        holders.set(index, holders.get(index).withMinimumHold(now, minimumHold.remaining(), false));
+        holders.set(
+            index,
+            holders
+                .get(index)
+                .withMinimumHold(now, minimumHold.remaining(), /* holderGone= */ false));
       }
     }
   }

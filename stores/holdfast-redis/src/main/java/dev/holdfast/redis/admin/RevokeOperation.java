@@ -1,9 +1,9 @@
 package dev.holdfast.redis.admin;
 
 import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.LockRecordParser;
-import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.RevocationCodec;
 import dev.holdfast.redis.script.AdminScripts;
 import dev.holdfast.redis.script.AdminScripts.Row;
@@ -23,7 +23,8 @@ import java.util.concurrent.CompletionStage;
  * the revocation in the holder's session.
  *
  * <p>The last two steps are separate calls. If the holder releases between them, its client
- * receives a revocation of a finished request and acknowledges it; no other request is affected.
+ * receives a revocation for a request that has already ended, and simply acknowledges it. No other
+ * request is affected.
  */
 final class RevokeOperation {
 
@@ -108,7 +109,8 @@ final class RevokeOperation {
             ? LockRecordParser.session(holderText)
             : LockRecordParser.sharedHolderSession(holderText);
     StoreContext context = shard.context;
-    String revoker = ClientDescriptionCodec.ofClient(context.pid(), context.host(), context.clientName());
+    String revoker =
+        ClientDescriptionCodec.ofClient(context.pid(), context.host(), context.clientName());
     String revocation = RevocationCodec.of(request, token, force, keys.record(), revoker);
     return AdminScripts.revoke(connection, shard.keys, session, revocation)
         .thenApply(

@@ -41,8 +41,8 @@ public final class ShardSweeper {
   private static final int REMOVED_TO_CONTINUE = 5;
 
   /**
-   * Removing this many resources in one step, half of a sample, indicates a backlog, such as after
-   * a client has closed with very many locks.
+   * If one step removes this many resources (half of a sample), there is a backlog. That happens,
+   * for example, when a client closes while it holds very many locks.
    */
   private static final int REMOVED_IN_BACKLOG = 25;
 

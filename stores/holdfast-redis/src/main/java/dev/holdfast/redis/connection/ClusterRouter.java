@@ -98,7 +98,7 @@ final class ClusterRouter implements KeyRouter {
       return completedFuture(current);
     }
     return nodePool
-        .openShardConnection(server, 0, listener, listener)
+        .openShardConnection(server, /* epoch= */ 0, listener, listener)
         .thenApply(
             created -> {
               ShardConnection kept =

@@ -27,8 +27,8 @@ final class ConnectAttempt {
   private final RedisErrors errors;
   private final CompletableFuture<ShardConnection> result = new CompletableFuture<>();
 
-  // Translates failures; its messages name the primary once that is located. Written by a network
-  // thread, read by the timer thread.
+  // Translates failures. Replaced once the primary is located, so that messages name that server.
+  // Written by a network thread, read by the timer thread.
   private volatile RedisErrors serverErrors;
 
   /** Creates the shard connection once the primary is known. */

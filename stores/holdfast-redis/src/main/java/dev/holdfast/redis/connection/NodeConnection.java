@@ -47,9 +47,8 @@ import org.jspecify.annotations.Nullable;
  * new instance replaces it. All shards on that server multiplex their logical {@link
  * ShardConnection}s over it, and it closes when the last of them detaches.
  *
- * <p>With RESP3, one {@link DriverSocket} (a socket) carries both commands and pub/sub messages.
- * With RESP2, a subscribed connection accepts no other commands, so there are two sockets, which
- * close together.
+ * <p>With RESP3, one {@link DriverSocket} carries both commands and pub/sub messages. With RESP2, a
+ * subscribed connection accepts no other commands, so there are two sockets, which close together.
  *
  * <p>It fails when a socket closes, a reply times out, a protocol error occurs, or {@link #fail} is
  * called. All its shard connections fail with it. Thread-safe.
@@ -314,7 +313,8 @@ public final class NodeConnection {
 
   /** Sends {@code INFO}. */
   public CompletableFuture<String> info() {
-    // The driver does not expose a connection's event loop, but decodes replies on it.
+    // This also discovers the connection's event loop. The driver does not expose it, but decodes
+    // replies on it, so the decoder records it.
     StatusOutput<String, String> output =
         new StatusOutput<>(TextCodec.INSTANCE) {
           @Override
@@ -351,8 +351,7 @@ public final class NodeConnection {
   /**
    * Completes when enough replicas have every acknowledged write, or at once if none are required.
    *
-   * @param marker names a key on this server that is written first, so that {@code WAIT} has a
-   *     write to wait for
+   * @param marker the key of a dummy write, which gives {@code WAIT} a write to wait for
    */
   CompletableFuture<Void> awaitReplication(ReplicaWaitConnection.Marker marker) {
     ReplicationWaiter waiter = replicationWaiter;
@@ -437,7 +436,7 @@ public final class NodeConnection {
     }
   }
 
-  /** Completes when the channels have closed after a failure. */
+  /** Completes when the sockets have closed after a failure. */
   CompletableFuture<Void> closed() {
     return closed;
   }

@@ -80,7 +80,7 @@ final class NodeConnectionPool {
     return !node.isDone() || (!node.isCompletedExceptionally() && node.join().isOpen());
   }
 
-  /** Closes all node connections; completes when their channels have closed. */
+  /** Closes all node connections; completes when their sockets have closed. */
   CompletionStage<Void> close() {
     ConnectionDownException cause = new ConnectionDownException("the client is closed");
     return CompletableFuture.allOf(

@@ -184,8 +184,8 @@ final class NodeConnector {
   }
 
   /**
-   * Checks the server and loads the scripts. Without permission to load them, each is sent in full
-   * on first use.
+   * Checks the server and loads the scripts. If the user may not load scripts, each one is sent in
+   * full on first use instead.
    */
   private CompletionStage<NodeConnection> verify(NodeConnection node) {
     return node.info()

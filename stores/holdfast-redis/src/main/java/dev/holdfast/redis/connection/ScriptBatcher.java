@@ -16,9 +16,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Sends the script calls of a shard connection in order. Acquires and releases that are queued
- * together when the network thread drains the queue are sent as one batch. No call waits for a
- * timer or an earlier reply.
+ * Sends the script calls of a shard connection in order. The network thread drains a queue of
+ * calls, and combines consecutive acquires and releases into one batch. No call waits for a timer
+ * or an earlier reply.
  *
  * <p>Any thread may add to the queue; {@code drainScheduled} ensures that only one drain runs at a
  * time. The drain runs on the connection's event loop, which has to perform every write anyway.
@@ -35,8 +35,8 @@ final class ScriptBatcher implements ScriptRunner {
   private final Queue<QueuedCall> queue = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
-  // False until the first batchable call. Before that, no queued call can be overtaken, so calls
-  // bypass the queue.
+  // False until the first batchable call. Until then the queue is empty, so calls can bypass it
+  // without being reordered.
   private volatile boolean queueInUse;
 
   private interface QueuedCall {

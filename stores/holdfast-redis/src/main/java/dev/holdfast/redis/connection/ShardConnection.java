@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * {@link #fail} is called.
  *
  * <p>During slot migration it follows {@code ASK} redirects. It then uses two node connections and
- * fails if either does. This forces a new epoch, so that a call delayed on the failed node
- * connection cannot take effect after calls sent over its replacement. Thread-safe.
+ * fails if either does. Failing forces a new epoch. Otherwise a call that was delayed on the failed
+ * node connection could take effect after newer calls. Thread-safe.
  */
 public final class ShardConnection implements ScriptRunner {
 
@@ -277,13 +277,12 @@ public final class ShardConnection implements ScriptRunner {
   /**
    * Waits until enough replicas have every write that was acknowledged on this connection.
    *
-   * @param markerKey a key of the shard that is written first, so that {@code WAIT} has a write to
-   *     wait for
+   * @param markerKey the key of a dummy write, which gives {@code WAIT} a write to wait for
    * @return a stage that fails with {@link TooFewReplicasException} if too few replicas confirm in
    *     time, and with another exception if the outcome is unknown
    */
   public CompletionStage<Void> awaitReplication(String markerKey) {
-    return awaitReplication(node, new ReplicaWaitConnection.Marker(markerKey, false));
+    return awaitReplication(node, new ReplicaWaitConnection.Marker(markerKey, /* asking= */ false));
   }
 
   private CompletionStage<Void> awaitReplication(
@@ -321,7 +320,8 @@ public final class ShardConnection implements ScriptRunner {
               sendToNode(redirect.get().server(), target, target::complete);
               return target.thenCompose(
                   targetNode ->
-                      awaitReplication(targetNode, new ReplicaWaitConnection.Marker(key, true)));
+                      awaitReplication(
+                          targetNode, new ReplicaWaitConnection.Marker(key, /* asking= */ true)));
             });
   }
 

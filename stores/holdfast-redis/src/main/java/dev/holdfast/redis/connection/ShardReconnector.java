@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * any         --close()----------------&gt; CLOSED (final)
  * </pre>
  *
- * <p>The state is one immutable record in an atomic reference. An event applies only if the record
- * for which it was scheduled is still current, so late timers, failures and connections have no
- * effect. Only the thread that makes a transition runs its side effects.
+ * <p>The state is one immutable record in an atomic reference. Each timer and connection attempt
+ * remembers the state in which it started, and has no effect if the state has changed since. Only
+ * the thread that makes a transition runs its side effects.
  */
 public final class ShardReconnector {
 
@@ -251,8 +251,8 @@ public final class ShardReconnector {
       boolean newlyRefused =
           cause instanceof StoreRefusedException
               && !(connecting.failure() instanceof StoreRefusedException);
-      // Do not warn about the first failure: the caller of connect() receives it, or it was a brief
-      // interruption of a background reconnect.
+      // Do not warn about the first failure. Either the caller of connect() receives it, or it
+      // happened in the background and may be only a brief outage.
       if (backingOff.failures() == FAILURES_BEFORE_WARNING
           || (backingOff.failures() > FAILURES_BEFORE_WARNING && newlyRefused)) {
         LOGGER.log(Level.WARNING, "{0}. Retrying in the background.", cause.getMessage());

@@ -139,8 +139,8 @@ public final class ShardSubscriptions {
   }
 
   /**
-   * Completes when every message published before the last command reply has arrived, or the
-   * connection has failed.
+   * Waits for the pub/sub messages that the server sent before its latest command reply. Also
+   * completes if the connection fails.
    */
   public CompletionStage<Void> awaitPendingMessages() {
     return node.pingPubSubSocket().exceptionally(ignored -> "").thenAccept(reply -> {});

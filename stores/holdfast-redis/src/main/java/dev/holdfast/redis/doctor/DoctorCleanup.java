@@ -12,15 +12,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Deletes the keys that remain after {@code holdfast doctor} has tested a temporary (scratch) lock.
- * Runs on network threads.
+ * Deletes the keys that remain after {@code holdfast doctor} has tested a temporary lock. Runs on
+ * network threads.
  */
 final class DoctorCleanup {
 
   /**
    * Deletes nothing if another client has opened a session. KEYS[1] is the session table, whose
-   * field {@code #} is the counter behind fencing tokens. A missing counter restarts from the
-   * server's clock in microseconds, so it may be deleted only after the clock has passed it.
+   * field {@code #} is the counter behind fencing tokens. A deleted counter restarts from the
+   * server's clock in microseconds. To keep tokens increasing, the script deletes it only if the
+   * clock is already ahead of it.
    */
   private static final String DELETE_IF_IDLE =
       """

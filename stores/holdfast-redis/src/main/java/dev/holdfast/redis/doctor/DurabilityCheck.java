@@ -24,8 +24,7 @@ final class DurabilityCheck {
    * Rates whether the server's persistence settings keep locks across a restart.
    *
    * @param config the fsync settings; empty if the server forbids CONFIG GET
-   * @param quarantine how long a restarted Redlock node is excluded from granting locks; zero if it
-   *     is not excluded
+   * @param quarantine how long a restarted Redlock node may not grant locks; zero for no quarantine
    */
   static StoreFinding persistence(
       String server,

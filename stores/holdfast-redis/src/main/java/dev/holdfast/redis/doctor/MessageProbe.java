@@ -37,7 +37,7 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
   }
 
   CompletionStage<StoreFinding> run(Scheduler scheduler) {
-    ShardConnection connection = ShardConnection.attach(node, 0, this, this);
+    ShardConnection connection = ShardConnection.attach(node, /* epoch= */ 0, this, this);
     if (connection == null) {
       return CompletableFuture.failedFuture(
           new ConnectionDownException("the connection was closed"));

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * One Lettuce connection on which every command completes, with a reply or with the cause of the
  * disconnect.
  *
- * <p>Thread-safe. To cover commands that race with a disconnect, {@link #close} records the cause
- * before it closes the connection, which fails all pending commands, and a sender checks for a
- * cause again after passing its command to Lettuce.
+ * <p>Thread-safe. A command can race with a disconnect. {@link #close} therefore first records the
+ * cause and then closes the connection, which fails all pending commands. A sender checks for a
+ * cause again after it has passed its command to Lettuce.
  */
 public final class DriverSocket {
 
@@ -33,7 +33,7 @@ public final class DriverSocket {
   /**
    * Wraps a connection.
    *
-   * @param onFailure receives failures of the connection, and must then close this channel
+   * @param onFailure receives failures of the connection, and must then close this socket
    */
   public DriverSocket(
       StatefulRedisConnection<String, String> connection,
@@ -128,7 +128,7 @@ public final class DriverSocket {
     return silenceDetector.replyCount();
   }
 
-  /** Whether the channel has been closed. */
+  /** Whether the socket has been closed. */
   public boolean isDown() {
     return closeCause.get() != null;
   }

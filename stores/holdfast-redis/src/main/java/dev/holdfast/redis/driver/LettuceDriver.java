@@ -79,7 +79,7 @@ public final class LettuceDriver {
         .build();
   }
 
-  /** Stops the network threads, which shutting down the client resources does not. */
+  /** Stops the network threads. Shutting down the client resources leaves them running. */
   public Future<Boolean> shutdownEventLoops(long timeoutMillis) {
     return loops.shutdown(0, timeoutMillis, TimeUnit.MILLISECONDS);
   }
@@ -146,9 +146,9 @@ public final class LettuceDriver {
   }
 
   /**
-   * Disables maintenance notifications. Lettuce 7 requests them on each connection, which most
-   * servers count as an error, and uses them only with auto-reconnect. Uses reflection because this
-   * code is compiled against Lettuce 6.
+   * Disables maintenance notifications. Lettuce 7 requests them on each connection, and most
+   * servers count that request as an error. They are useful only with auto-reconnect. Uses
+   * reflection because this code is compiled against Lettuce 6.
    */
   private static ClientOptions.Builder withoutMaintenanceNotifications(
       ClientOptions.Builder builder) {

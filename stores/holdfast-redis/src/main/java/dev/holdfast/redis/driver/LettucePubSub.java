@@ -20,13 +20,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Pub/sub over RESP3, including what Lettuce 6.3 lacks. Spring Boot 3.2 and 3.3 manage that
- * version.
+ * Pub/sub over RESP3. Works around two limitations of Lettuce 6.3, the version that Spring Boot 3.2
+ * and 3.3 use:
  *
  * <ul>
  *   <li>It has no sharded pub/sub. Ordinary pub/sub is no substitute, since it would miss what
  *       other clients send with {@code SPUBLISH}.
- *   <li>After its own {@code SUBSCRIBE}, 6.3.0 rejects other commands, as only RESP2 requires.
+ *   <li>Version 6.3.0 rejects other commands after a {@code SUBSCRIBE}, although only RESP2 has
+ *       that restriction.
  * </ul>
  */
 public final class LettucePubSub {
@@ -67,7 +68,9 @@ public final class LettucePubSub {
   /** Sends {@code SSUBSCRIBE}. */
   public static RedisFuture<Void> subscribeSharded(
       RedisPubSubAsyncCommands<String, String> commands, String channel) {
-    return HAS_SHARDED_PUB_SUB ? commands.ssubscribe(channel) : send(commands, Keyword.ADD_SHARDED, channel);
+    return HAS_SHARDED_PUB_SUB
+        ? commands.ssubscribe(channel)
+        : send(commands, Keyword.ADD_SHARDED, channel);
   }
 
   /** Sends {@code SUNSUBSCRIBE}. */
@@ -130,7 +133,8 @@ public final class LettucePubSub {
 
   /**
    * Completes the {@link Keyword} commands. The server confirms them with a push message instead of
-   * a reply, so Lettuce 6.3 would give them the reply to the next command. Runs on the event loop.
+   * a reply, so Lettuce 6.3 would wrongly complete them with the next command's reply. Runs on the
+   * event loop.
    */
   private static final class Handler extends PubSubCommandHandler<String, String> {
 

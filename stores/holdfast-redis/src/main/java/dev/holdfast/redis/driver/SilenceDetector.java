@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * Detects that a server has stopped responding, without a timer for every command.
  *
  * <p>A server replies in the order of the commands, so a connection that delivers any reply is
- * alive, however long its backlog is. The numbers of commands and replies are compared nine times
- * per timeout. The server is considered silent when eight checks in a row find a command pending
- * and no new reply. An idle connection has no timer.
+ * alive, however long its backlog is. A periodic check, nine times per timeout, compares the number
+ * of commands with the number of replies. The server is considered silent when eight checks in a
+ * row find a command pending and no new reply. An idle connection has no timer.
  *
  * <p>A late check means that this process was paused and replies may be unread, so the count of
  * silent checks restarts.

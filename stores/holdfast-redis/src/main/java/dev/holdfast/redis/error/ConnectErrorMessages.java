@@ -61,7 +61,7 @@ final class ConnectErrorMessages {
       }
       innermostMessage = t.getMessage() == null ? innermostMessage : t.getMessage();
     }
-    // Matches both "Closed" and "closed".
+    // "losed" matches both "Closed" and "closed".
     if (connecting && innermostMessage.contains("losed")) {
       return CLOSED + SCHEME_ADVICE;
     }

@@ -297,7 +297,8 @@ public final class RedisErrors {
       if (t instanceof NotSslRecordException) {
         return Optional.of("the server does not use TLS");
       }
-      // A closed connection ("Closed" or "closed") or a timeout is an outage, not a TLS error.
+      // A closed connection or a timeout is an outage, not a TLS error. "losed" matches both
+      // "Closed" and "closed".
       if (t instanceof SSLException
           && !joinMessages(t).contains("losed")
           && !joinMessages(t).contains("timed")) {

@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Renews a session in which each lock has its own key, whose TTL must be extended. A renewal is one
  * pass over all keys, with a bounded number of commands in flight. Only one pass runs at a time.
- * The lock client retries a slow renewal, so all renewals requested during a pass share the next
- * pass.
+ * The lock client may request further renewals during a slow pass; they all share the next pass.
  *
  * <p>The duration of each pass determines the capacity: how many locks the session can renew in
  * time. A burst of acquires could exceed the capacity between two periodic passes, so an extra pass
@@ -140,8 +139,8 @@ public final class KeyRenewals<T> {
       List<T> all = new ArrayList<>(locks);
       size = all.size();
       if (size > IN_FLIGHT_MAX) {
-        // A slow node misses the last keys of a pass, so rotate the order to vary which keys those
-        // are.
+        // A slow node misses the last keys of a pass. Start each pass at a different third of the
+        // list, so that it does not always miss the same keys.
         Collections.rotate(all, -Math.floorMod(passCount++, 3) * (size / 3));
       }
       remaining = all.iterator();
@@ -171,6 +170,9 @@ public final class KeyRenewals<T> {
       }
     }
 
+    /**
+     * Extrapolates from this pass's speed how many locks can be renewed in {@code maxPassNanos}.
+     */
     private void updateCapacity() {
       long elapsedNanos = Math.max(1, time.nanos() - startNanos);
       if (heldAtStart < IN_FLIGHT_MAX) {

@@ -40,8 +40,9 @@ public final class LatchOperations {
   }
 
   /**
-   * Reports the latch's round number to the sequence observer. A round is one use of a latch, from
-   * setting its count until it ends; rounds and lock grants are numbered by the same counter.
+   * Passes the latch's round number to the observer, which tracks the highest sequence number seen.
+   * A round is one use of a latch, from setting its count until it ends. Rounds and lock grants are
+   * numbered by the same counter.
    */
   private LatchAnswer observeRound(LatchAnswer answer) {
     if (answer instanceof LatchAnswer.Applied applied) {
@@ -56,7 +57,7 @@ public final class LatchOperations {
     LatchKeys keys = shardKeys.latch(latch);
     return session.runScript(
         latch.name(),
-        new ReleaseAnswer(Outcome.GONE, false),
+        new ReleaseAnswer(Outcome.GONE, /* heldByOther= */ false),
         (runner, caller) -> LatchScripts.removeWaiter(runner, keys, caller, id));
   }
 }

@@ -27,7 +27,7 @@ public record LockKeys(ShardKeys shard, ResourceKind kind, String name) {
     return new String[] {shard.sessions(), record(), queue(), waiters()};
   }
 
-  /** The keys of the scripts that also use the descriptions of clients. */
+  /** The keys of {@link #forRequests}, plus the key of the client descriptions. */
   public String[] forInspection() {
     return new String[] {
       shard.sessions(), record(), queue(), waiters(), holders(), shard.descriptions()

@@ -19,8 +19,8 @@ import java.util.Optional;
  * <p>Fields are separated by spaces:
  *
  * <ul>
- *   <li>{@code FLAG}: {@code w} in a record if requests are waiting, {@code f} in a waiter's entry
- *       if it is fair, otherwise {@code -}.
+ *   <li>{@code FLAG}: in a record, {@code w} means that requests are waiting. In a waiter's entry,
+ *       {@code f} means that the request is fair. Otherwise it is {@code -}.
  *   <li>{@code BOUND}: when a fixed lease time ends, in Unix milliseconds; zeros for none.
  *   <li>{@code SEQUENCE}: the grant's number, from which its fencing token is derived.
  *   <li>{@code REQUEST}, {@code SESSION}: the ids of the request and of its session.
@@ -44,13 +44,16 @@ public final class LockRecordParser {
 
   /**
    * Parses the record of an exclusive holder: {@code FLAG BOUND SEQUENCE REQUEST SESSION ABOUT}.
-   * The sequence also gives the grant time: it is the server's clock in microseconds, unless the
-   * clock was behind an earlier sequence.
+   * The sequence also gives the grant time: it is the server's clock in microseconds, unless an
+   * earlier grant already had a higher number.
    */
   public static Holder holder(String record, Duration remaining, String clientDescription) {
     String[] fields = split(record, HOLDER_FIELDS);
     return holder(
-        fields[2], LockView.ALL_UNITS, ClientDescriptionCodec.parse(clientDescription, fields[5]), remaining);
+        fields[2],
+        LockView.ALL_UNITS,
+        ClientDescriptionCodec.parse(clientDescription, fields[5]),
+        remaining);
   }
 
   /** Whether an entry belongs to a shared holder rather than a waiter. */
@@ -88,10 +91,10 @@ public final class LockRecordParser {
         remaining);
   }
 
-  private static Holder holder(String sequenceDigits, int units, Party party, Duration remaining) {
+  private static Holder holder(String sequenceDigits, int units, Party owner, Duration remaining) {
     long sequence = Long.parseLong(sequenceDigits);
     return new Holder(
-        party,
+        owner,
         Instant.EPOCH.plus(sequence, ChronoUnit.MICROS),
         remaining,
         Token.of(sequence, 0),
@@ -108,7 +111,7 @@ public final class LockRecordParser {
         fields[3].equals("all") ? LockView.ALL_UNITS : Integer.parseInt(fields[3]));
   }
 
-  /** Returns the id that a grant's minimum hold uses as both its request id and its session id. */
+  /** Returns the id of a grant's minimum hold. It serves as both request id and session id. */
   public static String minimumHoldId(long sequence) {
     return String.format(Locale.ROOT, "%s%016d", MINIMUM_HOLD_PREFIX, sequence);
   }
@@ -121,8 +124,8 @@ public final class LockRecordParser {
   /**
    * Returns a minimum hold as a holder, with the token and time of the grant that it belongs to.
    */
-  public static Holder minimumHold(String request, int units, Party party, Duration remaining) {
-    return holder(request.substring(MINIMUM_HOLD_PREFIX.length()), units, party, remaining);
+  public static Holder minimumHold(String request, int units, Party owner, Duration remaining) {
+    return holder(request.substring(MINIMUM_HOLD_PREFIX.length()), units, owner, remaining);
   }
 
   private static String[] split(String entry, int count) {

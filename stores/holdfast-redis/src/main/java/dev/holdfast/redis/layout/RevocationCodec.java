@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 
 /**
  * Formats and parses a stored revocation: {@code REQUEST TOKEN RECORD BY}. The fields are the id of
- * the revoked request, the fencing token that its grant must have, the Redis key of the lock or
+ * the revoked request, the fencing token of the grant to revoke, the Redis key of the lock or
  * semaphore, and the description of the revoking client.
  *
  * <p>The token {@code *} matches any token; {@code !} does too, and marks a forced revocation.

@@ -82,7 +82,9 @@ public final class ShardKeys {
     return cluster ? CLUSTER_SHARDS : 1;
   }
 
-  /** Returns the shard of a name: its slot as a key, modulo the shard count. Must never change. */
+  /**
+   * Returns the shard of a name: its Cluster hash slot modulo the shard count. Must never change.
+   */
   public static int shardOf(String name, int shards) {
     return shardOf(name, shards, StandardCharsets.UTF_8);
   }
@@ -97,9 +99,9 @@ public final class ShardKeys {
   }
 
   /**
-   * The key of the session table. This Redis hash also contains an index of resources, which is
-   * sampled to find the keys of dead sessions, and, in the field {@code #}, the sequence number of
-   * the last grant.
+   * The key of the session table. This Redis hash also stores the sequence number of the last grant
+   * (in the field {@code #}) and an index of resources. Cleanup samples that index to find the keys
+   * of dead sessions.
    */
   public String sessions() {
     return sessions;
@@ -116,8 +118,8 @@ public final class ShardKeys {
   }
 
   /**
-   * The key that is written so that {@code WAIT} has a write to wait for. It is the session table,
-   * so that during a slot migration the write reaches the server that executes renewals.
+   * The key of the dummy write that gives {@code WAIT} a write to wait for. Using the session table
+   * ensures that, during a slot migration, the write goes to the same server as the renewals.
    */
   public String replicationMarker() {
     return sessions;
@@ -191,6 +193,7 @@ public final class ShardKeys {
    * Returns the glob for the records of all locks, semaphores and latches whose names may match.
    */
   public String recordPattern(NamePattern names) {
+    // The prefixes of latch (d), lock (l) and semaphore (m) records.
     return RedisGlob.literal(tag) + "[dlm]:" + RedisGlob.of(names);
   }
 

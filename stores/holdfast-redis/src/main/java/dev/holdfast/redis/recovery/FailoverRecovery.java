@@ -26,8 +26,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Restores a client's held and waiting requests after a failover or server restart.
  *
- * <p>Even if the session survived, its latest grants and releases may have been lost. The requests
- * that the client holds or waits for (each a {@link Known}) are therefore moved to a new session.
+ * <p>Even if the session survived, its latest grants and releases may have been lost. The client
+ * therefore moves its tracked requests ({@link Known}), both held and waiting, to a new session.
  * The old session is then closed, which invalidates every stored holder and waiter that still
  * refers to it.
  *
@@ -55,7 +55,7 @@ final class FailoverRecovery {
   }
 
   /**
-   * Opens the new session, moves all known requests to it, and closes the old sessions.
+   * Opens the new session, moves all tracked requests to it, and closes the old sessions.
    *
    * @param oldIds all session ids that the requests may be stored under
    * @param newId the id of the session to open
@@ -119,8 +119,8 @@ final class FailoverRecovery {
   }
 
   /**
-   * Repeats a partial release of semaphore permits that the server lost, and therefore still counts
-   * as held.
+   * Repeats a partial release of semaphore permits. The server lost that release, so it still
+   * counts the permits as held.
    */
   private CompletionStage<Void> releaseExcessUnits(SessionIdentity caller, Known request) {
     LockKeys keys = shard.keys.lock(request.resource());

@@ -68,8 +68,8 @@ public final class SessionReattachment {
                     () -> session.compareAndSetState(attaching, attached),
                     () -> {},
                     sentNanos,
-                    false,
-                    Set.of());
+                    /* serverChanged= */ false,
+                    /* lostGrants= */ Set.of());
                 session.messages().reportRevocations(reply.get().revocations());
               } else if (reply.status() == ScriptResult.Status.GONE) {
                 session.markExpired(attaching);
@@ -114,7 +114,7 @@ public final class SessionReattachment {
                     closeIfSessionEnded(attaching.connection(), newId);
                   },
                   sentNanos,
-                  true,
+                  /* serverChanged= */ true,
                   lostGrants);
             });
   }

@@ -112,6 +112,7 @@ public final class HashCommands {
       // No grant has this sequence, and the script would treat it as a wildcard.
       return completedFuture(reply);
     }
+    // HOLD_ENDED is a special instance of Noted (revocation recorded).
     boolean revocationRecorded = reply instanceof RevokeAnswer.Noted;
     boolean onlyMinimumHoldWasLeft = reply.equals(RevokeAnswer.HOLD_ENDED);
     boolean stillHeld = revocationRecorded && !onlyMinimumHoldWasLeft;
@@ -148,6 +149,7 @@ public final class HashCommands {
     return errors;
   }
 
+  /** The hash field that identifies a holder. An empty request id matches any request. */
   private String ownerField(String request) {
     return "holdfast " + options.prefix() + " " + request;
   }

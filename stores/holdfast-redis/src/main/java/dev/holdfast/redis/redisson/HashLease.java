@@ -11,9 +11,10 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Redis hash of a Redisson {@code RLock}, held on behalf of one grant of Holdfast's own
- * (native) lock. {@code sequence} is the number of that grant. Each grant gets a new instance, so
- * that delayed commands and replies for an earlier grant cannot affect it.
+ * Holds a Redisson {@code RLock}, which is stored as a Redis hash. With {@code layout=redisson}, a
+ * request is first granted Holdfast's own (native) lock and then acquires this hash; {@code
+ * sequence} is the number of the native grant. Each grant gets a new instance, so that delayed
+ * commands and replies for an earlier grant cannot affect it.
  *
  * <p>Confined to the session's event dispatcher, a serial executor.
  */

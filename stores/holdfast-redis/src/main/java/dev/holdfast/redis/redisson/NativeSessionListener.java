@@ -9,9 +9,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Forwards the events of the native session (the wrapped session in Holdfast's own layout) on the
- * event dispatcher, a serial executor. Grants and reconnects are adapted, because each lock also
- * needs the Redis hash of Redisson's {@code RLock}, which the native session is unaware of.
+ * Forwards the events of the native session, the session in Holdfast's own key layout that a {@link
+ * RedissonSession} wraps. The native session does not know that each lock also needs Redisson's
+ * lock hash, so grants and reconnects get special handling. Runs on the event dispatcher, a serial
+ * executor.
  */
 final class NativeSessionListener extends ForwardingSessionListener {
 

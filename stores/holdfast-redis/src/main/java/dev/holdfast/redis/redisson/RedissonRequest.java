@@ -83,8 +83,7 @@ final class RedissonRequest {
                 .thenApply(
                     result -> {
                       if (result instanceof RequestAnswer.Granted) {
-                        // Applies the lease time. If that fails, the engine's own timer still ends
-                        // the lease.
+                        // If this fails, the engine's own timer still ends the lease.
                         leaseTime.ifPresent(this::startLeaseTime);
                       } else if (!(result instanceof RequestAnswer.Queued)) {
                         cancel();
@@ -128,16 +127,16 @@ final class RedissonRequest {
       state.events.deliverNow(
           listener -> listener.onGrant(request.id(), request.resource(), grantedResult.grant()));
     } else {
-      // Despite its name, this event only makes the engine resend the request. The engine then
+      // Despite its name, onRefused only makes the engine resend the request. The engine then
       // retries or reports the failure.
       state.events.deliverNow(listener -> listener.onRefused(request.id()));
     }
   }
 
   /**
-   * Every attempt verifies the native grant, which may have been lost during the wait. A request
-   * that already has the native grant tries the hash first, because otherwise Redisson's waiters
-   * would always be one round trip ahead.
+   * Tries to acquire both the native lock and the hash. Every attempt verifies the native grant,
+   * because it may have been lost during the wait. If the request already has that grant, it tries
+   * the hash before verifying; otherwise Redisson's waiters would always be one round trip ahead.
    */
   private CompletionStage<RequestAnswer> attempt() {
     if (!granted && renewals.isOverloaded()) {
@@ -263,7 +262,10 @@ final class RedissonRequest {
     return granted && !cancelled && hash == current;
   }
 
-  /** Best effort, like {@link #verify}: after a failure, the next renewal detects the loss. */
+  /**
+   * Subscribes to the lock's release messages, to notice if Redisson force-unlocks it. Best effort,
+   * like {@link #verify}: if it fails, the next renewal detects the loss.
+   */
   private void subscribeToForcedUnlock() {
     state.runInBackground(
         watch,
@@ -331,7 +333,7 @@ final class RedissonRequest {
     cancel();
     return enqueue(
         () -> {
-          // A hash that was never granted is left to expire if its release fails.
+          // If the request was never granted, ignore a failed release and let the hash expire.
           CompletionStage<ExpireReply> hashRelease =
               granted ? releaseHash() : releaseHash().exceptionally(failure -> ExpireReply.NONE);
           return hashRelease
@@ -349,6 +351,7 @@ final class RedissonRequest {
 
   private ReleaseAnswer toReleaseAnswer(ReleaseAnswer result, ExpireReply hashReply) {
     unregister();
+    // The native lock was still held but the hash was not, so the lease had been lost.
     boolean lost =
         granted && !hashReply.wasHeld() && result.outcome() == ReleaseAnswer.Outcome.RELEASED;
     return new ReleaseAnswer(
@@ -362,7 +365,7 @@ final class RedissonRequest {
     return elapsed;
   }
 
-  /** Releases only the hash, for a request whose native counterpart ends without a release. */
+  /** Releases only the hash. Used when the native lock needs no release, as on session close. */
   CompletionStage<?> close() {
     cancel();
     return enqueue(this::releaseHash);

@@ -62,15 +62,20 @@ public final class RedissonViews {
   private static QueueHead withRedissonHolder(HashScripts.Owner owner, QueueHead head) {
     QueueHead listed = QueueHead.of(withRedissonHolder(owner, head.view()));
     return new QueueHead(
-        listed.view(), 0, 0, listed.omittedWaiters() + head.omittedWaiters(), true);
+        listed.view(),
+        0,
+        0,
+        listed.omittedWaiters() + head.omittedWaiters(),
+        /* holdersCounted= */ true);
   }
 
   /**
-   * While Redisson holds the lock, the holder of the native lock is still waiting for it, and so is
-   * shown as the first waiter.
+   * Shows the Redisson client as the holder. The holder of the native lock is still waiting for
+   * Redisson's hash, so it is shown as the first waiter.
    */
   private static LockView withRedissonHolder(HashScripts.Owner owner, LockView view) {
-    var party = new LockView.Party("Redisson " + owner.client(), "", 0, owner.thread(), "");
+    var redissonClient =
+        new LockView.Party("Redisson " + owner.client(), "", 0, owner.thread(), "");
     Stream<LockView.Waiter> nativeHoldersAsWaiters =
         view.holders().stream()
             .map(
@@ -78,7 +83,7 @@ public final class RedissonViews {
                     new LockView.Waiter(next.party(), Optional.of(next.since()), "", next.units()));
     return new LockView(
         view.name(),
-        List.of(new LockView.Holder(party, Instant.EPOCH, owner.remaining(), 0)),
+        List.of(new LockView.Holder(redissonClient, Instant.EPOCH, owner.remaining(), 0)),
         Stream.concat(nativeHoldersAsWaiters, view.queue().stream()).toList());
   }
 
@@ -106,6 +111,7 @@ public final class RedissonViews {
         HASHES_CURSOR_PREFIX
             + primaries.stream().map(ShardConnection::serverIdentity).toList().hashCode()
             + " ";
+    // The index of the server, and the SCAN cursor on it.
     String[] position =
         (cursor.startsWith(topology) ? cursor.substring(topology.length()) : "0 0").split(" ", 2);
     int server = Integer.parseInt(position[0]);

@@ -60,6 +60,7 @@ final class ContentionBackoff {
 
   /** The delay after a round that was lost or split. */
   long delayNanos(QuorumAcquire.Result.Contended result) {
+    // More than a day counts as no expiry, which avoids overflow.
     long remainingNanos =
         result.millisLeft() > 86_400_000 ? Long.MAX_VALUE / 4 : result.millisLeft() * 1_000_000;
     if (redlock.quorum() == 1 && !releasedNodes.isEmpty()) {

@@ -9,9 +9,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The commands that extend and release one lease. Once a minimum hold (a time for which the key
- * remains even after the release) has been set, every command includes it, so that it reaches the
- * nodes that have missed or lost it.
+ * The commands that extend and release one lease. A minimum hold keeps the key for a set time even
+ * after the release. Once it is set, every command includes it, so that nodes that missed or lost
+ * it catch up.
  *
  * <p>Immutable, because the release for a disconnected node runs later, on a network thread.
  *

@@ -10,13 +10,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The keys that one acquisition round has set, or may have set: their value, their sequence and
- * their nodes.
+ * Extends, restores and releases the keys of one lease, one key per Redlock node. It covers every
+ * key that one acquisition attempt (round) has set or may have set.
  *
  * <p>A key that a node has lost is restored after a successful renewal. The restoring command may
  * arrive after another client has acquired and released the lock. The restored key is therefore
- * <i>unverified</i>, and counts towards a quorum only once a later extension has succeeded without
- * it.
+ * <i>unverified</i>, and does not count towards a quorum until a later extension has reached a
+ * quorum on the other nodes.
  *
  * <p>Confined to its request's serial executor.
  */
@@ -130,8 +130,8 @@ final class LeaseKeys {
   }
 
   /**
-   * Schedules setting the key on the nodes that competitors held, so that the lease does not depend
-   * on a minimal quorum until the next renewal.
+   * Schedules an early extension, which sets the key on the nodes where competing clients had won.
+   * Otherwise the lease could depend on a bare majority until the next renewal.
    */
   void scheduleRepair() {
     if (redlock.nodes().size() > redlock.quorum()) {

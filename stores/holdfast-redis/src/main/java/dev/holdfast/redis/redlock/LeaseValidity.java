@@ -34,7 +34,8 @@ final class LeaseValidity {
   }
 
   /**
-   * Whether keys written at this time with this TTL are certainly still set, allowing for drift.
+   * Whether keys that were written at {@code startNanos} with a TTL of {@code millis} are certainly
+   * still set, allowing for clock drift.
    */
   boolean isUnexpired(long startNanos, long millis) {
     return remainingNanos(startNanos, millis) > 0;

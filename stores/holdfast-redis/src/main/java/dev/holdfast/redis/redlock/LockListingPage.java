@@ -14,9 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reads one page of a lock listing. Lock keys have no common prefix, so locks are found by their
- * fencing counters, which other programs do not write. A quorum of the nodes is scanned in turn,
- * because every held lock is on at least one node of any quorum. Immutable.
+ * Reads one page of a lock listing. Lock keys have no common prefix, so this scans for the keys of
+ * their fencing counters instead. Other programs do not write those counters. A quorum of the nodes
+ * is scanned in turn, because every held lock is on at least one node of any quorum. Immutable.
  */
 final class LockListingPage {
 

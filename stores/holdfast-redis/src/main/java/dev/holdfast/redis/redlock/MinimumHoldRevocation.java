@@ -55,7 +55,7 @@ final class MinimumHoldRevocation {
     return CompletableFuture.completedFuture(allNodes)
         .thenComposeAsync(
             nodes ->
-                new QuorumRelease(redlock, serial, lockName, node -> false)
+                new QuorumRelease(redlock, serial, lockName, /* isUnverified= */ node -> false)
                     .start(nodes, node -> node.release(release, target.value())),
             serial::run)
         .thenApply(response -> RevokeAnswer.HOLD_ENDED);

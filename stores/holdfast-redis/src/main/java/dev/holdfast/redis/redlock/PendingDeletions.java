@@ -37,9 +37,9 @@ final class PendingDeletions {
   }
 
   /**
-   * Repeats the deletion if it may have overtaken the acquire that it undoes. That can happen
-   * because an uncached script is resent, and because Netty writes a command from its own thread
-   * ahead of those that other threads have queued.
+   * Repeats the deletion if it may have overtaken the acquire that it undoes. Commands can be
+   * reordered in two ways: a script is resent after {@code NOSCRIPT}, or Netty writes a command
+   * from its event loop ahead of those queued by other threads.
    */
   private CompletionStage<ReleaseReply> deleteAfterAcquire(
       RedlockNode node, QuorumAcquire round, RedlockNode.ReleaseCommand release) {

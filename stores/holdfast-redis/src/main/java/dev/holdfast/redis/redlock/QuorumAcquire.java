@@ -36,7 +36,7 @@ final class QuorumAcquire extends QuorumCall {
      *
      * @param millisLeft the time until enough of their keys have expired
      * @param publishesRelease whether those clients publish their releases
-     * @param split whether no client was seen on a quorum, so that the vote may be split
+     * @param split whether the vote may be split, because no client was seen to hold a quorum
      */
     record Contended(long millisLeft, boolean publishesRelease, boolean split) implements Result {}
 
@@ -227,7 +227,9 @@ final class QuorumAcquire extends QuorumCall {
     }
   }
 
-  /** Whether a quorum is missing only because nodes are replying to earlier commands first. */
+  /**
+   * Whether the round lacks a quorum only because some nodes are still busy with earlier commands.
+   */
   private boolean isWaitingForBacklog() {
     QuorumVotes ifTimedOut = votes.copy();
     int responsivePending =
@@ -246,6 +248,7 @@ final class QuorumAcquire extends QuorumCall {
             .map(held -> held.millisLeft() < 0 ? Long.MAX_VALUE : held.millisLeft())
             .sorted()
             .toList();
+    // Wait until enough of the other clients' keys have expired to complete a quorum.
     int needed = Math.max(1, redlock.quorum() - votes.grants());
     long waitMillis = expiries.isEmpty() ? 0 : expiries.get(Math.min(needed, expiries.size()) - 1);
     long publishingHolders =
@@ -282,7 +285,9 @@ final class QuorumAcquire extends QuorumCall {
     stop();
   }
 
-  /** Whether a node had another client's key, counting late replies, or has not replied yet. */
+  /**
+   * Whether any node reported another client's key, even in a late reply, or has not replied yet.
+   */
   boolean wasContested() {
     return sawOtherHolder || !inFlight.isEmpty();
   }

@@ -44,7 +44,7 @@ abstract sealed class QuorumCall permits QuorumAcquire, QuorumExtend, QuorumInsp
    */
   abstract void decide();
 
-  /** The node timeout has expired before the call finished. */
+  /** Called if the node timeout expires before the call has finished. */
   abstract void onTimeout();
 
   /** Starts the node timeout and visits each node. A node counts as failed if its action throws. */

@@ -39,7 +39,7 @@ final class QuorumExtend extends QuorumCall {
     record Failed(HoldfastException cause, boolean quorumReplied) implements Result {}
   }
 
-  /** As in every store, a renewal gives up after a sixth of the TTL without a reply. */
+  /** A renewal gives up after a sixth of the TTL without a reply, as in the other stores. */
   private static final int TIMEOUTS_PER_TTL = 6;
 
   private final IntPredicate isUnverified;
@@ -47,6 +47,7 @@ final class QuorumExtend extends QuorumCall {
   private final Consumer<Result> onResult;
   private final CompletableFuture<Void> succeeded = new CompletableFuture<>();
   private int confirmations;
+  // The nodes whose key is missing, unverified, or another client's.
   private int denials;
   private long stallDeadlineNanos;
 
@@ -55,8 +56,8 @@ final class QuorumExtend extends QuorumCall {
    *
    * @param isUnverified whether a node's key was restored after a loss and not yet verified, and so
    *     does not count towards the quorum
-   * @param restore called after success for each node whose key is missing or unverified, even if
-   *     its reply is late
+   * @param restore called once the extension has succeeded, for each node whose key is missing or
+   *     unverified, including nodes that reply late
    */
   QuorumExtend(
       RedlockContext redlock,

@@ -23,8 +23,12 @@ import java.util.function.ToLongFunction;
 final class QuorumInspect extends QuorumCall {
 
   /**
-   * The holder, with the key value and the sequence (fencing counter value) of its lease. A minimum
-   * hold keeps the lock held for a set time even after the lease has ended.
+   * A held lock.
+   *
+   * @param value the value that the holder's lease stored in the lock's key
+   * @param sequence the counter value from which the lease's fencing token is derived
+   * @param hasMinimumHold whether the lock stays held for a set time even after its lease ends
+   * @param leaseEnded whether only that minimum hold remains
    */
   record HeldLock(
       LockView.Holder holder,
@@ -112,7 +116,10 @@ final class QuorumInspect extends QuorumCall {
     }
   }
 
-  /** False while a minimum hold or a release has reached only some of these nodes. */
+  /**
+   * Whether these nodes agree on the lease's state. They do not while a minimum hold or a release
+   * has reached only some of them.
+   */
   private boolean isUnanimous(List<PlainLockScripts.Holder> matching) {
     PlainLockScripts.Holder first = matching.get(0);
     return matching.stream()
@@ -151,6 +158,7 @@ final class QuorumInspect extends QuorumCall {
     return new HeldLock(holder, value, sequence, !minimumHoldRemaining.isZero(), ended);
   }
 
+  /** Returns the longest remaining time that at least a quorum of the nodes reports. */
   private Duration remainingOnQuorum(
       List<PlainLockScripts.Holder> matching, ToLongFunction<PlainLockScripts.Holder> millis) {
     return Duration.ofMillis(
@@ -158,10 +166,12 @@ final class QuorumInspect extends QuorumCall {
   }
 
   private LockView.Holder holder(String value, long sequence, Duration remaining) {
+    // Only Holdfast's own leases, whose values start with "hf:", have a fencing token.
     boolean hasSequence = value.startsWith("hf:") && sequence > 0 && sequence <= Token.SEQUENCE_MAX;
     long token = hasSequence ? Token.of(sequence, 0) : 0;
     RedlockRequest localRequest = redlock.holder(value);
     if (localRequest == null) {
+      // The nodes do not record which client or thread holds a lock.
       return new LockView.Holder(LockView.Party.UNKNOWN, Instant.EPOCH, remaining, token);
     }
     Request request = localRequest.request();

@@ -81,7 +81,7 @@ final class QuorumRelease extends QuorumCall {
       done.complete(
           lost
               ? new ReleaseAnswer(ReleaseAnswer.Outcome.NOT_HOLDING, heldByOther > 0)
-              : new ReleaseAnswer(ReleaseAnswer.Outcome.RELEASED, false));
+              : new ReleaseAnswer(ReleaseAnswer.Outcome.RELEASED, /* heldByOther= */ false));
     } else if (noMoreReplies || nodes - failures.size() < redlock.quorum()) {
       markFinished();
       done.completeExceptionally(noQuorum(confirmedAbsent()));

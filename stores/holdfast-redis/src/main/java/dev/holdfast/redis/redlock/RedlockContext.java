@@ -90,8 +90,8 @@ final class RedlockContext {
   }
 
   /**
-   * Limits the concurrent retries that waiting requests start on their own. Calls from the lock
-   * client have their own limit.
+   * Limits how many background retries of waiting requests run at once. Calls from the lock client
+   * have a separate limit.
    */
   CallLimiter retries() {
     return retries;

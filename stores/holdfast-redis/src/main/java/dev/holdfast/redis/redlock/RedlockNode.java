@@ -44,7 +44,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   /** Higher than {@code BACKLOG_MAX}, so that acquisitions cannot crowd out extensions. */
   private static final int EXTENSION_BACKLOG_MAX = 2 * BACKLOG_MAX;
 
-  /** A server process, and the latest time at which it can have started. */
+  /** A server process, with an upper bound on its start time. */
   private record ServerProcess(String identity, String runId, long startedNanos) {}
 
   /**
@@ -62,7 +62,7 @@ final class RedlockNode implements ShardReconnector.Listener {
   private final AtomicInteger backlog = new AtomicInteger();
   private final CallLimiter releaseRetries = new CallLimiter(RETRIES_IN_FLIGHT_MAX);
 
-  /** Releases to retry after a reconnect, by the key value that may still be set on this node. */
+  /** Releases to retry after a reconnect, by lease value. Their keys may still be set. */
   private final Map<String, ReleaseCommand> deferredReleases = new ConcurrentHashMap<>();
 
   /** Releases that await their reply. */
@@ -115,7 +115,8 @@ final class RedlockNode implements ShardReconnector.Listener {
   }
 
   /**
-   * Returns the current connection, for a command that can reach a quorum without this node.
+   * Returns the current connection unless the node is too far behind. For operations that can reach
+   * a quorum without this node.
    *
    * @throws HoldfastException if there is no connection, or if the node's backlog is full
    */
@@ -205,8 +206,9 @@ final class RedlockNode implements ShardReconnector.Listener {
       // The uptime may be a proxy's, and the server behind it may just have restarted.
       started = redlock.now();
     } else if (previousProcess != null) {
-      // The server's clock may have been stepped. The same process keeps the earlier of the two
-      // start times; a new process cannot have started before the last reply of the old one.
+      // A clock step on the server distorts its reported uptime. For the same process, keep the
+      // earlier of the two start times. A new process cannot have started before the old one's last
+      // reply.
       boolean sameProcess = previousProcess.identity().equals(connection.serverIdentity());
       long observedBound = sameProcess ? previousProcess.startedNanos() : lastReplyNanos;
       boolean observedIsEarlier = observedBound - started < 0;

@@ -126,7 +126,7 @@ final class RedlockOptions {
 
   /**
    * Rejects a TTL above {@code longestTtl}, the time for which a restarted node cannot vote. With a
-   * longer TTL, the node could grant a lock that it has lost but that is still held.
+   * longer TTL, the node could forget a lock that is still held, and grant it again.
    *
    * @throws IllegalArgumentException if it exceeds {@code longestTtl}
    */

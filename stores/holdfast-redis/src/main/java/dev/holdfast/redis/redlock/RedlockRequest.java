@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  *                    WAITING &lt;----------'
  * </pre>
  *
- * <p>(*) The session sent a renewal after the round started. A retry follows a release notification
- * or a timer. Releasing an IDLE or WAITING request ends it directly, as does contention if it may
- * not wait.
+ * <p>(*) Taken if the session sent a renewal after the round started: the new keys missed that
+ * renewal, so they are extended first. A retry follows a release notification or a timer. Releasing
+ * an IDLE or WAITING request ends it directly, as does contention if it may not wait.
  *
  * <p>This class retries while other clients hold the lock. After an outage, the caller retries:
  * that is the <i>engine</i>, the store-independent part of the client.
@@ -58,7 +58,7 @@ final class RedlockRequest {
   /** The result of a renewal. */
   enum RenewResult {
     /**
-     * The keys last for a TTL from the renewal or until the lease time ends. Also the result if the
+     * The keys were extended by a full TTL, or to the end of the lease time. Also returned if the
      * request holds no lease.
      */
     NOT_LOST,
@@ -68,7 +68,8 @@ final class RedlockRequest {
 
   /** Treated as contention: a quorum granted the lock, but the keys may already have expired. */
   private static final QuorumAcquire.Result.Contended GRANT_EXPIRED =
-      new QuorumAcquire.Result.Contended(0, false, true);
+      new QuorumAcquire.Result.Contended(
+          /* millisLeft= */ 0, /* publishesRelease= */ false, /* split= */ true);
 
   private final RedlockContext redlock;
   private final RedlockSession session;
@@ -135,7 +136,7 @@ final class RedlockRequest {
    * third of the TTL is only a fallback.
    */
   private RequestAnswer queuedAnswer() {
-    return new RequestAnswer.Queued(0, session.ttl().dividedBy(3));
+    return new RequestAnswer.Queued(/* place= */ 0, session.ttl().dividedBy(3));
   }
 
   private void retry() {
@@ -444,7 +445,8 @@ final class RedlockRequest {
           if (hasNoKeys) {
             session.unregister(this);
             Outcome outcome = previousPhase == Phase.ENDED ? Outcome.NOT_HOLDING : Outcome.RELEASED;
-            deletions.whenDrained(() -> released.complete(new ReleaseAnswer(outcome, false)));
+            deletions.whenDrained(
+                () -> released.complete(new ReleaseAnswer(outcome, /* heldByOther= */ false)));
           } else {
             releaseKeys(previousPhase == Phase.HELD || previousPhase == Phase.RELEASING, released);
           }
@@ -468,7 +470,9 @@ final class RedlockRequest {
                     released.complete(response);
                   } else {
                     deletions.whenDrained(
-                        () -> released.complete(new ReleaseAnswer(Outcome.RELEASED, false)));
+                        () ->
+                            released.complete(
+                                new ReleaseAnswer(Outcome.RELEASED, /* heldByOther= */ false)));
                   }
                 });
   }

@@ -44,10 +44,7 @@ final class RedlockStore implements LockStore {
   /** One call may run several rounds, counter raises and extensions in sequence. */
   private static final int NODE_TIMEOUTS_PER_CALL = 4;
 
-  /**
-   * How long {@link #close} waits at most for releases that are in flight to nodes outside the
-   * quorum.
-   */
+  /** The longest time that {@link #close} waits for slower nodes to confirm releases. */
   private static final Duration CLOSE_WAIT_MAX = Duration.ofSeconds(1);
 
   private final RedlockOptions options;
@@ -63,7 +60,8 @@ final class RedlockStore implements LockStore {
     this.connectionManager = new ConnectionManager(options.redis(), context, errors);
     for (RedlockNode node : redlock.nodes()) {
       node.setReconnector(
-          connectionManager.addShard(node.index(), 0, LAYOUT_KEY, LAYOUT_VERSION, node));
+          connectionManager.addShard(
+              node.index(), /* slot= */ 0, LAYOUT_KEY, LAYOUT_VERSION, node));
     }
     if (!options.isPlain()) {
       TopologyCheck.warnings(redlock.nodes().stream().map(RedlockNode::name).toList())
@@ -97,8 +95,8 @@ final class RedlockStore implements LockStore {
   }
 
   /**
-   * Empty, because a lock's stored keys need no separate refresh: the session's renewal extends
-   * every key.
+   * Returns empty: the session's renewal extends every key, so no key has a separate TTL that the
+   * client must refresh.
    */
   @Override
   public Optional<Duration> recordTtl() {
@@ -133,7 +131,7 @@ final class RedlockStore implements LockStore {
     return false;
   }
 
-  /** Returns the advice for the error about an unsupported feature. */
+  /** Returns advice to append to the error for an unsupported feature. */
   @Override
   public String elsewhere() {
     return "use a redis:// address";

@@ -60,8 +60,7 @@ final class ReleaseSubscriptions {
   /** Unsubscribes from a channel that has lost its last waiter. */
   void remove(String channel) {
     limiter.cancel(channel);
-    // The cancellation above may have hit the task of a waiter that just arrived, so check for
-    // waiters too.
+    // The cancelled task may have belonged to a waiter that just arrived, so check for waiters too.
     if (subscribed.contains(channel) || redlock.hasWaiters(channel)) {
       scheduleSync(channel);
     }
@@ -98,8 +97,8 @@ final class ReleaseSubscriptions {
     }
     subscribed.remove(channel);
     ShardConnection connection = node.connection();
-    // unsubscribe() does not expose its reply, so an occasional redundant subscribe provides
-    // backpressure.
+    // unsubscribe() returns no reply to wait for. To keep unsubscribes from piling up, occasionally
+    // send a redundant subscribe first and wait for its reply.
     CompletionStage<?> backpressure =
         ++unsubscribes % UNSUBSCRIBES_PER_REPLY == 0
             ? node.track(connection.subscriptions().subscribe(channel))

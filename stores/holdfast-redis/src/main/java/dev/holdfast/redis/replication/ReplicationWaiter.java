@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * command, so without a write {@code WAIT} would succeed trivially.
  *
  * <p>Pending confirmations are batched into rounds of one {@code WAIT} each. One round is in flight
- * at a time, and new confirmations join the next. A round lasts at most until its oldest
- * confirmation times out. The younger confirmations continue in the next round, so each completes
+ * at a time, and new confirmations join the next. A round ends at the latest when its oldest
+ * confirmation times out. The other confirmations continue in the next round, so each completes
  * within the timeout plus a round trip.
  *
  * <p>{@code WAIT} blocks even when too few replicas are connected, so each round also queries their

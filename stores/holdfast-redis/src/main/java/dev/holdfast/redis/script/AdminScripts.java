@@ -41,10 +41,7 @@ public final class AdminScripts {
    */
   public record Page(boolean hasMore, int capacity, List<Row> rows) {}
 
-  /**
-   * The first holders and waiters of a lock, with counts of those that exceed the limit and are
-   * omitted.
-   */
+  /** The first holders and waiters of a lock, with counts of the omitted ones. */
   public record TruncatedListing(
       int omittedHolders, long omittedUnits, int omittedWaiters, int capacity, List<Row> rows) {}
 

@@ -101,7 +101,8 @@ public final class HashScripts {
    * Sets the expiry of the hash.
    *
    * @param sequence the sequence with which the native lock was granted; 0 matches any sequence
-   * @param sharded whether the script's sharded pub/sub variant is used on this server
+   * @param sharded whether the server uses sharded pub/sub; the script then also sends an ordinary
+   *     {@code PUBLISH}, to reach unsharded subscribers
    */
   public static CompletionStage<ExpireReply> expire(
       ScriptRunner runner,

@@ -38,6 +38,7 @@ public final class LatchScripts {
     if (request instanceof LatchRequest.Delete delete) {
       return run(runner, caller, Script.DELETE_LATCH, parser, keys, delete.round());
     }
+    // The remaining request type, LatchRequest.Look, only reads the latch.
     return run(runner, caller, Script.INSPECT_LATCH, parser, latch.forInspection());
   }
 
@@ -70,7 +71,8 @@ public final class LatchScripts {
 
   private static ReleaseAnswer parseLeave(ScriptReply reply) {
     boolean found = reply.toBoolean(reply.text(), "left", "absent");
-    return new ReleaseAnswer(found ? Outcome.RELEASED : Outcome.NOT_HOLDING, false);
+    return new ReleaseAnswer(
+        found ? Outcome.RELEASED : Outcome.NOT_HOLDING, /* heldByOther= */ false);
   }
 
   /** Reads the remaining count. Needs no session. */

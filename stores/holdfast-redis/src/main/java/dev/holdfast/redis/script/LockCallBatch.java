@@ -22,6 +22,7 @@ public final class LockCallBatch {
 
   private final List<String> keys = new ArrayList<>();
   private final List<String> arguments = new ArrayList<>();
+  // One digit per call: the number of its own arguments. Sent after the common arguments.
   private final StringBuilder argumentCounts = new StringBuilder();
 
   /** Starts an empty batch. */

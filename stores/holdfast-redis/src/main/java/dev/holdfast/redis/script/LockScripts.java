@@ -3,9 +3,9 @@ package dev.holdfast.redis.script;
 import static dev.holdfast.redis.script.ScriptReply.enumParser;
 import static dev.holdfast.redis.script.ScriptResult.run;
 
+import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.LockKeys;
-import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
@@ -47,8 +47,8 @@ public final class LockScripts {
    * @param sequences the sequence number (the basis of the fencing token) of each granted lock, in
    *     order
    * @param failedIndex the index of the first lock that could not be granted; -1 if all are granted
-   * @param heldByOther whether the lock at {@code failedIndex} has another live holder; if not, that lock
-   *     must be requested separately
+   * @param heldByOther whether the lock at {@code failedIndex} has another live holder; if not,
+   *     that lock must be requested separately
    */
   public record MultiGrant(List<Long> sequences, int failedIndex, boolean heldByOther) {}
 
@@ -125,7 +125,8 @@ public final class LockScripts {
   }
 
   private static Grant parseGrant(ScriptReply reply, String contentionWord) {
-    return new Grant(reply.toSequence(reply.word(1)), reply.toBoolean(contentionWord, "others", "alone"));
+    return new Grant(
+        reply.toSequence(reply.word(1)), reply.toBoolean(contentionWord, "others", "alone"));
   }
 
   /**
@@ -160,6 +161,8 @@ public final class LockScripts {
     if (reply.prefix().equals("all ")) {
       return new MultiGrant(parseSequences(reply, reply.textFrom(1)), -1, false);
     }
+    // "used" means that the lock has a dead holder, shared holders or waiters, or that this request
+    // already holds it.
     boolean heldByOther = reply.toBoolean(reply.word(0), "held", "used");
     return new MultiGrant(
         parseSequences(reply, reply.textFrom(2)), reply.toInt(reply.word(1)) - 1, heldByOther);
@@ -198,14 +201,16 @@ public final class LockScripts {
   public static CompletionStage<ScriptResult<ShrinkAnswer>> shrink(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, int kept) {
     var parser = enumParser(ShrinkAnswer.class);
-    return run(runner, caller, Script.RELEASE_SOME_UNITS, parser, keys.forRequests(), id.value(), kept);
+    return run(
+        runner, caller, Script.RELEASE_SOME_UNITS, parser, keys.forRequests(), id.value(), kept);
   }
 
   /** Starts the lease time of a request that was granted from the queue. */
   public static CompletionStage<ScriptResult<SettleAnswer>> startLeaseTime(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
     var parser = enumParser(SettleAnswer.class);
-    return run(runner, caller, Script.START_LEASE_TIME, parser, keys.forHolders(), id.value(), millis);
+    return run(
+        runner, caller, Script.START_LEASE_TIME, parser, keys.forHolders(), id.value(), millis);
   }
 
   /**
@@ -215,7 +220,8 @@ public final class LockScripts {
   public static CompletionStage<ScriptResult<HoldAnswer>> holdAtLeast(
       ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
     var parser = enumParser(HoldAnswer.class);
-    return run(runner, caller, Script.SET_MINIMUM_HOLD, parser, keys.forInspection(), id.value(), millis);
+    return run(
+        runner, caller, Script.SET_MINIMUM_HOLD, parser, keys.forInspection(), id.value(), millis);
   }
 
   /** Moves a request from any of the client's former sessions to the caller's session. */

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  */
 public final class PlainLockScripts {
 
-  /** Matches a lease value that has the additional prefix of a minimum hold. */
+  /** Matches the value of a key with a minimum hold: a prefix, then the lease's own value. */
   private static final Pattern MINIMUM_HOLD_VALUE = Pattern.compile("hf:[0-9]+:(hf:.*)");
 
   private PlainLockScripts() {}
@@ -123,6 +123,7 @@ public final class PlainLockScripts {
   private static AcquireReply parseAcquire(ScriptReply reply) {
     return switch (reply.prefix()) {
       case "granted " -> new Granted(reply.toSequence(reply.textFrom(1)));
+      // "ours" means that the holder is a Holdfast client, which publishes its release.
       case "held " ->
           new Held(
               reply.toBoolean(reply.word(1), "ours", "others"),
@@ -137,7 +138,8 @@ public final class PlainLockScripts {
   public static CompletionStage<RaiseReply> raiseCounter(
       ScriptRunner runner, String key, String counter, String value, long sequence) {
     String[] keys = {key, counter};
-    return run(runner, Script.RAISE_PLAIN_COUNTER, enumParser(RaiseReply.class), keys, value, sequence);
+    return run(
+        runner, Script.RAISE_PLAIN_COUNTER, enumParser(RaiseReply.class), keys, value, sequence);
   }
 
   /** Extends a lease; recreates a missing key only if {@code restore} is set. */
@@ -181,7 +183,12 @@ public final class PlainLockScripts {
       minimumHold.millisLeft,
       minimumHold.maxTtlMillis
     };
-    return run(runner, Script.EXTEND_PLAIN_WITH_MINIMUM_HOLD, PlainLockScripts::parseMinimumHoldReply, keys, arguments);
+    return run(
+        runner,
+        Script.EXTEND_PLAIN_WITH_MINIMUM_HOLD,
+        PlainLockScripts::parseMinimumHoldReply,
+        keys,
+        arguments);
   }
 
   private static ExtendReply parseMinimumHoldReply(ScriptReply reply) {
@@ -193,7 +200,7 @@ public final class PlainLockScripts {
   /** Releases a lease. Its key remains until the minimum hold ends. */
   public static CompletionStage<ReleaseReply> releaseWithMinimumHold(
       ScriptRunner runner, LeaseTarget target, MinimumHold minimumHold) {
-    return extendWithMinimumHold(runner, target, minimumHold, 0, /* restore= */ false)
+    return extendWithMinimumHold(runner, target, minimumHold, /* millis= */ 0, /* restore= */ false)
         .thenApply(
             reply ->
                 switch (reply) {
@@ -228,6 +235,7 @@ public final class PlainLockScripts {
       return Optional.empty();
     }
     long ttl = reply.toLong(reply.word(1));
+    // The sequence, followed by the deadlines of the lease and its minimum hold if there is one.
     long[] state = Stream.of(reply.word(2).split(":", -1)).mapToLong(reply::toLong).toArray();
     boolean hasState = state.length >= 3;
     boolean leaseEnded = hasState && remaining(ttl, state[1]) == 0;

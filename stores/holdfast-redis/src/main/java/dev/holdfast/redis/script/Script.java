@@ -17,47 +17,45 @@ import java.util.stream.Stream;
  */
 public final class Script {
 
-  // Each constant is named after its file. TAKE, FREE and LOOK mean acquire, release and inspect.
-  // RAISE increases a fencing counter, HOLD sets a minimum hold time, SETTLE starts a lease time,
-  // SHRINK releases some permits, and REBASE moves a request to a new session after a failover.
+  // PLAIN scripts operate on single-key locks, and HASH scripts on Redisson's lock hashes.
   static final Script ACKNOWLEDGE_REVOCATION = new Script("acknowledge-revocation-1.lua");
   static final Script ACQUIRE_HASH = new Script("acquire-hash-1.lua");
+  static final Script ACQUIRE_PLAIN = new Script("take-plain-2.lua");
   static final Script AWAIT_LATCH = new Script("await-latch-4.lua");
   static final Script BATCH_LOCKS = new Script("batch-locks-1.lua");
+  static final Script CANCEL_LATCH_AWAIT = new Script("leave-latch-2.lua");
   static final Script CHANGE_PERMITS = new Script("change-permits-5.lua");
   static final Script CLOSE_SESSION = new Script("close-session-2.lua");
   static final Script COUNT_LATCH_DOWN = new Script("count-latch-down-4.lua");
   static final Script DELETE_LATCH = new Script("delete-latch-4.lua");
-  static final Script EXPIRE_HASH = new Script("expire-hash-1.lua");
   static final Script END_MINIMUM_HOLD = new Script("end-hold-6.lua");
+  static final Script EXPIRE_HASH = new Script("expire-hash-1.lua");
   static final Script EXTEND_PLAIN = new Script("extend-plain-2.lua");
-  static final Script EXTEND_SESSION = new Script("extend-session-1.lua");
-  static final Script RELEASE_PLAIN = new Script("free-plain-1.lua");
   static final Script EXTEND_PLAIN_WITH_MINIMUM_HOLD = new Script("hold-plain-3.lua");
+  static final Script EXTEND_SESSION = new Script("extend-session-1.lua");
   static final Script INSPECT_HASH = new Script("inspect-hash-1.lua");
   static final Script INSPECT_HEAD = new Script("inspect-head-6.lua");
-  static final Script SET_MINIMUM_HOLD = new Script("hold-lock-6.lua");
   static final Script INSPECT_LATCH = new Script("inspect-latch-3.lua");
   static final Script INSPECT_LOCK = new Script("inspect-lock-6.lua");
-  static final Script CANCEL_LATCH_AWAIT = new Script("leave-latch-2.lua");
   static final Script INSPECT_PLAIN = new Script("look-plain-2.lua");
-  static final Script WRITE_REPLICATION_MARKER = new Script("mark-write-1.lua");
+  static final Script MOVE_REQUEST = new Script("rebase-lock-4.lua");
   static final Script OPEN_SESSION = new Script("open-session-3.lua");
   static final Script RAISE_PLAIN_COUNTER = new Script("raise-plain-2.lua");
   static final Script READ_LATCH = new Script("read-latch-2.lua");
   static final Script READ_PERMITS = new Script("read-permits-4.lua");
-  static final Script MOVE_REQUEST = new Script("rebase-lock-4.lua");
   static final Script RELEASE_LOCK = new Script("release-lock-5.lua");
+  static final Script RELEASE_PLAIN = new Script("free-plain-1.lua");
+  static final Script RELEASE_SOME_UNITS = new Script("shrink-lock-5.lua");
   static final Script REQUEST_LOCK = new Script("request-lock-5.lua");
   static final Script REQUEST_LOCKS = new Script("request-locks-1.lua");
   static final Script REVOKE_LEASE = new Script("revoke-lease-1.lua");
   static final Script SAMPLE_SWEEP_CANDIDATES = new Script("sample-index-2.lua");
   static final Script SET_LATCH = new Script("set-latch-4.lua");
+  static final Script SET_MINIMUM_HOLD = new Script("hold-lock-6.lua");
   static final Script START_LEASE_TIME = new Script("settle-lock-4.lua");
-  static final Script RELEASE_SOME_UNITS = new Script("shrink-lock-5.lua");
   static final Script SWEEP_LATCH = new Script("sweep-latch-4.lua");
   static final Script SWEEP_LOCK = new Script("sweep-lock-5.lua");
-  static final Script ACQUIRE_PLAIN = new Script("take-plain-2.lua");
+  static final Script WRITE_REPLICATION_MARKER = new Script("mark-write-1.lua");
 
   /**
    * The scripts of Holdfast's own key layout, with sessions and queues. They are preloaded on each
@@ -100,7 +98,13 @@ public final class Script {
    * lock clients.
    */
   public static final List<Script> PLAIN =
-      List.of(EXTEND_PLAIN, RELEASE_PLAIN, EXTEND_PLAIN_WITH_MINIMUM_HOLD, INSPECT_PLAIN, RAISE_PLAIN_COUNTER, ACQUIRE_PLAIN);
+      List.of(
+          EXTEND_PLAIN,
+          RELEASE_PLAIN,
+          EXTEND_PLAIN_WITH_MINIMUM_HOLD,
+          INSPECT_PLAIN,
+          RAISE_PLAIN_COUNTER,
+          ACQUIRE_PLAIN);
 
   /** The additional scripts of {@code layout=redisson}, which are loaded on first use. */
   static final List<Script> REDISSON = List.of(ACQUIRE_HASH, EXPIRE_HASH, INSPECT_HASH);

@@ -41,7 +41,8 @@ public final class SessionScripts {
    * The session is renewed for its full TTL.
    *
    * @param serverMillis the server time, in Unix milliseconds
-   * @param missing the indexes of the verified requests that no longer hold their locks
+   * @param missing the indexes, among the held requests passed to {@link #renew}, of those that no
+   *     longer hold their locks
    * @param revocations the encoded revocations that the client has not acknowledged
    */
   public record Renewed(long serverMillis, List<Integer> missing, List<String> revocations) {}
@@ -85,8 +86,8 @@ public final class SessionScripts {
   /**
    * Renews a session and attaches it to the caller's connection.
    *
-   * @param heldRequests the requests that the client believes to be granted; the script verifies that they
-   *     still hold their locks
+   * @param heldRequests the requests that the client believes to be granted; the script verifies
+   *     that they still hold their locks
    */
   public static CompletionStage<ScriptResult<Renewed>> renew(
       ScriptRunner runner, ShardKeys shard, SessionIdentity caller, List<Known> heldRequests) {
@@ -113,7 +114,12 @@ public final class SessionScripts {
   public static CompletionStage<ScriptResult<Boolean>> close(
       ScriptRunner runner, ShardKeys keys, SessionIdentity caller, String successor) {
     return run(
-        runner, caller, Script.CLOSE_SESSION, expect("closed"), keys.sessionsAndDescriptions(), successor);
+        runner,
+        caller,
+        Script.CLOSE_SESSION,
+        expect("closed"),
+        keys.sessionsAndDescriptions(),
+        successor);
   }
 
   /** Removes the pending revocation of a request. The value is false if the session has ended. */
@@ -136,7 +142,8 @@ public final class SessionScripts {
    * confirm.
    */
   public static CompletionStage<Boolean> writeReplicationMarker(ScriptRunner runner, String key) {
-    return ScriptReply.run(runner, Script.WRITE_REPLICATION_MARKER, expect("marked"), new String[] {key});
+    return ScriptReply.run(
+        runner, Script.WRITE_REPLICATION_MARKER, expect("marked"), new String[] {key});
   }
 
   private static Function<ScriptReply, Boolean> expect(String text) {

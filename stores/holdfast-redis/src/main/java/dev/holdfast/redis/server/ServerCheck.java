@@ -116,8 +116,8 @@ public final class ServerCheck {
       return;
     }
     if (options.topology() == Topology.INDEPENDENT) {
-      // Suggest no other scheme: only these store a lock as one plain key, which other programs may
-      // rely on.
+      // Do not suggest another scheme. The others use a different key format, and programs that
+      // share these locks may rely on the single-key format.
       throw errors.refused(
           "it runs as a " + mode + "; plain locks and Redlock need standalone servers", "", null);
     }

@@ -27,18 +27,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A temporary session sends a release for each lock, because there may be no other client to
  * remove the leftover keys. This also grants the locks to requests that queued during the close.
- * The time limit may not suffice for all locks, so contended locks are released first. They are
- * known from recent {@code wait} messages, which notify a holder that another request has queued.
+ * The time limit may not suffice for all locks, so contended locks are released first. A lock
+ * counts as contended if a recent {@code wait} message, which tells a holder that another request
+ * has queued, names its request.
  *
  * <p>Runs on network threads; the ring buffer of messages and its position are atomic.
  */
 public final class ClosedSessionCleanup {
   private static final Logger LOGGER = System.getLogger(ClosedSessionCleanup.class.getName());
 
-  /**
-   * Shorter than a closing client's timeout for closing its sessions, so that the cleanup ends
-   * first.
-   */
+  /** Shorter than the client's timeout for closing a session, so that the cleanup ends first. */
   private static final Duration TIME_LIMIT = Duration.ofSeconds(2);
 
   private static final int WAIT_MESSAGES_KEPT = 1024;

@@ -61,7 +61,8 @@ final class LockOperations {
       LockKeys keys,
       ScriptResult<RequestAnswer> result) {
     RequestAnswer answer =
-        session.unwrapResult(stateAtSend, request.resource().name(), new RequestAnswer.Gone(), result);
+        session.unwrapResult(
+            stateAtSend, request.resource().name(), new RequestAnswer.Gone(), result);
     if (answer instanceof RequestAnswer.Granted granted) {
       shard.observeSequence(granted.grant().sequence());
     }
@@ -69,20 +70,20 @@ final class LockOperations {
         stateAtSend,
         request.id(),
         session.subscription().adjustForDeferredSubscription(stateAtSend.connection(), answer),
-        () -> release(request.resource(), keys, request.id(), false));
+        () -> release(request.resource(), keys, request.id(), /* foundByEarlierCall= */ false));
   }
 
   CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
     replicaConfirmation.untrack(id);
-    return release(resource, shard.keys.lock(resource), id, false);
+    return release(resource, shard.keys.lock(resource), id, /* foundByEarlierCall= */ false);
   }
 
   private CompletionStage<ReleaseAnswer> release(
-      ResourceId resource, LockKeys keys, RequestId id, boolean foundBefore) {
+      ResourceId resource, LockKeys keys, RequestId id, boolean foundByEarlierCall) {
     if (session.state().isEnded()) {
       return releaseResultForEndedSession(resource);
     }
-    ReleaseAnswer sessionGone = new ReleaseAnswer(Outcome.GONE, false);
+    ReleaseAnswer sessionGone = new ReleaseAnswer(Outcome.GONE, /* heldByOther= */ false);
     return session.call(
         resource.name(),
         sessionGone,
@@ -95,7 +96,7 @@ final class LockOperations {
                       if (answer.outcome() == Outcome.GONE) {
                         return releaseResultForEndedSession(resource);
                       }
-                      boolean found = foundBefore || answer.outcome() == Outcome.RELEASED;
+                      boolean found = foundByEarlierCall || answer.outcome() == Outcome.RELEASED;
                       Outcome outcome = found ? Outcome.RELEASED : Outcome.NOT_HOLDING;
                       return result.mustRepeat()
                           ? release(resource, keys, id, found)
@@ -135,7 +136,8 @@ final class LockOperations {
             LockScripts.holdAtLeast(current.connection(), keys, current.identity(), id, millis)
                 .thenApply(
                     result ->
-                        session.unwrapResult(current, resource.name(), HoldAnswer.NOT_HOLDING, result))
+                        session.unwrapResult(
+                            current, resource.name(), HoldAnswer.NOT_HOLDING, result))
                 .thenCompose(
                     reply ->
                         shard.requiresReplicas && millis > 0 && reply == HoldAnswer.STORED

@@ -53,7 +53,10 @@ public final class OutOfMemoryRetry {
     this.sweepServer = sweepServer;
   }
 
-  /** Runs a call, which must be idempotent. */
+  /**
+   * Runs a call, which must be idempotent. It is retried only if a sweep has finished since the
+   * call started, because otherwise no memory was freed.
+   */
   <T> CompletionStage<T> callWithRetry(RedisSession session, Supplier<CompletionStage<T>> call) {
     long finishedBefore = finishedSweeps.get();
     return call.get()

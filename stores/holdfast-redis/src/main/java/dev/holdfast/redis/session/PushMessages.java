@@ -146,6 +146,7 @@ public final class PushMessages {
         return false;
       }
     }
+    // The scripts write every sequence number with exactly 16 digits.
     long number = field.length() == 16 ? Long.parseLong(field) : 0;
     return number > 0 && number <= Token.SEQUENCE_MAX;
   }

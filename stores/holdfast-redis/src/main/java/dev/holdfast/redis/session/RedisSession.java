@@ -125,6 +125,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
     return shard.outOfMemoryRetry.callWithRetry(this, () -> lockOperations.acquire(request));
   }
 
+  /** Requests several locks at once, without waiting. */
   @Override
   public CompletionStage<List<RequestAnswer>> requestTogether(
       List<Request> requests, boolean allOrNone) {
@@ -145,6 +146,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
     return lockOperations.release(resource, id);
   }
 
+  /** Starts the lease time of a request that was granted after a wait. */
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
@@ -157,6 +159,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
     return lockOperations.holdAtLeast(resource, id, minimum);
   }
 
+  /** Releases all but {@code units} of a request's permits or lock shares. */
   @Override
   public CompletionStage<ShrinkAnswer> shrink(ResourceId resource, RequestId id, int units) {
     return permitOperations.shrink(resource, id, units);
@@ -170,7 +173,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   @Override
   public CompletionStage<Void> acknowledge(RequestId id) {
     return runScript(
-            "",
+            /* lockName= */ "",
             false,
             (runner, caller) ->
                 SessionScripts.acknowledgeRevocation(runner, shard.keys, caller, id))

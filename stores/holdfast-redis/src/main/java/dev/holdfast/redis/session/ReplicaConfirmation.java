@@ -34,18 +34,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A grant that arrives by pub/sub is not reported directly. Instead, the request is resent, and
  * the grant in the reply is reported once the replicas confirm it. A new primary therefore never
- * confirms a grant that was published by the former primary. A grant that too few replicas have is
- * released before the refusal is reported.
+ * confirms a grant that was published by the former primary. If too few replicas confirm a grant,
+ * it is released and the request fails.
  *
  * <p>The engine (the store-independent lock client) is unaware of the resend, so a release by the
  * engine can overtake it. The resend then re-creates the request as an orphan, which has no owner.
  * This class releases an orphan immediately and, if that fails, retries on each reconnect and
- * renewal. Only resends that were actually sent can create orphans, and the number in flight is
- * bounded.
+ * renewal. The number of orphans is bounded, because only resends in flight can create them.
  *
  * <p>An unconfirmed renewal fails, although it has extended the session on the primary. Replication
- * is ordered, so a replica that has a grant also has all earlier renewals, and the session lives
- * there at least as long as the last confirmed renewal guarantees.
+ * is ordered, so a replica that has a grant also has all earlier renewals. On that replica, the
+ * session therefore lasts at least a TTL from the last confirmed renewal.
  */
 public final class ReplicaConfirmation {
 
@@ -166,8 +165,8 @@ public final class ReplicaConfirmation {
                     () -> resendToConfirmGrant(session, request, () -> send.apply(0))));
     Throwable refusal = tracked.refusal;
     if (refusal != null) {
-      // Since the engine's last call, too few replicas confirmed a published grant, and the grant
-      // was released.
+      // A grant arrived by pub/sub after the engine's last call, and was released because too few
+      // replicas confirmed it. Report that failure now.
       tracked.refusal = null;
       return CompletableFuture.failedFuture(refusal);
     }
@@ -320,7 +319,10 @@ public final class ReplicaConfirmation {
             new Grant(grant.sequence(), grant.othersWait() || tracked.contended), granted.units()));
   }
 
-  /** Releases a grant that too few replicas have. If the outcome is unknown, the engine retries. */
+  /**
+   * Releases a grant if too few replicas confirmed it. Any other failure leaves the outcome
+   * unknown, so the grant is kept and the engine retries.
+   */
   private static CompletionStage<RequestAnswer> releaseIfUnconfirmed(
       Throwable failure, Supplier<CompletionStage<?>> release) {
     Throwable cause = Futures.cause(failure);

@@ -37,7 +37,7 @@ final class SessionRenewal {
 
   CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
     return session.call(
-        "",
+        /* lockName= */ "",
         RenewAnswer.GONE,
         state -> {
           ShardConnection connection = state.connection();
@@ -49,7 +49,8 @@ final class SessionRenewal {
           failConnectionIfSilent(connection, reply);
           return reply
               .thenApply(
-                  result -> result.map(renewed -> onRenewed(state, renewed, sentNanos, heldRequests)))
+                  result ->
+                      result.map(renewed -> onRenewed(state, renewed, sentNanos, heldRequests)))
               .thenApply(result -> session.unwrapResult(state, "", RenewAnswer.GONE, result))
               .thenCompose(result -> replicaConfirmation.confirmRenewal(state, sentNanos, result));
         });
@@ -92,7 +93,9 @@ final class SessionRenewal {
       session
           .events()
           .onMissing(
-              renewed.missing().stream().map(index -> heldRequests.get(index).id()).collect(toSet()));
+              renewed.missing().stream()
+                  .map(index -> heldRequests.get(index).id())
+                  .collect(toSet()));
     }
     shard.sweeper.startIfDue(state.connection());
     return RenewAnswer.RENEWED;

@@ -32,8 +32,8 @@ public record SessionState(
     List<String> recoveryIds) {
 
   /**
-   * Limits {@code recoveryIds}. Older ids can be dropped, because their sessions expire before this
-   * many further failover recoveries have been attempted.
+   * Limits {@code recoveryIds}. Older ids can be dropped: by the time this many more recoveries
+   * have been attempted, their sessions have expired.
    */
   private static final int RECOVERY_IDS_MAX = 100;
 

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletionStage;
 /**
  * Subscribes a session to its pub/sub channel. A server that is out of memory may refuse the
  * subscription, which is then deferred and retried. Meanwhile, waiters poll more often, and holders
- * assume that other clients are waiting, which limits how long the lock is passed between this
- * client's own threads.
+ * assume that other clients are waiting. That assumption limits how long this client keeps handing
+ * a lock between its own threads.
  *
  * <p>Has no mutable state; runs on any thread.
  */
@@ -71,7 +71,8 @@ public final class SessionSubscription {
                   && current.connection() == connection
                   && current.id().equals(id)) {
                 listener.onDetached();
-                listener.onAttached(renewedNanos, false, Set.of());
+                listener.onAttached(
+                    renewedNanos, /* processChanged= */ false, /* missing= */ Set.of());
               }
             });
   }

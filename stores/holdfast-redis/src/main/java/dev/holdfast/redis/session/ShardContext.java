@@ -98,6 +98,7 @@ public final class ShardContext {
 
   /** Returns the human-readable description of this client. */
   String clientDescription() {
-    return ClientDescriptionCodec.ofClient(storeContext.pid(), storeContext.host(), storeContext.clientName());
+    return ClientDescriptionCodec.ofClient(
+        storeContext.pid(), storeContext.host(), storeContext.clientName());
   }
 }

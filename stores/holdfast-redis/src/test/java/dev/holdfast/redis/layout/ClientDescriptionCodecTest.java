@@ -14,7 +14,8 @@ class ClientDescriptionCodecTest {
 
     Party party =
         ClientDescriptionCodec.parse(
-            ClientDescriptionCodec.ofClient(1, "host", forged), ClientDescriptionCodec.ofRequest(forged, forged));
+            ClientDescriptionCodec.ofClient(1, "host", forged),
+            ClientDescriptionCodec.ofRequest(forged, forged));
 
     assertThat(party).isEqualTo(new Party(sanitized, "host", 1, sanitized, sanitized));
   }

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 class EndHoldScriptTest extends ScriptTestBase {
 
   private static Object endMinimumHold(ScriptFixture fixture) {
-    return fixture.run(Script.END_MINIMUM_HOLD, fixture.lockKeys().forInspection(), MINIMUM_HOLD_ID);
+    return fixture.run(
+        Script.END_MINIMUM_HOLD, fixture.lockKeys().forInspection(), MINIMUM_HOLD_ID);
   }
 
   @Test

@@ -12,7 +12,12 @@ class HoldLockScriptTest extends ScriptTestBase {
   static Object setMinimumHold(
       ScriptFixture fixture, String session, String epoch, String request) {
     return fixture.run(
-        Script.SET_MINIMUM_HOLD, fixture.lockKeys().forInspection(), session, epoch, request, "600000");
+        Script.SET_MINIMUM_HOLD,
+        fixture.lockKeys().forInspection(),
+        session,
+        epoch,
+        request,
+        "600000");
   }
 
   @Test

@@ -9,7 +9,8 @@ class LookPlainScriptTest extends ScriptTestBase {
   private static final String FENCING_COUNTER_KEY = "holdfast:fence:n";
 
   private String inspect() {
-    return String.valueOf(fixture.run(Script.INSPECT_PLAIN, new String[] {"n", FENCING_COUNTER_KEY}));
+    return String.valueOf(
+        fixture.run(Script.INSPECT_PLAIN, new String[] {"n", FENCING_COUNTER_KEY}));
   }
 
   @Test

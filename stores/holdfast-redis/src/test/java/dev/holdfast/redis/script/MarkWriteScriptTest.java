@@ -8,7 +8,9 @@ class MarkWriteScriptTest extends ScriptTestBase {
 
   private void runMarkWriteScript() {
     assertThat(
-            fixture.run(Script.WRITE_REPLICATION_MARKER, new String[] {ScriptFixture.KEYS.replicationMarker()}))
+            fixture.run(
+                Script.WRITE_REPLICATION_MARKER,
+                new String[] {ScriptFixture.KEYS.replicationMarker()}))
         .isEqualTo("marked");
   }
 

@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * outdated.
  *
  * <p>After the keys and arguments, a header has these sections: "Returns" (the possible replies),
- * "Complexity", "Called by" (the script's name in Java, from which its test class is named),
- * "Keeps" (the invariants that it preserves) and "Twice" (the effect of repeating the call).
+ * "Complexity", "Called by" (the name from which its test class is derived), "Keeps" (the
+ * invariants that it preserves) and "Twice" (the effect of repeating the call).
  */
 class ScriptHeaderTest {
 

@@ -46,7 +46,11 @@ class PushMessagePropertiesTest {
     assertThat(deliver("revoke " + storedRevocation).revocations())
         .containsExactly(
             new Revocation(
-                ID, lock(name), OptionalLong.of(7), false, ClientDescriptionCodec.parse(revokedBy, "")));
+                ID,
+                lock(name),
+                OptionalLong.of(7),
+                false,
+                ClientDescriptionCodec.parse(revokedBy, "")));
   }
 
   @Property(seed = "3", tries = 50)
