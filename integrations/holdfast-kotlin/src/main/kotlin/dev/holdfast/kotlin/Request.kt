@@ -22,6 +22,12 @@ internal interface Request {
     /** Whether a loss cancels the block and is thrown. */
     val failsOnLoss: Boolean get() = true
 
+    /** The annotated function; null for a block. */
+    val methodName: String? get() = null
+
+    /** Whether a release before the commit of the caller's transaction deserves a warning. */
+    val expectsCommitBeforeRelease: Boolean get() = false
+
     /**
      * Asks the store for [missing].
      *
@@ -93,6 +99,7 @@ internal class LockRequest(private val lock: DistributedLock, private val givenW
         }
 
     override val claims = members.keys.toList()
+    override val expectsCommitBeforeRelease = true
     override val wait: Duration = givenWait ?: engine?.defaultWait() ?: UNKNOWN_DEFAULT_WAIT
 
     override fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*> {

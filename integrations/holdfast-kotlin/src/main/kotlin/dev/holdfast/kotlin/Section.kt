@@ -174,6 +174,9 @@ internal class Section(
                     }
                 }
                 work = Work.of(coroutineContext)
+                if (acquisition != null && request.expectsCommitBeforeRelease) {
+                    work.checkCallersTransaction(request.methodName)
+                }
                 if (!isStream) {
                     work.deferDisconnect().await()
                 }

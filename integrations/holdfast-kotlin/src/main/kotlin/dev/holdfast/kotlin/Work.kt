@@ -1,5 +1,6 @@
 package dev.holdfast.kotlin
 
+import dev.holdfast.spring.reactive.CallersTransaction
 import dev.holdfast.spring.reactive.LockedWork
 import kotlinx.coroutines.reactor.ReactorContext
 import reactor.util.context.Context
@@ -15,6 +16,8 @@ private val HAS_SPRING_AND_REACTOR =
 internal open class Work {
     /** Makes the work known to the publishers that the block awaits. */
     open val context: CoroutineContext get() = EmptyCoroutineContext
+
+    open fun checkCallersTransaction(methodName: String?) {}
 
     open fun deferDisconnect(): CompletableFuture<*> = CompletableFuture.completedFuture(null)
 
@@ -33,6 +36,9 @@ private class ReactiveWork(caller: CoroutineContext) : Work() {
     private val work = LockedWork(reactor)
 
     override val context: CoroutineContext = ReactorContext(work.addTo(reactor))
+
+    override fun checkCallersTransaction(methodName: String?) =
+        CallersTransaction.check(reactor, methodName)
 
     override fun deferDisconnect(): CompletableFuture<*> = work.deferDisconnect()
 

@@ -37,6 +37,8 @@ internal class LockedRequest(
     }
     override val wait: Duration = call.waitFor()
     override val failsOnLoss = call.failsOnLoss()
+    override val methodName: String = call.methodName()
+    override val expectsCommitBeforeRelease = call.expectsCommitBeforeRelease()
 
     override fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*> {
         val held = reentered.associate { it.claim.resource.name to checkNotNull(it.lease) }

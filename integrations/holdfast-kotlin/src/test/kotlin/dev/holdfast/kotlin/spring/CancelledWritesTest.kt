@@ -14,6 +14,7 @@ import io.r2dbc.pool.ConnectionPoolConfiguration
 import io.r2dbc.spi.Connection
 import io.r2dbc.spi.ConnectionFactories
 import io.r2dbc.spi.ConnectionFactory
+import io.r2dbc.spi.TransactionDefinition
 import io.r2dbc.spi.ValidationDepth
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineScope
@@ -27,6 +28,8 @@ import kotlinx.coroutines.reactive.awaitFirstOrNull
 import kotlinx.coroutines.reactive.awaitSingle
 import kotlinx.coroutines.reactor.awaitSingle
 import kotlinx.coroutines.reactor.awaitSingleOrNull
+import kotlinx.coroutines.reactor.mono
+import kotlinx.coroutines.runBlocking
 import org.assertj.core.api.Assertions.assertThat
 import org.junit.jupiter.api.AfterAll
 import org.junit.jupiter.api.Tag
@@ -38,6 +41,8 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.r2dbc.connection.R2dbcTransactionManager
 import org.springframework.r2dbc.core.DatabaseClient
 import org.springframework.transaction.reactive.TransactionalOperator
+import org.springframework.transaction.reactive.executeAndAwait
+import org.springframework.transaction.support.DefaultTransactionDefinition
 import reactor.core.publisher.Flux
 import reactor.core.publisher.Mono
 import java.sql.DriverManager
@@ -51,7 +56,23 @@ class CancelledWritesTest :
         DatabaseProgram.POSTGRESQL,
         "r2dbc:postgresql://holdfast@127.0.0.1:%d/postgres",
         "pg_stat_activity where wait_event_type = 'Lock'",
-    )
+    ) {
+    /** Runs on one database only, since each method is reported once per JVM. */
+    @Test
+    fun `a method inside the caller's transaction is reported once`() = test {
+        val nothing = Mono.empty<Unit>()
+        val calls = mono {
+            work.call(name, nothing)
+            work.stream(name, nothing).collect()
+            work.mono(name, nothing).awaitSingleOrNull()
+            work.flux(name, nothing).awaitFirstOrNull()
+        }
+        val transaction = TransactionalOperator.create(R2dbcTransactionManager(factory))
+        val warnings = warningsDuring { repeat(2) { transaction.transactional(calls).block() } }
+        assertThat(warnings.map { it.substringBefore('(') })
+            .containsExactly("Work.call", "Work.stream", "Work.mono", "Work.flux")
+    }
+}
 
 @Tag("slow")
 class CancelledWritesOnMariadbTest :
@@ -88,8 +109,8 @@ abstract class CancelledWritesContract(
     private val validations = AtomicInteger()
     private val pool = ConnectionPool(ConnectionPoolConfiguration.builder(Counting()).build())
     private val context = start(pool, ReleaseSettings.defaults())
-    private val work = context.getBean(Work::class.java)
-    private val factory = context.getBean(ConnectionPool::class.java)
+    protected val work: Work = context.getBean(Work::class.java)
+    protected val factory: ConnectionPool = context.getBean(ConnectionPool::class.java)
     private val database = DatabaseClient.create(factory)
 
     init {
@@ -175,6 +196,41 @@ abstract class CancelledWritesContract(
             assertStaysHeld()
         }
         assertThat(other.withLock(name) { read(admin).awaitSingle() }).isZero()
+    }
+
+    @Test
+    fun `a transaction that is cancelled as it begins does not stay open in the pool`() = test {
+        insertRow()
+        val begun = CompletableDeferred<Unit>()
+        val noReply = Mono.fromRunnable<Void> { begun.complete(Unit) }.then(Mono.never<Void>())
+        val one = ConnectionPoolConfiguration.builder(Counting(noReply)).initialSize(1).maxSize(1)
+        start(ConnectionPool(one.build()), ReleaseSettings.defaults()).use {
+            val single = it.getBean(ConnectionPool::class.java)
+            val update = increment(DatabaseClient.create(single))
+            val transaction = TransactionalOperator.create(R2dbcTransactionManager(single))
+            val caller = work.mono(name, transaction.transactional(update)).subscribe()
+            begun.await()
+            caller.dispose()
+            work.call(name, update)
+            assertThat(read(admin).awaitSingle()).isOne()
+        }
+    }
+
+    @Test
+    fun `a block inside the caller's transaction is reported once`() = test {
+        val transaction = TransactionalOperator.create(R2dbcTransactionManager(factory))
+        val nothing = Mono.empty<Unit>()
+        val definition = DefaultTransactionDefinition().also { it.setName(name) }
+        val named = TransactionalOperator.create(R2dbcTransactionManager(factory), definition)
+        val block = mono { client.withLock(name) {} }
+        val warnings = warningsDuring {
+            work.mono(name, transaction.transactional(nothing)).block()
+            runBlocking {
+                client.withLock(name) { transaction.executeAndAwait { client.withLock(name) {} } }
+            }
+            repeat(2) { named.transactional(block).block() }
+        }
+        assertThat(warnings).singleElement().asString().contains("withLock in $name")
     }
 
     @Test
@@ -305,10 +361,14 @@ abstract class CancelledWritesContract(
         until { pool.metrics.get().acquiredSize() == 0 }
     }
 
-    /** Counts the validation queries. */
-    open inner class Counting : ConnectionFactory by driver {
+    /** Counts the validation queries, and can delay the reply to the beginning of a transaction. */
+    open inner class Counting(private val afterBegin: Mono<Void> = Mono.empty()) :
+        ConnectionFactory by driver {
         override fun create(): Publisher<Connection> = Mono.from(driver.create()).map { real ->
             object : Connection by real {
+                override fun beginTransaction(definition: TransactionDefinition): Publisher<Void> =
+                    Mono.from(real.beginTransaction(definition)).then(afterBegin)
+
                 override fun validate(depth: ValidationDepth): Publisher<Boolean> {
                     if (depth == ValidationDepth.REMOTE) {
                         validations.incrementAndGet()

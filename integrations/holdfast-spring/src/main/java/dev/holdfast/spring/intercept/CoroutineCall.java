@@ -57,6 +57,15 @@ public final class CoroutineCall {
     return call.method().onLost() != OnLost.LOG;
   }
 
+  public String methodName() {
+    return call.method().methodName();
+  }
+
+  /** Whether a release before the commit of the caller's transaction deserves a warning. */
+  public boolean expectsCommitBeforeRelease() {
+    return call.method().expectsCommitBeforeRelease();
+  }
+
   public Object target() {
     return call.target();
   }

@@ -59,6 +59,11 @@ record LockedMethod(
     return permits > 0;
   }
 
+  /** Whether a release before the commit of the caller's transaction deserves a warning. */
+  boolean expectsCommitBeforeRelease() {
+    return !suspendsTransaction && release != Release.AFTER_METHOD;
+  }
+
   boolean exclusive() {
     return mode != Mode.READ;
   }

@@ -2,6 +2,7 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.reactive.CallersTransaction;
 import dev.holdfast.spring.reactive.LockedWork;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
@@ -116,6 +117,9 @@ final class ReactiveCalls {
   }
 
   private static LockedCall inContext(LockedCall call, ContextView context) {
+    if (call.method().expectsCommitBeforeRelease()) {
+      CallersTransaction.check(context, call.method().methodName());
+    }
     return context.hasKey(UNDER_LOCK_KEY) ? call.asNested() : call;
   }
 

@@ -1,7 +1,6 @@
 package dev.holdfast.spring.reactive;
 
 import dev.holdfast.spring.fence.ClassProxies;
-import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -17,6 +16,7 @@ import org.springframework.aop.scope.ScopedObject;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.InfrastructureProxy;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Operators;
 
 /**
  * Proxies R2DBC connection factories, so that connections which are opened under a lock are
@@ -86,17 +86,16 @@ public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
         : result;
   }
 
-  private static Mono<?> trackUnderLock(Mono<?> connections, Duration limit) {
+  private static Mono<?> trackUnderLock(Mono<Object> connections, Duration limit) {
     return Mono.deferContextual(
         context -> {
           LockedWork work = LockedWork.of(context);
           if (work == null) {
             return connections;
           }
-          return connections
-              // The physical connections that a pool opens meanwhile do not belong to the work.
-              .contextWrite(inner -> inner.delete(LockedWork.class))
-              .map(it -> TrackedConnection.track((Connection) it, work, limit));
+          return connections.transform(
+              Operators.<Object, Object>lift(
+                  (unused, subscriber) -> new ConnectionRequest(subscriber, work, limit)));
         });
   }
 }

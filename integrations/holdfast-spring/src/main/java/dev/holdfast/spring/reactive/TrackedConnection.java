@@ -50,6 +50,9 @@ final class TrackedConnection implements LockedWork.OpenConnection {
   /** Set by the thread that cancels a statement, or closes the connection during one. */
   private volatile boolean anyCancelled;
 
+  /** Completes when the last transaction has begun. Set by the thread that begins it. */
+  private volatile CompletableFuture<?> begun = CompletableFuture.completedFuture(null);
+
   /** Completes when the driver has queued all statements so far. Guarded by this. */
   private CompletableFuture<?> queued = CompletableFuture.completedFuture(null);
 
@@ -59,11 +62,33 @@ final class TrackedConnection implements LockedWork.OpenConnection {
     this.timeout = timeout;
   }
 
-  /** Returns a proxy with the public interfaces of {@code target}. */
-  static Object track(Connection target, LockedWork work, Duration timeout) {
+  /** Registers the connection with the work. */
+  static TrackedConnection track(Connection target, LockedWork work, Duration timeout) {
     TrackedConnection connection = new TrackedConnection(target, work, timeout);
     work.add(connection);
-    return connection.proxy(target);
+    return connection;
+  }
+
+  /** Returns a proxy with the public interfaces of the connection. */
+  Object proxy() {
+    return proxy(target);
+  }
+
+  /**
+   * Rolls back a transaction whose beginning has not been reported, so that nobody will end it.
+   *
+   * @return completes, never exceptionally, when the connection may go back to its pool
+   */
+  CompletableFuture<?> rollBackIfBeginning() {
+    if (begun.isDone()) {
+      return begun;
+    }
+    // A driver skips the rollback until it has seen the reply to the beginning.
+    return awaitStatements()
+        .then(Mono.defer(() -> Mono.from(target.rollbackTransaction())).timeout(timeout))
+        .onErrorComplete()
+        .toFuture()
+        .thenRun(this::markDrained);
   }
 
   @Override
@@ -93,9 +118,13 @@ final class TrackedConnection implements LockedWork.OpenConnection {
   }
 
   private Mono<Void> closeTarget() {
+    markDrained();
+    return Mono.from(target.close());
+  }
+
+  private void markDrained() {
     work.remove(this);
     drained.complete(null);
-    return Mono.from(target.close());
   }
 
   /** Completes when the statements sent so far have ended, or nothing more can be learned. */
@@ -147,7 +176,7 @@ final class TrackedConnection implements LockedWork.OpenConnection {
       return result;
     }
     if (result instanceof Publisher<?> operation) {
-      return track(operation, type);
+      return track(operation, method);
     }
     return result == object ? proxy : type.isInterface() ? proxyIfExecutable(result) : result;
   }
@@ -159,17 +188,21 @@ final class TrackedConnection implements LockedWork.OpenConnection {
         : value;
   }
 
-  private Object track(Publisher<?> operation, Class<?> declaredType) {
-    Publisher<Object> queuing = subscriber -> subscribe(operation, subscriber);
+  private Object track(Publisher<?> operation, Method method) {
+    boolean begins = method.getName().equals("beginTransaction");
+    Publisher<Object> queuing = subscriber -> subscribe(operation, begins, subscriber);
     Flux<Object> tracked = Flux.from(queuing).map(this::proxyIfExecutable);
     Object result = operation instanceof Mono ? Mono.fromDirect(tracked) : tracked;
-    return declaredType.isInstance(result) ? result : operation;
+    return method.getReturnType().isInstance(result) ? result : operation;
   }
 
-  private void subscribe(Publisher<?> operation, Subscriber<Object> subscriber) {
+  private void subscribe(Publisher<?> operation, boolean begins, Subscriber<Object> subscriber) {
     TrackedOperation tracked =
         new TrackedOperation(
             operation, Operators.toCoreSubscriber(subscriber), () -> anyCancelled = true);
+    if (begins) {
+      begun = tracked.ended();
+    }
     unfinished.incrementAndGet();
     var unused = tracked.ended().thenRun(unfinished::decrementAndGet);
     synchronized (this) {

@@ -146,6 +146,8 @@ enum ArchitectureRule {
           .that(
               resideOutsideOfPackage("dev.holdfast.redis..")
                   .and(resideOutsideOfPackage(Layer.DEMOS))
+                  // WebFlux and Spring's R2DBC support are built on Reactor, like the driver.
+                  .and(resideOutsideOfPackage("dev.holdfast.spring.reactive"))
                   .and(not(Exemptions.of(Exemptions.MAY_USE_DRIVER_LIBRARIES))))
           .should()
           .dependOnClassesThat()

@@ -7,9 +7,6 @@ import java.util.Map;
 /** Classes that are exempt from an {@link ArchitectureRule}, each with the reason. */
 final class Exemptions {
 
-  private static final String NEEDS_REACTOR =
-      "WebFlux and Spring's R2DBC support are built on Reactor.";
-
   /** Class name to reason. */
   static final Map<String, String> MAY_USE_THREADS_AND_LOCKS =
       Map.of(
@@ -47,19 +44,7 @@ final class Exemptions {
           "dev.holdfast.zookeeper.connection.Tls",
           "It parses PEM files with Netty, which the Apache client also uses.",
           "dev.holdfast.spring.intercept.ReactiveCalls",
-          "Methods of Spring beans return Reactor types, which the Redis driver also uses.",
-          "dev.holdfast.spring.reactive.ConnectionFactoryPostProcessor",
-          NEEDS_REACTOR,
-          "dev.holdfast.spring.reactive.DisconnectFilter",
-          NEEDS_REACTOR,
-          "dev.holdfast.spring.reactive.LockedWork",
-          NEEDS_REACTOR,
-          "dev.holdfast.spring.reactive.RequestCancellation",
-          NEEDS_REACTOR,
-          "dev.holdfast.spring.reactive.TrackedConnection",
-          NEEDS_REACTOR,
-          "dev.holdfast.spring.reactive.TrackedOperation",
-          NEEDS_REACTOR);
+          "Methods of Spring beans return Reactor types, which the Redis driver also uses.");
 
   /** Class name to reason. */
   static final Map<String, String> MAY_USE_STORE_INTERNALS =
