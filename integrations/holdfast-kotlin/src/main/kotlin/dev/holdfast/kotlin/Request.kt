@@ -91,34 +91,35 @@ internal abstract class LeaseAcquisition(future: CompletableFuture<Lease>) :
 
 internal class LockRequest(private val lock: DistributedLock, private val givenWait: Duration?) :
     Request {
-    private val engine = lock as? ClientHandle
+    private val clientHandle = lock as? ClientHandle
     private val members: Map<Claim, DistributedLock> =
-        engine?.memberLocks().orEmpty().ifEmpty { listOf(lock) }.associateBy { member ->
+        clientHandle?.memberLocks().orEmpty().ifEmpty { listOf(lock) }.associateBy { member ->
             val units = if (member is ClientHandle && member.isReadLock) Claim.READ else Claim.WRITE
             Claim(Resource(Claim.clientOf(member), member.name(), isSemaphore = false), units)
         }
 
     override val claims = members.keys.toList()
     override val expectsCommitBeforeRelease = true
-    override val wait: Duration = givenWait ?: engine?.defaultWait() ?: UNKNOWN_DEFAULT_WAIT
+    override val wait: Duration = givenWait ?: clientHandle?.defaultWait() ?: UNKNOWN_DEFAULT_WAIT
 
     override fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*> {
-        val rest =
-            if (engine == null || reentered.isEmpty()) {
+        val toAcquire =
+            if (clientHandle == null || reentered.isEmpty()) {
                 lock
             } else {
-                engine.owner().multiLock(missing.map(members::getValue))
+                clientHandle.owner().multiLock(missing.map(members::getValue))
             }
-        val future = if (givenWait == null) rest.acquireAsync() else rest.acquireAsync(givenWait)
+        val future =
+            if (givenWait == null) toAcquire.acquireAsync() else toAcquire.acquireAsync(givenWait)
         return object : LeaseAcquisition(future) {
             override fun leaseOf(claim: Claim): Lease =
                 if (members[claim] === lock) handle else handle.members()[missing.indexOf(claim)]
 
             override fun release(began: Boolean): CompletableFuture<*> {
-                if (began || rest !is ClientHandle) {
+                if (began || toAcquire !is ClientHandle) {
                     return handle.closeAsync()
                 }
-                rest.discard(handle)
+                toAcquire.discard(handle)
                 return CompletableFuture.completedFuture(null)
             }
         }

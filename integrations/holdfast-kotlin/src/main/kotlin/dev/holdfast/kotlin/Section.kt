@@ -80,17 +80,17 @@ internal class Section(
             runUntilLost(block)
         }
         awaitWrites(result.exceptionOrNull())
-        val problem = withContext(NonCancellable) { runCatching { end() } }.exceptionOrNull()
+        val endError = withContext(NonCancellable) { runCatching { end() } }.exceptionOrNull()
         val failure = result.exceptionOrNull()
         when {
-            problem == null || (problem is LockLostException && !request.failsOnLoss) -> {}
+            endError == null || (endError is LockLostException && !request.failsOnLoss) -> {}
 
-            failure == null -> throw problem
+            failure == null -> throw endError
 
             // The block was cancelled because of the loss, and the caller was not.
-            failure is CancellationException && currentCoroutineContext().isActive -> throw problem
+            failure is CancellationException && currentCoroutineContext().isActive -> throw endError
 
-            failure !is LockLostException -> failure.addSuppressed(problem)
+            failure !is LockLostException -> failure.addSuppressed(endError)
         }
         return result.getOrThrow()
     }
@@ -162,12 +162,12 @@ internal class Section(
     }
 
     private suspend fun <T> runUntilLost(block: suspend () -> T): T {
-        val watches = mutableListOf<DisposableHandle>()
+        val lossListeners = mutableListOf<DisposableHandle>()
         try {
             return coroutineScope {
                 if (request.failsOnLoss) {
                     requireHeld(reentered)
-                    own.distinctBy { it.grant }.mapTo(watches) { hold ->
+                    own.distinctBy { it.grant }.mapTo(lossListeners) { hold ->
                         hold.grant.lost.invokeOnCompletion {
                             cancel("${hold.claim.resource} was lost")
                         }
@@ -186,7 +186,7 @@ internal class Section(
                 block()
             }
         } finally {
-            watches.forEach { it.dispose() }
+            lossListeners.forEach { it.dispose() }
         }
     }
 
@@ -212,12 +212,12 @@ internal class Section(
     private suspend fun end() {
         synchronized(this) { isOpen = false }
         // Checked first, because a grant that is released can no longer tell.
-        val borrowed = runCatching { requireHeld(reentered) }
-        val acquired = runCatching { requireHeld(own.filter { it.depth == 0 }) }
+        val reenteredCheck = runCatching { requireHeld(reentered) }
+        val acquiredCheck = runCatching { requireHeld(own.filter { it.depth == 0 }) }
         val released = removeUser()
-        borrowed.getOrThrow()
+        reenteredCheck.getOrThrow()
         if (!released) {
-            acquired.getOrThrow()
+            acquiredCheck.getOrThrow()
         }
     }
 

@@ -42,18 +42,18 @@ internal class LockedRequest(
 
     override fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*> {
         val held = reentered.associate { it.claim.resource.name to checkNotNull(it.lease) }
-        val rest = call.narrow(held, nested)
-        return object : LeaseAcquisition(rest.acquire(observation)) {
+        val narrowed = call.narrow(held, nested)
+        return object : LeaseAcquisition(narrowed.acquire(observation)) {
             override fun leaseOf(claim: Claim): Lease? = when {
                 call.usesPermits() -> null
                 claims.size == 1 -> handle
                 else -> handle.members().single { it.name() == claim.resource.name }
             }
 
-            override fun begin() = rest.begin(handle)
+            override fun begin() = narrowed.begin(handle)
 
             override fun release(began: Boolean): CompletableFuture<*> =
-                rest.release(handle, Dispatchers.IO.asExecutor())
+                narrowed.release(handle, Dispatchers.IO.asExecutor())
         }
     }
 }

@@ -77,7 +77,7 @@ final class RedissonCheck implements SmartInitializingSingleton {
     }
     LockLocation location =
         locations.stream().filter(it -> it.usesServer(server)).findAny().orElse(locations.get(0));
-    String layout =
+    String layoutAdvice =
         location.optionsKnown()
             ? "set holdfast.redis.layout=redisson"
             : "add layout=redisson to the address of your LockClient";
@@ -87,12 +87,12 @@ final class RedissonCheck implements SmartInitializingSingleton {
             + " locks through Redisson, set holdfast.redis.layout=native to end this warning.",
         bean,
         location.usesServer(server)
-            ? "Holdfast uses its native layout. To share locks, " + layout
+            ? "Holdfast uses its native layout. To share locks, " + layoutAdvice
             : "Holdfast uses %s, and Redisson %s. To share locks, use the same address%s"
                 .formatted(
                     location.describe(),
                     server.map(RedissonServer::toString).orElse("Redis"),
-                    location.redissonLayout() ? "" : " and " + layout));
+                    location.redissonLayout() ? "" : " and " + layoutAdvice));
   }
 
   /**

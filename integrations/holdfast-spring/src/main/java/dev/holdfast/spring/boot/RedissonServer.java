@@ -64,13 +64,15 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
   boolean matches(StoreAddress address, boolean optionsKnown) {
     boolean sentinel = address.scheme().endsWith("-sentinel");
     List<String> others =
-        address.endpoints(sentinel ? 26379 : 6379).stream().map(RedissonServer::key).toList();
+        address.endpoints(sentinel ? 26379 : 6379).stream()
+            .map(RedissonServer::comparisonKey)
+            .toList();
     String databaseInPath = sentinel || address.path().isEmpty() ? "0" : address.path();
     String index =
         address
             .options()
             .getOrDefault("db", address.options().getOrDefault("database", databaseInPath));
-    return nodes.stream().map(RedissonServer::key).anyMatch(others::contains)
+    return nodes.stream().map(RedissonServer::comparisonKey).anyMatch(others::contains)
         && master.equals(sentinel ? address.path() : "")
         && (index.matches("0*" + database) || (sentinel && !optionsKnown));
   }
@@ -82,7 +84,7 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
   }
 
   /** Host names are not resolved, because a lookup has no timeout. */
-  private static String key(Endpoint node) {
+  private static String comparisonKey(Endpoint node) {
     String host = node.host().toLowerCase(Locale.ROOT);
     return (host.matches("127\\.0\\.0\\.1|::1") ? "localhost" : host) + ":" + node.port();
   }

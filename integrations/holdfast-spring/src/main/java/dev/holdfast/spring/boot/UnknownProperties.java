@@ -32,7 +32,7 @@ final class UnknownProperties {
   private static final List<String> SECRETS = List.of("password", "url", "jdbc.listen-url");
 
   /** Variables of the command-line tool and of test runs that may resemble a property. */
-  private static final String OTHER_VARIABLES =
+  private static final String UNRELATED_VARIABLES =
       "locks?|lease|token|password\\.file|sessions|(test|run|caller|demo)\\..*";
 
   private final Environment environment;
@@ -67,7 +67,7 @@ final class UnknownProperties {
     String actual = text.substring(PREFIX.length());
     Match match = PropertyNames.nearest(actual);
     // Other programs share the environment, so only a likely typo is reported there.
-    if (isEnvironment(source) && (!match.isClose() || actual.matches(OTHER_VARIABLES))) {
+    if (isEnvironment(source) && (!match.isClose() || actual.matches(UNRELATED_VARIABLES))) {
       return;
     }
     Optional<String> secret = secretWithoutSeparator(actual, property);

@@ -45,13 +45,13 @@ final class TrackedConnection implements LockedWork.OpenConnection {
   private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
   /** The operations whose end the driver has not reported. */
-  private final AtomicInteger unfinished = new AtomicInteger();
+  private final AtomicInteger unfinishedOperations = new AtomicInteger();
 
   /** Set by the thread that cancels a statement, or closes the connection during one. */
   private volatile boolean anyCancelled;
 
   /** Completes when the last transaction has begun. Set by the thread that begins it. */
-  private volatile CompletableFuture<?> begun = CompletableFuture.completedFuture(null);
+  private volatile CompletableFuture<?> beginEnded = CompletableFuture.completedFuture(null);
 
   /** Completes when the driver has queued all statements so far. Guarded by this. */
   private CompletableFuture<?> queued = CompletableFuture.completedFuture(null);
@@ -80,8 +80,8 @@ final class TrackedConnection implements LockedWork.OpenConnection {
    * @return completes, never exceptionally, when the connection may go back to its pool
    */
   CompletableFuture<?> rollBackIfBeginning() {
-    if (begun.isDone()) {
-      return begun;
+    if (beginEnded.isDone()) {
+      return beginEnded;
     }
     // A driver skips the rollback until it has seen the reply to the beginning.
     return awaitStatements()
@@ -110,7 +110,7 @@ final class TrackedConnection implements LockedWork.OpenConnection {
 
   /** An operator that is busy on another thread passes a cancellation on only after the close. */
   private Mono<Void> awaitUnfinished() {
-    if (unfinished.get() == 0) {
+    if (unfinishedOperations.get() == 0) {
       return Mono.empty();
     }
     anyCancelled = true;
@@ -201,10 +201,10 @@ final class TrackedConnection implements LockedWork.OpenConnection {
         new TrackedOperation(
             operation, Operators.toCoreSubscriber(subscriber), () -> anyCancelled = true);
     if (begins) {
-      begun = tracked.ended();
+      beginEnded = tracked.ended();
     }
-    unfinished.incrementAndGet();
-    var unused = tracked.ended().thenRun(unfinished::decrementAndGet);
+    unfinishedOperations.incrementAndGet();
+    var unused = tracked.ended().thenRun(unfinishedOperations::decrementAndGet);
     synchronized (this) {
       queued = CompletableFuture.allOf(queued, tracked.queued());
     }
