@@ -7,8 +7,8 @@ import java.util.Optional
 import java.util.concurrent.atomic.AtomicBoolean
 
 /**
- * The lease of a multi-lock of which enclosing calls hold some members. It is a view: each member
- * is released by the call that acquired it. Immutable.
+ * The lease of a multi-lock when enclosing calls already hold some of its members. It is a view:
+ * each member is released by the call that acquired it. Immutable.
  */
 internal class CombinedLease(private val name: String, private val members: List<Lease>) : Lease {
     override fun name(): String = name

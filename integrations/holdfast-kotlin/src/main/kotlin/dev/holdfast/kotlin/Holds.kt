@@ -18,12 +18,15 @@ import kotlin.coroutines.CoroutineContext
 
 /** What the store has granted to one call. Nested calls share it. */
 internal class Grant(val acquisition: Acquisition<*>) {
-    /** Unlike the lease's own listeners, those of a job can be removed when a nested call ends. */
+    /**
+     * Completes when the grant is lost. It is a job because a nested call must remove its listener
+     * when it ends, and a lease's own listeners cannot be removed.
+     */
     val lost: CompletableJob = Job().also { job -> acquisition.onLost { job.complete() } }
 }
 
 /**
- * One lock or semaphore that a section holds.
+ * One lock or semaphore that a [Section] (one execution of a locked block) holds.
  *
  * @property depth how many enclosing sections hold it too
  */
@@ -34,13 +37,13 @@ internal class Hold(
     val lease: Lease?,
     val depth: Int,
 ) {
-    /** Locked by the nested call that uses this hold, so that others wait for it. */
+    /** Makes concurrent nested calls take turns: each locks it while it uses this hold. */
     val turn = Mutex()
 }
 
 /**
- * The holds of the sections that enclose a coroutine. Immutable. A coroutine can outlive those
- * sections, so only [open] holds count.
+ * A context element with the holds of the sections that enclose a coroutine. Immutable. A coroutine
+ * can outlive those sections, so [open] omits the holds of sections whose block has ended.
  */
 internal class Holds(private val all: List<Hold>) :
     AbstractCoroutineContextElement(Holds),
@@ -53,15 +56,19 @@ internal class Holds(private val all: List<Hold>) :
     override fun restoreThreadContext(context: CoroutineContext, oldState: Holds?) =
         if (oldState == null) running.remove() else running.set(oldState)
 
+    /** A value that a locked flow is emitting, described by the holds of its emitter. */
     private class Emission(val section: Section, val holds: List<Hold>)
 
     companion object Key : CoroutineContext.Key<Holds> {
         private val running = ThreadLocal<Holds?>()
 
-        /** One entry for each locked flow that is emitting, under its section's job. */
+        /** The emissions in progress, keyed by the job in which the flow's section runs. */
         private val emissions = ConcurrentHashMap<Job, Emission>()
 
-        /** The open holds of the coroutine with this context. */
+        /**
+         * Returns the open holds of the coroutine with this context. If it is collecting a locked
+         * flow, they include the holds of the flow's emitter; see [emitAll].
+         */
         @OptIn(ExperimentalCoroutinesApi::class)
         fun of(context: CoroutineContext): List<Hold> {
             val inherited = context[Holds]?.open().orEmpty()
@@ -70,16 +77,19 @@ internal class Holds(private val all: List<Hold>) :
             }
             val collected = generateSequence(context[Job]) { it.parent }
                 .mapNotNull(emissions::get)
-                // A flow's own coroutines are below that job too, but are not its collector.
+                // Only the collector may use an emission's holds. The flow's own coroutines also
+                // descend from the section's job; skip them by their inherited holds.
                 .filter { emission -> inherited.none { it.section === emission.section } }
                 .flatMap { it.holds }
             return (inherited + collected.filter { it.section.isOpen }).distinct()
         }
 
         /**
-         * Emits the values of [work], which runs with the holds of [section]. The collector may
-         * reenter what the emitter holds, since the emitter waits for it. A flow must not change
-         * its collector's context, so those holds are found through the job instead.
+         * Emits the values of [work], which runs with the holds of [section]. The emitter waits for
+         * the collector, so the collector is allowed to reenter the emitter's holds. A flow must
+         * not change its collector's context, so the holds cannot be passed there. Instead they are
+         * put in [emissions] while each value is emitted, and [of] finds them through the
+         * collector's job.
          */
         suspend fun <T> emitAll(section: Section, work: Flow<T>, collector: FlowCollector<T>) {
             val job = currentCoroutineContext().job

@@ -17,13 +17,14 @@ import kotlin.time.toJavaDuration
  * If the lease is lost, the block is cancelled. A call inside the block reuses the lease; several
  * such calls from concurrent coroutines take turns, unless the lease is that of a read lock.
  *
- * `kotlin.concurrent.withLock` also accepts this lock, but blocks the thread. A block that names
- * its lease never selects that function.
+ * `kotlin.concurrent.withLock` also accepts this lock, but blocks the thread. Declare the block's
+ * parameter (`{ lease -> }`) so that the compiler cannot select that function by mistake.
  *
  * @param wait the longest wait, not negative; null for the client's default
  * @throws dev.holdfast.LockNotAcquiredException if the lock stayed busy
  * @throws dev.holdfast.LockLostException if the lease was lost before the block ended. If the block
- *   throws an exception of its own, this one is added to it as suppressed
+ *   throws an exception of its own, that exception is thrown, with the `LockLostException` added as
+ *   suppressed
  * @throws dev.holdfast.ReentrantWaitException if the coroutine holds only the read lock, and this
  *   is the write lock
  * @throws dev.holdfast.StoreUnavailableException if the store could not be reached during the wait
@@ -44,8 +45,9 @@ public suspend fun <T> LockClient.withLock(
 ): T = lock(name).withLock(wait, block)
 
 /**
- * Runs [block] with permits of this semaphore, without blocking a thread. Release, cancellation and
- * loss are as for [withLock].
+ * Runs [block] with permits of this semaphore, without blocking a thread. As with [withLock], the
+ * permits are released when the block and its child coroutines have ended, and the block is
+ * cancelled if they are lost.
  *
  * A call inside the block reuses the block's permits; several such calls from concurrent coroutines
  * take turns.

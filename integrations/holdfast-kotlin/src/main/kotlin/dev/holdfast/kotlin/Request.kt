@@ -9,41 +9,46 @@ import dev.holdfast.spi.ClientHandle
 import java.time.Duration
 import java.util.concurrent.CompletableFuture
 
-/** For a lock or semaphore of a third party, whose client is unknown. */
+/** The default wait for a third-party lock or semaphore, whose own default cannot be read. */
 private val UNKNOWN_DEFAULT_WAIT = Duration.ofSeconds(30)
 
 /** What one call wants to hold, and how it gets that from the store. */
 internal interface Request {
     val claims: List<Claim>
 
-    /** The longest wait for a turn at the holds of enclosing calls. */
+    /** How long to wait while another nested call is using a [Hold] of an enclosing call. */
     val wait: Duration
 
-    /** Whether a loss cancels the block and is thrown. */
+    /** Whether losing a claim cancels the block and throws `LockLostException`. */
     val failsOnLoss: Boolean get() = true
 
     /** The annotated function; null for a block. */
     val methodName: String? get() = null
 
-    /** Whether a release before the commit of the caller's transaction deserves a warning. */
+    /** Whether to warn if the lock will be released before the caller's transaction commits. */
     val expectsCommitBeforeRelease: Boolean get() = false
 
     /**
      * Asks the store for [missing].
      *
-     * @param reentered the call's other claims, which enclosing calls hold
+     * @param reentered the holds of enclosing calls that already cover this call's other claims
      */
     fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*>
 }
 
-/** A lock or semaphore as one client sees it. */
+/** Identifies a lock or semaphore, so that a nested call can tell whether it is already held. */
 internal data class Resource(val client: Any, val name: String, val isSemaphore: Boolean) {
     val store: String get() = (client as? LockClient)?.store() ?: "unknown"
 
     override fun toString(): String = (if (isSemaphore) "Semaphore" else "Lock") + " '$name'"
 }
 
-/** A number of permits, or [READ] or [WRITE]. A claim covers those with no more units. */
+/**
+ * A lock or semaphore that a call needs. A nested call can reenter a held claim only if it needs no
+ * more [units] than that claim has.
+ *
+ * @property units the number of permits for a semaphore; [READ] or [WRITE] for a lock
+ */
 internal class Claim(val resource: Resource, val units: Int) {
     val isRead: Boolean get() = units == READ
 
@@ -51,21 +56,25 @@ internal class Claim(val resource: Resource, val units: Int) {
         const val READ = 0
         const val WRITE = Int.MAX_VALUE
 
-        /** A third party's lock or semaphore is recognized only as the same object. */
+        /**
+         * Returns the client that created the lock or semaphore [handle]. A third-party
+         * implementation exposes no client, so [otherwise] stands in for it. By default that is the
+         * handle itself, so a nested call reenters only if it uses the same object.
+         */
         fun clientOf(handle: Any, otherwise: Any = handle): Any =
             (handle as? ClientHandle)?.owner() ?: otherwise
     }
 }
 
-/** A request that was sent to the store, and the operations on the handle that it yields. */
+/** A request that was sent to the store, and the operations on the lease or permits it yields. */
 internal abstract class Acquisition<H : Any>(val future: CompletableFuture<H>) {
-    /** Does not block, since it is read only after the grant. */
+    /** The lease or permits. Read only after the future has completed, so `join` does not block. */
     protected val handle: H get() = future.join()
 
     /** The lease of one of the requested claims; null for permits. */
     open fun leaseOf(claim: Claim): Lease? = null
 
-    /** The lease of all of them; null for permits. */
+    /** The lease that covers all requested claims; null for permits. */
     open val lease: Lease? get() = null
 
     /** Called just before the block. */
@@ -119,6 +128,7 @@ internal class LockRequest(private val lock: DistributedLock, private val givenW
                 if (began || toAcquire !is ClientHandle) {
                     return handle.closeAsync()
                 }
+                // The block never ran, so release the lock without its minimum hold time.
                 toAcquire.discard(handle)
                 return CompletableFuture.completedFuture(null)
             }

@@ -31,33 +31,42 @@ private val LOGGER = System.getLogger(Section::class.java.name)
 /**
  * One execution of a block under locks or permits.
  *
- * For each claim, a section either reenters the hold of an enclosing section or asks the store. It
- * releases everything when its block, the block's cancelled writes and all sections that have
- * reentered it have ended. Those can end later than the block if they run in a coroutine that is not
- * its child.
+ * For each lock or semaphore that it needs (a [Claim]), a section either reenters the [Hold] of an
+ * enclosing section or asks the store.
  *
- * The coroutine that calls [execute] writes the lists, the acquisition and the work. The coroutine
- * that ends last reads them, after it has synchronized on the section.
+ * A section counts its users: its block, any cancelled writes that are still in flight, and each
+ * nested section that has reentered it. The last user to end releases everything. A nested section
+ * can outlive the block if it runs in a coroutine that is not the block's child.
  *
- * @param isStream whether the block may be endless, so that a client's disconnect must cancel it
+ * Only the coroutine that calls [execute] writes the three lists, [acquisition] and [work]. The
+ * last user may be another coroutine; it reads them after it has synchronized on the section.
+ *
+ * @param isStream whether the block may run forever. If so, a web client's disconnect cancels it at
+ *   once; otherwise the cancellation is deferred until the block ends
  */
 internal class Section(
     private val request: Request,
     private val enclosing: List<Hold>,
     private val isStream: Boolean = false,
 ) {
+    /** This section's holds, one for each claim, whether acquired or reentered. */
     private val own = mutableListOf<Hold>()
+
+    /** The holds of enclosing sections that this section has reentered. */
     private val reentered = mutableListOf<Hold>()
+
+    /** The holds of enclosing sections whose [Hold.turn] mutex this section has locked. */
     private val turns = mutableListOf<Hold>()
+
     private var acquisition: Acquisition<*>? = null
 
     var work = Work.UNTRACKED
         private set
 
-    /** The block, its cancelled writes, and reentering sections. Guarded by this. */
+    /** The number of users that have not ended; see the class comment. Guarded by this. */
     private var users = 1
 
-    /** Whether nested calls may still reenter. Written under the lock of this. */
+    /** Whether nested calls may still reenter. Written while synchronized on this. */
     @Volatile
     var isOpen = true
         private set
@@ -69,11 +78,11 @@ internal class Section(
     /** The context elements for the block. */
     fun context(): CoroutineContext = Holds(enclosing + own) + work.context
 
-    /** The lease for the block, which is called [name] if it combines several. */
+    /** The lease to pass to the block. If it is a [CombinedLease], it gets this [name]. */
     fun lease(name: String): Lease = acquisition?.lease?.takeIf { reentered.isEmpty() }
         ?: own.mapNotNull { it.lease }.let { it.singleOrNull() ?: CombinedLease(name, it) }
 
-    /** Acquires the claims, runs [block] in a scope that a loss cancels, and releases them. */
+    /** Acquires the claims, runs [block] and releases them. Losing a claim cancels the block. */
     suspend fun <T> execute(block: suspend () -> T): T {
         val result = runCatching {
             enter()
@@ -87,7 +96,7 @@ internal class Section(
 
             failure == null -> throw endError
 
-            // The block was cancelled because of the loss, and the caller was not.
+            // The caller is still active, so the loss cancelled the block: report the loss.
             failure is CancellationException && currentCoroutineContext().isActive -> throw endError
 
             failure !is LockLostException -> failure.addSuppressed(endError)
@@ -99,7 +108,7 @@ internal class Section(
         currentCoroutineContext().ensureActive()
         val deadline = TimeSource.Monotonic.markNow() + request.wait.toKotlinDuration()
         val holds = HashMap<Claim, Hold>()
-        // One order of turns for all calls, so that concurrent ones cannot deadlock.
+        // All calls lock the turn mutexes in name order, so concurrent calls cannot deadlock.
         for (claim in request.claims.sortedBy { it.resource.name }) {
             enclosing
                 .filter { it.claim.resource == claim.resource }
@@ -118,7 +127,7 @@ internal class Section(
         request.claims.mapTo(own, holds::getValue)
     }
 
-    /** Returns false if the hold's block has ended. */
+    /** Reenters [hold]. Returns false if the block of the section that owns it has ended. */
     private suspend fun tryReenter(hold: Hold, claim: Claim, deadline: TimeMark): Boolean {
         if (!hold.section.isOpen) {
             return false
@@ -146,7 +155,8 @@ internal class Section(
         }
         withTimeoutOrNull(-deadline.elapsedNow()) {
             hold.turn.lock()
-            // Recorded here, because a timeout or a cancellation can still discard the result.
+            // Record the turn inside this block: a timeout or a cancellation can discard the
+            // block's result after the mutex was locked, and it must still be unlocked later.
             turns += hold
         }
         if (hold !in turns) {
@@ -191,13 +201,15 @@ internal class Section(
     }
 
     /**
-     * Keeps the claims until the block's cancelled writes have ended. After a cancellation, that
-     * happens in the background, so that a timeout still takes effect at once.
+     * Delays the release until the block's cancelled writes have ended. If the block itself was
+     * cancelled, a background coroutine does the waiting, so that the caller's timeout still takes
+     * effect at once.
      */
     private suspend fun awaitWrites(failure: Throwable?) {
         val writes = work.end(completed = failure == null)
         if (failure !is CancellationException) {
-            // Awaits a copy, since a cancellation of the caller cancels the future.
+            // Await a copy: cancelling the caller cancels the awaited future, and the original is
+            // still needed below.
             runCatching { writes.copy().await() }
         }
         if (!writes.isDone && tryAddUser()) {
@@ -208,14 +220,15 @@ internal class Section(
         }
     }
 
-    /** Ends the block's use of the section, and throws if it has not been protected throughout. */
+    /** Removes the block as a user of the section, and throws if a claim was lost meanwhile. */
     private suspend fun end() {
         synchronized(this) { isOpen = false }
-        // Checked first, because a grant that is released can no longer tell.
+        // Check before releasing: afterwards, a grant cannot tell whether it had been lost.
         val reenteredCheck = runCatching { requireHeld(reentered) }
         val acquiredCheck = runCatching { requireHeld(own.filter { it.depth == 0 }) }
         val released = removeUser()
         reenteredCheck.getOrThrow()
+        // A release reports a loss by itself, so this check is needed only if it was deferred.
         if (!released) {
             acquiredCheck.getOrThrow()
         }
@@ -233,7 +246,7 @@ internal class Section(
         return isOpen
     }
 
-    /** Returns whether that was the last user, who releases everything. */
+    /** Removes one user. If it was the last, releases everything and returns true. */
     private suspend fun removeUser(): Boolean {
         if (synchronized(this) { --users } > 0) {
             return false
@@ -247,14 +260,16 @@ internal class Section(
 
     private suspend fun release() {
         val acquisition = acquisition ?: return
-        // If the request is withdrawn first, the client releases a grant that races with that.
+        // If the request is still pending, withdraw it; the client then releases any grant that
+        // arrives late. If the request has failed, there is nothing to release.
         if (acquisition.future.cancel(true) || acquisition.future.isCompletedExceptionally) {
             return
         }
         try {
             acquisition.release(began).await()
         } catch (unknown: ReleaseUnknownException) {
-            // The block was protected to its end, and the client retries in the background.
+            // The store did not confirm the release. Only log that: the block held its claims to
+            // the end, and the client retries the release in the background.
             LOGGER.log(Level.WARNING, unknown.message)
         }
     }

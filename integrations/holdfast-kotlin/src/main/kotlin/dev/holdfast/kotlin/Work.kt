@@ -12,15 +12,22 @@ private val HAS_SPRING_AND_REACTOR =
     listOf("dev.holdfast.spring.reactive.LockedWork", "kotlinx.coroutines.reactor.ReactorContext")
         .all { runCatching { Class.forName(it, false, Work::class.java.classLoader) }.isSuccess }
 
-/** The operations of [LockedWork], which do nothing without its optional libraries. */
+/**
+ * Tracks the reactive writes of a block, so that its lock is not released while one is in flight.
+ * This base class does nothing. If holdfast-spring and Reactor are on the class path, [of] returns
+ * a subclass that delegates to [LockedWork].
+ */
 internal open class Work {
-    /** Makes the work known to the publishers that the block awaits. */
+    /** The block's context element, which passes this tracker to the publishers that it awaits. */
     open val context: CoroutineContext get() = EmptyCoroutineContext
 
+    /** Warns if the lock will be released before the caller's reactive transaction commits. */
     open fun checkCallersTransaction(methodName: String?) {}
 
+    /** Keeps a web client's disconnect from cancelling the block. Await it before the block. */
     open fun deferDisconnect(): CompletableFuture<*> = CompletableFuture.completedFuture(null)
 
+    /** Reports the end of the block. The result completes when the lock may be released. */
     open fun end(completed: Boolean): CompletableFuture<*> = CompletableFuture.completedFuture(null)
 
     companion object {

@@ -17,7 +17,7 @@ import java.time.Duration;
  */
 public record FencingTimeouts(Duration maxWait, Duration idleTimeout) {
 
-  /** PostgreSQL stores its timeouts as 32-bit milliseconds. */
+  /** The upper limit, because PostgreSQL stores timeouts as 32-bit counts of milliseconds. */
   private static final Duration MAX = Duration.ofDays(24);
 
   /**

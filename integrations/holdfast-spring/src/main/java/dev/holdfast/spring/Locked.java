@@ -161,7 +161,7 @@ public @interface Locked {
    * short job. The call returns when the method ends. The store keeps the lock for the remaining
    * time, even if this process exits or crashes.
    *
-   * @return a duration as for {@link #waitFor}; empty for no such time
+   * @return a duration as for {@link #waitFor}; empty for no minimum
    */
   String atLeast() default "";
 
@@ -209,8 +209,9 @@ public @interface Locked {
    * asynchronous and reactive methods.
    *
    * <p>At REPEATABLE READ or SERIALIZABLE, a transaction that has read before the call keeps its
-   * older snapshot. This causes a warning, and a {@linkplain #fenced fenced} method is refused.
-   * Otherwise a fenced method also fences its caller's commit.
+   * older snapshot. In that case a warning is logged, and a call of a {@linkplain #fenced fenced}
+   * method is refused. In all other cases, a fenced method's token is also checked when the
+   * caller's transaction commits.
    *
    * @return the policy
    */

@@ -9,9 +9,10 @@ import org.springframework.core.Ordered;
  *
  * @param keyPrefix the prefix of all lock names; may be empty
  * @param defaultWait the wait for calls that specify none
- * @param order the order of the lock advice; transactions have {@link Ordered#LOWEST_PRECEDENCE},
- *     so any lower value wraps them
- * @param warn whether to warn about annotated methods that take no lock
+ * @param order the order of the lock advice; the transaction advice has {@link
+ *     Ordered#LOWEST_PRECEDENCE}, so with any lower value the lock is held around the transaction
+ * @param warn whether to warn about annotated methods that would run without their lock, for
+ *     example because a call bypasses the proxy
  * @param shutdownTimeout how long shutdown waits for lock holders
  */
 public record LockedSettings(

@@ -9,8 +9,8 @@ import java.util.Objects;
  * the defaults.
  *
  * @param defaultRelease when a lock is released if its method does not set {@link Locked#release}.
- *     {@link Release#AFTER_TRANSACTION} applies to synchronous methods that do not suspend their
- *     caller's transaction
+ *     A default of {@link Release#AFTER_TRANSACTION} applies only to synchronous methods that do
+ *     not suspend their caller's transaction
  * @param cancellationTimeout how long work under a lock may continue after its WebFlux client
  *     disconnects, and how long a release waits for a cancelled R2DBC statement; zero disables both
  */

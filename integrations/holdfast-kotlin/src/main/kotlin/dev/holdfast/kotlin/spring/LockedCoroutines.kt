@@ -12,7 +12,13 @@ import kotlinx.coroutines.flow.emitAll
 import kotlinx.coroutines.flow.emptyFlow
 import kotlinx.coroutines.flow.flow
 
-/** Runs `@Locked` functions as sections. Must load without Reactor, which flows do not need. */
+/**
+ * Runs `@Locked` functions that suspend or return a `Flow`. Each execution is a [Section], which
+ * acquires the locks, runs the function and releases them.
+ *
+ * An application that uses only flows may not have Reactor, so this class must not refer to Reactor
+ * types. The code that needs them is in [lockedMono].
+ */
 internal class LockedCoroutines : CoroutineSupport {
     override fun invokeSuspending(call: CoroutineCall): Any = lockedMono(call)
 

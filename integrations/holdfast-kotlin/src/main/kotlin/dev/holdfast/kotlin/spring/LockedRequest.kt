@@ -16,10 +16,10 @@ import java.time.Duration
 import java.util.concurrent.CompletableFuture
 
 /**
- * The request of a `@Locked` call.
+ * The [Request] of a `@Locked` call.
  *
- * @param nested whether the caller holds a lock, and so may still call during shutdown
- * @param observation the parent of the wait's observation
+ * @param nested whether the caller already holds a lock; such a call is allowed during shutdown
+ * @param observation the caller's Micrometer observation, under which the lock wait is recorded
  */
 internal class LockedRequest(
     private val call: CoroutineCall,
@@ -58,7 +58,11 @@ internal class LockedRequest(
     }
 }
 
-/** The resource that `withLock` or `withPermit` sees, also if the client bean is a decorator. */
+/**
+ * Returns the same [Resource] that `withLock` or `withPermit` uses for this name, so that they and
+ * `@Locked` can reenter each other. The client bean may be a decorator, so the underlying client is
+ * taken from one of its locks.
+ */
 internal fun resource(client: LockClient, name: String, isSemaphore: Boolean) =
     Resource(Claim.clientOf(client.lock(name), otherwise = client), name, isSemaphore)
 

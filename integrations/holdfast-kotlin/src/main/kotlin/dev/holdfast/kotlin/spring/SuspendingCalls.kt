@@ -22,8 +22,8 @@ import kotlin.coroutines.Continuation
 import kotlin.coroutines.CoroutineContext
 
 /**
- * Runs a `suspend` function under its lock. Inside a Spring proxy, such a function is a `Mono`:
- * advice gets one from the next advice and returns one, which the proxy awaits.
+ * Runs a `suspend` function under its lock. A Spring proxy represents such a call as a `Mono`: each
+ * advice receives a `Mono` from the next advice and returns one, and the proxy awaits the result.
  */
 internal fun lockedMono(call: CoroutineCall): Any {
     val caller = (call.arguments().last() as Continuation<*>).context
@@ -45,16 +45,18 @@ internal fun lockedMono(call: CoroutineCall): Any {
 }
 
 /**
- * Awaits the end of the function and of the advice around it, such as its transaction.
+ * Calls the function, and waits until it and its inner advice, such as a transaction, have ended.
  *
- * Cancelling the subscription would return at once, and the lock would be released while the
- * function is still running. So the subscription stays, and the function's own job is cancelled.
+ * If the caller is cancelled, this cancels the function's own job and keeps waiting. Cancelling the
+ * subscription to the `Mono` instead would return at once, and the lock would be released while the
+ * function is still running.
  */
 private suspend fun proceed(call: CoroutineCall, section: Section): Any? {
     val context = currentCoroutineContext()
     val function = FunctionJob()
     val arguments = call.arguments()
-    // Spring takes only the context from the continuation, and never resumes it.
+    // Pass the function's context in a dummy continuation. Spring only reads the context from this
+    // argument and never resumes it.
     arguments[arguments.lastIndex] = Continuation<Any?>(context + section.context() + function) {}
     val result = call.proceed(arguments, section.leaseFor(call))
     val cancellation = Job(context[Job])
@@ -87,13 +89,16 @@ private suspend fun invokeFallback(
     )
 }
 
-/** Advice such as a cache can answer with a plain value. */
+/** Awaits a `Mono`. Advice such as a cache may return a plain value, which is returned as is. */
 private suspend fun await(result: Any?): Any? =
     if (result is Mono<*>) result.awaitSingleOrNull() else result
 
 /**
- * Finds the job in which Spring runs the function, which has no parent. It is the first to run with
- * this element; advice that retries starts another one after it has completed.
+ * A context element that captures the job in which Spring runs the function, so that it can be
+ * cancelled. That job has no parent, so the caller's cancellation does not reach it.
+ *
+ * The first `Mono` coroutine that runs with this element is the function's job. Retry advice starts
+ * a new job after the previous one has completed, and the new job is then captured.
  */
 private class FunctionJob :
     AbstractCoroutineContextElement(FunctionJob),
@@ -112,7 +117,8 @@ private class FunctionJob :
     }
 
     override fun updateThreadContext(context: CoroutineContext) {
-        // The coroutine of a Mono is also its subscription, unlike those that the function starts.
+        // Ignore coroutines that the function itself starts. Only the coroutine of a Mono is
+        // Disposable, because it also serves as the Mono's subscription.
         val running = context[Job]?.takeIf { it is Disposable } ?: return
         synchronized(this) {
             if (job?.isCompleted == false) {

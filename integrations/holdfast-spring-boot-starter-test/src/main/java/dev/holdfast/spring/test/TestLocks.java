@@ -28,7 +28,8 @@ public final class TestLocks {
    * @param client the holder's client, or another client of the same store
    * @param name the full name, including any {@code holdfast.key-prefix}
    * @throws AssertionError if nobody holds the lock, or a holder does not release it within 30
-   *     seconds. It is an error so that the code under test is unlikely to catch it
+   *     seconds. This is an {@code Error}, not an exception, so that the code under test is
+   *     unlikely to catch it
    */
   public static void revoke(LockClient client, String name) {
     List<LockView.Holder> holders =

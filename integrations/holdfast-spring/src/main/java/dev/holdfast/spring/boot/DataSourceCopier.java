@@ -18,9 +18,12 @@ import org.springframework.util.ClassUtils;
  * Creates an unpooled data source with the settings of an application's data source. Threads that
  * wait for a lock inside transactions can exhaust a pool, so the lock client must not depend on it.
  *
- * <p>It reads the bean rather than {@code spring.datasource.*}: Spring Boot has applied its
- * connection details and the pool's own properties to the bean, and a user-defined bean may ignore
- * both. All libraries are optional, so their types appear only in nested classes.
+ * <p>The settings come from the bean, not from {@code spring.datasource.*}. The bean also reflects
+ * Spring Boot's connection details and pool-specific properties, and a user-defined bean may not
+ * use {@code spring.datasource.*} at all.
+ *
+ * <p>The pool libraries and Spring JDBC are optional, so only nested classes, here and in {@link
+ * PoolSettings}, refer to their types.
  */
 final class DataSourceCopier {
 
@@ -89,7 +92,10 @@ final class DataSourceCopier {
     throw unknownSettings(source);
   }
 
-  /** False for the application's subclasses, which may connect in another way. */
+  /**
+   * Whether this is one of Spring's own driver-based classes. An application's subclass may connect
+   * in another way, so its settings are not copied.
+   */
   private static boolean isFromSpring(DataSource source) {
     Class<?> type = ClassUtils.getUserClass(source);
     return type.getName().startsWith(SPRING_JDBC) && DriverBased.isSupertypeOf(type);
@@ -107,12 +113,12 @@ final class DataSourceCopier {
     return new DriverOpener(url, driver, properties, connectTimeout, clientName);
   }
 
-  /** Returns the opener for the data source from which a pool gets its physical connections. */
+  /** Returns the opener for a pool that gets its connections from another data source. */
   Opener opener(DataSource physical) {
     return Opener.of(copy(physical, true));
   }
 
-  /** Sets the connect timeout on a data source that the application does not share. */
+  /** Sets the connect timeout. Call this only on a data source that Holdfast has created. */
   void limitLoginTime(DataSource own) {
     try {
       own.setLoginTimeout(Math.toIntExact(connectTimeout.plusMillis(999).toSeconds()));

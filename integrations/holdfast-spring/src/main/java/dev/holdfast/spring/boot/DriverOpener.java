@@ -21,7 +21,10 @@ import org.springframework.util.StringUtils;
  */
 final class DriverOpener implements UnpooledDataSource.Opener {
 
-  /** A driver that wraps another adds its own subprotocol, as in {@code jdbc:otel:mysql:}. */
+  /**
+   * Captures the subprotocols and the hosts. There can be several subprotocols, because a driver
+   * that wraps another adds its own, as in {@code jdbc:otel:mysql:}.
+   */
   private static final Pattern URL_START =
       Pattern.compile("jdbc:([\\w-]+:(?:[\\w-]+:)*)(?://([^/?]*))?");
 
@@ -57,7 +60,7 @@ final class DriverOpener implements UnpooledDataSource.Opener {
       driverProperties
           .stringPropertyNames()
           .forEach(name -> properties.put(name, driverProperties.getProperty(name)));
-      // YAML supplies numbers and booleans, which drivers would ignore.
+      // Convert values to strings: YAML supplies numbers and booleans, which drivers would ignore.
       driverProperties.forEach((name, value) -> properties.put(name.toString(), value.toString()));
     }
     String hosts = parsed ? start.group(2) : null;
@@ -72,7 +75,10 @@ final class DriverOpener implements UnpooledDataSource.Opener {
     }
   }
 
-  /** The socket timeout bounds the login; the store replaces it once it is connected. */
+  /**
+   * Sets the connect timeout, and the socket timeout so that the login cannot hang. The SQL store
+   * sets its own socket timeout once it is connected.
+   */
   private void setTimeouts(long inDriversUnit) {
     properties.put("connectTimeout", Long.toString(inDriversUnit));
     properties.put("socketTimeout", Long.toString(inDriversUnit));
@@ -114,7 +120,7 @@ final class DriverOpener implements UnpooledDataSource.Opener {
     }
     Connection connection = driver.connect(url, all);
     if (connection == null) {
-      // The SQLState of an unsupported feature, because retrying does not help.
+      // 0A000 (feature not supported) marks the failure as permanent, since a retry cannot help.
       throw new SQLException(driver.getClass().getName() + " does not accept the URL", "0A000");
     }
     return connection;

@@ -100,7 +100,10 @@ public class HoldfastAutoConfiguration {
     return parent -> new PropertyBinding("holdfast", parent);
   }
 
-  /** Runs before any bean is created, since a mistake found here may be why one of them fails. */
+  /**
+   * Checks the properties before any bean is created, so that a mistake is reported even if it then
+   * makes a bean fail.
+   */
   @Bean
   static BeanFactoryPostProcessor holdfastPropertyChecks(Environment environment) {
     return beans -> {
@@ -213,7 +216,8 @@ public class HoldfastAutoConfiguration {
         LockClientBuilder builder) {
       builder
           .defaultWait(requireNonNegative("default-wait", properties.defaultWait()))
-          // ClientShutdown closes the client, after the web server has finished its last requests.
+          // No JVM shutdown hook: ClientShutdown closes the client instead, after the web server
+          // has finished its last requests.
           .shutdownHook(false)
           .shutdownGrace(requireNonNegative("shutdown-timeout", properties.shutdownTimeout()));
       Duration ttl = properties.session().ttl();
@@ -230,7 +234,7 @@ public class HoldfastAutoConfiguration {
       }
     }
 
-    /** An unset property leaves the option in the address in effect. */
+    /** Applies the properties that are set. For the others, the store URL's options apply. */
     private static void apply(HoldfastReleaseProperties properties, LockClientBuilder builder) {
       if (properties.release() != null) {
         builder.asyncRelease(properties.release() == HoldfastReleaseProperties.Mode.ASYNC);

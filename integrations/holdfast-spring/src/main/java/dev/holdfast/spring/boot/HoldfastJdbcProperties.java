@@ -16,10 +16,11 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 public record HoldfastJdbcProperties(InitializeSchema initializeSchema) {
 
   /**
-   * Binds the properties. The metadata shows no default, because no explicit value behaves like an
-   * unset property.
+   * Binds the properties. The parameter has no {@code @DefaultValue}, so that the configuration
+   * metadata shows no default. Any default would be misleading: an unset property means {@code
+   * ALWAYS} for the tables of the SQL store, but {@code EMBEDDED} for the guard table.
    *
-   * @param initializeSchema null for the guard table's default
+   * @param initializeSchema null if the property is unset; replaced with {@code EMBEDDED}
    */
   public HoldfastJdbcProperties(@Nullable InitializeSchema initializeSchema) {
     this.initializeSchema = Objects.requireNonNullElse(initializeSchema, InitializeSchema.EMBEDDED);

@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The health of a lock client. Leases survive a short outage, so it is down only if the store is
- * unreachable and no session is still valid.
+ * The health of a lock client. Leases survive a short outage, so the client is reported as down
+ * only if the store is unreachable and no session is still valid.
  *
  * @param up whether locks can be used
  * @param details the details for the health endpoint

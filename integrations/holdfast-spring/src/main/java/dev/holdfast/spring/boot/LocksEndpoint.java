@@ -49,7 +49,8 @@ public class LocksEndpoint {
    * @return a map for JSON; null if the lock has no holder or waiter
    */
   @ReadOperation
-  // Spring Boot 3 and 4 recognize optional parameters by different annotations.
+  // The parameter needs both Nullable annotations, because Spring Boot 3 and 4 each recognize a
+  // different one as marking it optional.
   public @Nullable Map<String, Object> locks(
       @org.springframework.lang.Nullable @Nullable String name) {
     return name == null ? clientStatus() : inspect(name);
@@ -121,8 +122,8 @@ public class LocksEndpoint {
         view.holders(),
         it -> {
           Map<String, Object> holder = identityJson(it.party());
-          // The epoch means unknown: another library's client that uses the same store may not
-          // record when it acquired the lock.
+          // Omit the acquisition time if it is unknown, which is reported as Instant.EPOCH. This
+          // happens if the holder uses another library that does not record the time.
           if (!it.since().equals(Instant.EPOCH)) {
             holder.put("since", it.since().toString());
           }

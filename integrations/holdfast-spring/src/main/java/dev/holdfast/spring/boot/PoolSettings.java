@@ -59,8 +59,9 @@ final class PoolSettings {
     }
 
     /**
-     * Applications supply rotating passwords through a credentials provider (HikariCP 7), or by
-     * overriding {@code getCredentials} (6) or {@code getPassword} (5, and later with a flag).
+     * Reads the pool's current login. An application can rotate passwords in three ways: with a
+     * credentials provider (HikariCP 7), by overriding {@code getCredentials} (HikariCP 6), or by
+     * overriding {@code getPassword} (HikariCP 5, or later with the system property below).
      */
     private static Login login(HikariConfig config) {
       Object provider = property(config, "getCredentialsProvider");
@@ -83,7 +84,7 @@ final class PoolSettings {
     private Tomcat() {}
 
     static DataSource copy(DataSource pool, DataSourceCopier copier) {
-      // The pool's own getter hides the password.
+      // Read the pool's configuration, because the pool's own getPassword() hides the password.
       PoolConfiguration config = ((DataSourceProxy) pool).getPoolProperties();
       Opener opener =
           config.getDataSource() instanceof DataSource physical
@@ -104,7 +105,8 @@ final class PoolSettings {
     @SuppressWarnings("deprecation") // getPassword has no replacement.
     static DataSource copy(DataSource pool, DataSourceCopier copier) {
       BasicDataSource config = (BasicDataSource) pool;
-      // The getter is not public. Without the properties, the client might connect without TLS.
+      // The getter is not public, so it is called by reflection. Fail if it is missing: the
+      // properties may enable TLS, and without them the client might connect in plaintext.
       if (!(property(config, "getConnectionProperties") instanceof Properties properties)) {
         throw DataSourceCopier.unknownSettings(pool);
       }

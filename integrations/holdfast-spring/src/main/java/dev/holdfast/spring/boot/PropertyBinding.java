@@ -35,7 +35,7 @@ final class PropertyBinding extends AbstractBindHandler {
     if (prefix.isAncestorOf(name) && !(error instanceof BindException)) {
       String value =
           String.valueOf(context.getBinder().bind(name, Bindable.of(String.class)).orElse(""));
-      // A YAML block whose last entry was removed is an empty string.
+      // A YAML block with no entries is bound as an empty string. Treat it as unset.
       if (value.isEmpty()
           && target.getType().toClass().isRecord()
           && error instanceof ConverterNotFoundException) {

@@ -9,7 +9,7 @@ final class PropertyNames {
 
   static final String PREFIX = "holdfast.";
 
-  /** Without the prefix. Of two equally near names, the first is suggested. */
+  /** All valid names, without the prefix. If two are equally close to a typo, the first wins. */
   static final List<String> ALL =
       List.of(
           "enabled",
@@ -69,8 +69,8 @@ final class PropertyNames {
   /** Returns the closest valid name. The argument must be in lower case and have no prefix. */
   static Match nearest(String name) {
     if (name.matches(ADDRESS_LIKE_NAMES)) {
-      // Suggest url, but not as a close match: Kubernetes sets HOLDFAST_PORT if there is a service
-      // named holdfast.
+      // Suggest url, but not as a close match, so that an environment variable with such a name is
+      // not reported. Kubernetes sets HOLDFAST_PORT if there is a service named holdfast.
       return new Match("url", 0.5);
     }
     return ALL.stream()

@@ -64,14 +64,15 @@ class RedisClientAutoConfiguration {
       System.getLogger(RedisClientAutoConfiguration.class.getName());
   private static final String CLIENT_TYPE = "spring.data.redis.client-type";
 
-  /** Types that are unusable with Jedis, which has no reactive connections. */
+  /** Matches types that need Lettuce: its own, and the reactive ones, which Jedis lacks. */
   private static final Pattern LETTUCE_TYPE =
       Pattern.compile(
           "io\\.lettuce\\.|org\\.springframework\\.[\\w.]*\\.(Lettuce|Reactive\\w*Redis)");
 
   /**
-   * A registrar, because it runs after the application's beans are registered and before Spring
-   * Boot evaluates its conditions on the client type for the last time.
+   * Chooses the Redis client. This is a registrar because of when registrars run: the application's
+   * beans are already registered and can be inspected, and Spring Boot has not yet made its final
+   * check of the client type property.
    */
   static final class Choice implements ImportBeanDefinitionRegistrar {
 
@@ -129,7 +130,8 @@ class RedisClientAutoConfiguration {
       if (hasProperties("lettuce")) {
         return Optional.of("spring.data.redis.lettuce is configured");
       }
-      // By name, since the package of these environments differs between Spring Boot 3 and 4.
+      // Detect a reactive application by the simple name of its environment class, because the
+      // class is in different packages in Spring Boot 3 and 4.
       return environment.getClass().getSimpleName().contains("Reactive")
           ? Optional.of("the application is reactive")
           : Optional.empty();
@@ -150,7 +152,10 @@ class RedisClientAutoConfiguration {
       }
     }
 
-    /** Spring's own classes are skipped: they refer to Lettuce whenever it is present. */
+    /**
+     * Returns the signatures of a bean class and its superclasses. Skips Spring's own classes,
+     * which refer to Lettuce even if the application does not use it.
+     */
     private static Stream<String> signatures(@Nullable Class<?> type) {
       if (type == null || type.getName().matches("(java|org\\.springframework)\\..*")) {
         return Stream.empty();

@@ -77,7 +77,7 @@ final class RedisSettings {
 
   private @Nullable SslBundle ssl() {
     String bundle = stringProperty("ssl.bundle");
-    // As in Spring Boot, a bundle enables TLS only if the switch is unset.
+    // As in Spring Boot, ssl.enabled decides. If it is unset, naming a bundle enables TLS.
     if (!bind("ssl.enabled", Boolean.class).orElse(bundle != null)) {
       return null;
     }

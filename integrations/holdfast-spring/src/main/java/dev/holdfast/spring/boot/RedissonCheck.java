@@ -14,8 +14,9 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Warns if the application has a {@code RedissonClient}, but no Holdfast client shares its locks.
- * Does not instantiate lazy client beans of either library, because they would connect.
+ * Warns if the application has a {@code RedissonClient}, but no Holdfast client uses Redisson's key
+ * layout on the same Redis. The two libraries could then hold the same lock at once. Does not
+ * instantiate lazy client beans of either library, because they would connect.
  */
 final class RedissonCheck implements SmartInitializingSingleton {
 
@@ -26,7 +27,8 @@ final class RedissonCheck implements SmartInitializingSingleton {
    * Where a lock client keeps its locks.
    *
    * @param store its store
-   * @param optionsKnown false if the address may have options that are not known here
+   * @param optionsKnown whether the address includes its options; false for a client that the
+   *     application has built, which does not expose them
    * @param redissonLayout whether it shares locks with Redisson on that store
    */
   private record LockLocation(Store store, boolean optionsKnown, boolean redissonLayout) {
@@ -58,7 +60,8 @@ final class RedissonCheck implements SmartInitializingSingleton {
   @Override
   public void afterSingletonsInstantiated() {
     ClassLoader loader = beans.getBeanClassLoader();
-    // An explicit "native" says that the migration is over.
+    // By setting holdfast.redis.layout=native explicitly, the user declares that no process locks
+    // through Redisson any more, so no warning is needed.
     if (properties.redis().layout() == Layout.NATIVE
         || !ClassUtils.isPresent(REDISSON_CLIENT, loader)) {
       return;
@@ -122,8 +125,8 @@ final class RedissonCheck implements SmartInitializingSingleton {
   }
 
   /**
-   * Detects Redisson's layout by its lack of read-write locks, because a client does not expose its
-   * options.
+   * Whether the client refuses read-write locks. A client does not expose its layout, but
+   * Redisson's layout has no read-write locks, so a refusal identifies it.
    */
   private static boolean isExclusiveOnly(LockClient client) {
     try {

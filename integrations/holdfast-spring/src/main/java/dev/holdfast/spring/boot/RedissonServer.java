@@ -54,13 +54,19 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
         }
       }
     } catch (RuntimeException unreadable) {
-      // Only the class: the message may quote an address with its password.
+      // Log only the exception's class: the message may quote an address with its password.
       LOGGER.log(Level.DEBUG, "Cannot read Redisson''s address: {0}", unreadable.getClass());
     }
     return Optional.empty();
   }
 
-  /** Whether the Redis address has one of these nodes, and the same master name and database. */
+  /**
+   * Whether a Holdfast address refers to this deployment: it has at least one of these nodes, and
+   * the same master name and database.
+   *
+   * @param optionsKnown false if the address may lack its options. A Sentinel address has its
+   *     database in an option, so the database is then not compared
+   */
   boolean matches(StoreAddress address, boolean optionsKnown) {
     boolean sentinel = address.scheme().endsWith("-sentinel");
     List<String> others =
@@ -78,12 +84,15 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
   }
 
   private static Endpoint endpoint(String url) {
-    // Redisson allows a login whose reserved characters are not encoded.
+    // Strip the login before parsing: Redisson allows reserved characters in it without encoding.
     String hostAndPort = url.replaceFirst("(?s)^.*(://|@)", "").replaceFirst("(?s)[/?].*", "");
     return StoreAddress.parse("redis://" + hostAndPort).endpoints(6379).get(0);
   }
 
-  /** Host names are not resolved, because a lookup has no timeout. */
+  /**
+   * Returns {@code host:port}, with loopback addresses as localhost. Does not resolve host names,
+   * because a DNS lookup has no timeout and could block startup.
+   */
   private static String comparisonKey(Endpoint node) {
     String host = node.host().toLowerCase(Locale.ROOT);
     return (host.matches("127\\.0\\.0\\.1|::1") ? "localhost" : host) + ":" + node.port();
@@ -94,7 +103,8 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
     if (method == null) {
       return null;
     }
-    // The public alternatives, such as useSingleServer(), change the configuration.
+    // Some getters are not public. Their public alternatives, such as useSingleServer(), cannot be
+    // used because they modify the configuration.
     ReflectionUtils.makeAccessible(method);
     return ReflectionUtils.invokeMethod(method, target);
   }

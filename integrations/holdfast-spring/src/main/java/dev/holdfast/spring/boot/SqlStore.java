@@ -34,8 +34,9 @@ final class SqlStore {
   private static final String INITIALIZE_SCHEMA = "holdfast.jdbc.initialize-schema";
 
   /**
-   * A lazy bean that depends on Flyway, Liquibase and SQL scripts. The client bean must not depend
-   * on them directly: with another store, a migration may use locks.
+   * An empty, lazy bean that depends on Flyway, Liquibase and SQL scripts, so requesting it runs
+   * the migrations. Only the SQL store requests it. The client bean does not depend on the
+   * migrations directly, because with another store a migration may itself need the client.
    */
   static final class Migrations {}
 
@@ -56,8 +57,9 @@ final class SqlStore {
   }
 
   /**
-   * Runs the migrations and connects. Unlike an outage, a refusal always fails startup, because a
-   * missing table or privilege would fail every call.
+   * Runs the migrations and connects. If the database is unreachable, startup fails only with
+   * {@code failFast}. If the database refuses the client, for example because a table or privilege
+   * is missing, startup always fails, because every lock call would fail too.
    *
    * @param settings applies the application's settings to a builder
    */
@@ -94,7 +96,8 @@ final class SqlStore {
     Duration timeout =
         Objects.requireNonNullElse(properties.connectTimeout(), DEFAULT_CONNECT_TIMEOUT);
     DataSource source = unpooledDataSource(new DataSourceCopier(timeout, clientName));
-    // Lock holders use the data sources until the client's shutdown has waited for them.
+    // Make Spring close the client before the data sources. Closing the client waits for lock
+    // holders, and they may still need the data sources.
     for (String name : beans.getBeanNamesForType(DataSource.class, true, false)) {
       beans.registerDependentBean(name, HoldfastAutoConfiguration.CLIENT_BEAN);
     }

@@ -62,8 +62,8 @@ final class StoreChoice {
     }
 
     /**
-     * Returns the name of the layout. In a SQL address, a {@code layout} option belongs to the
-     * driver.
+     * Returns the name of the layout. A SQL store always has the native layout: a {@code layout}
+     * option in its address is meant for the JDBC driver and is ignored here.
      */
     String layout() {
       String layout = isSql() ? null : parse(url).options().get("layout");
@@ -72,8 +72,8 @@ final class StoreChoice {
 
     /**
      * Sets the address's {@code layout} option, which selects Holdfast's own or Redisson-compatible
-     * Redis keys. Other stores reject Redisson's layout, except the in-memory store, which tests
-     * substitute for Redis.
+     * Redis keys. Redisson's layout is also set for other stores, so that they reject it when they
+     * connect. The in-memory store is left unchanged, because tests substitute it for Redis.
      */
     Store withLayout(HoldfastProperties.@Nullable Layout layout) {
       StoreAddress address = parse(url);
@@ -86,7 +86,7 @@ final class StoreChoice {
       return new Store(address.with(Map.of("layout", name)).withSecrets(), ssl);
     }
 
-    /** Returns the address; for Redis, the property overrides its {@code eviction} option. */
+    /** Returns the address. For Redis, a non-null argument replaces its eviction option. */
     String urlWithEviction(HoldfastProperties.@Nullable Eviction eviction) {
       StoreAddress address = parse(url);
       if (eviction == null || !address.scheme().matches("(redis|redlock).*")) {
@@ -147,8 +147,9 @@ final class StoreChoice {
     if (address.hosts().matches("(:\\d+)?")) {
       return true;
     }
-    // Spring Data Redis has connection details even if nothing is configured. Those from Docker
-    // Compose or Testcontainers have another host or port.
+    // Spring Data Redis supplies localhost even if nothing is configured, so check that no property
+    // names a host. Docker Compose and Testcontainers set no property either; they are told apart
+    // by their different host or port.
     return details.getIfAvailable() == null
         && !hasText(properties.url())
         && redisProperty("url", "").isEmpty()
@@ -234,7 +235,10 @@ final class StoreChoice {
         .withSecrets();
   }
 
-  /** A database may need only a user, and a JDBC URL has its login in the options. */
+  /**
+   * Adds the user and the password as options, which is where a JDBC URL has them. Each is added on
+   * its own, because a database may need a user but no password.
+   */
   private StoreAddress withSqlLogin(StoreAddress address) {
     String action = "Remove one of them.";
     Map<String, String> login = new LinkedHashMap<>();

@@ -44,6 +44,7 @@ final class StoreProperty {
     return !value.isEmpty();
   }
 
+  /** Whether the value is a store address in an environment variable, as the CLI sets it. */
   private static boolean isSetByHoldfastRun(ConfigurationPropertySource source) {
     ConfigurationProperty property = source.getConfigurationProperty(NAME);
     return property != null

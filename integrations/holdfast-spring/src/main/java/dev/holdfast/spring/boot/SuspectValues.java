@@ -8,7 +8,8 @@ import org.springframework.core.env.Environment;
 
 /**
  * Warns about property values that are valid, but probably do not mean what their author intended.
- * They are not corrected, because instances of an older release would read them differently.
+ * It does not correct them, because instances that run an older release would then interpret the
+ * same configuration differently.
  */
 final class SuspectValues {
 

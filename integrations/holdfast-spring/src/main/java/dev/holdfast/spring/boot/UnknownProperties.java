@@ -31,7 +31,10 @@ final class UnknownProperties {
   private static final ConfigurationPropertyName GROUPS = nameOf("metrics.groups");
   private static final List<String> SECRETS = List.of("password", "url", "jdbc.listen-url");
 
-  /** Variables of the command-line tool and of test runs that may resemble a property. */
+  /**
+   * Environment variables that are never reported, although they may resemble a property. The
+   * command-line tool and test runs use them.
+   */
   private static final String UNRELATED_VARIABLES =
       "locks?|lease|token|password\\.file|sessions|(test|run|caller|demo)\\..*";
 
@@ -57,7 +60,7 @@ final class UnknownProperties {
   }
 
   private void check(ConfigurationPropertySource source, ConfigurationPropertyName name) {
-    // In YAML, the whole block is easily indented under "spring".
+    // Also check spring.holdfast.*: in YAML, it is easy to indent the block under "spring".
     String text = name.toString().replaceFirst("^spring\\.", "");
     ConfigurationProperty property =
         text.startsWith(PREFIX) ? source.getConfigurationProperty(name) : null;
@@ -66,7 +69,8 @@ final class UnknownProperties {
     }
     String actual = text.substring(PREFIX.length());
     Match match = PropertyNames.nearest(actual);
-    // Other programs share the environment, so only a likely typo is reported there.
+    // Other programs may set HOLDFAST_* environment variables too, so report a variable only if it
+    // looks like a misspelled property.
     if (isEnvironment(source) && (!match.isClose() || actual.matches(UNRELATED_VARIABLES))) {
       return;
     }
@@ -117,7 +121,10 @@ final class UnknownProperties {
     return GROUPS.isAncestorOf(name);
   }
 
-  /** If the separator is missing, the value has become part of the name. */
+  /**
+   * Returns the secret property that this name starts with, if the '=' after it seems to be
+   * missing. The secret is then part of the name, so the name must not be logged.
+   */
   private static Optional<String> secretWithoutSeparator(
       String actual, ConfigurationProperty property) {
     return SECRETS.stream()

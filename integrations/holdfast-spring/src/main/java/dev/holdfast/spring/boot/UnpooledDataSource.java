@@ -12,12 +12,13 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a new connection for each call, and prepares it as the application's pool would, so that it
- * finds the same tables. Immutable; called on the lock client's connecting threads.
+ * Opens a new connection for each call, and prepares it as the application's pool would, so that
+ * the lock client sees the same tables as the application. Immutable; called on the lock client's
+ * connecting threads.
  */
 final class UnpooledDataSource implements DataSource {
 
-  /** A user and a password; null leaves each to the URL and the driver properties. */
+  /** A user and a password. If one is null, the URL or the driver properties supply it. */
   record Login(@Nullable String user, @Nullable String password) {
     @Override
     public String toString() {

@@ -26,11 +26,12 @@ public final class CallersTransaction {
   private CallersTransaction() {}
 
   /**
-   * Warns once per subject if the caller's transaction will commit after the release.
+   * Warns if the caller's transaction will commit only after the lock is released. Each annotated
+   * method is reported once.
    *
    * @param caller the Reactor context of the call's subscriber
-   * @param methodName the annotated method; null for a block, which is reported once per
-   *     transaction name
+   * @param methodName the annotated method; null for a Kotlin {@code withLock} block, which is
+   *     reported once per transaction name
    */
   public static void check(ContextView caller, @Nullable String methodName) {
     TransactionContext transaction =

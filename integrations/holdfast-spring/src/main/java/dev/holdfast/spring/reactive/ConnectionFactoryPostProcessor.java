@@ -20,7 +20,7 @@ import reactor.core.publisher.Operators;
 
 /**
  * Proxies R2DBC connection factories, so that connections which are opened under a lock are
- * {@linkplain TrackedConnection tracked}. All others are returned as they are. Thread-safe.
+ * {@linkplain TrackedConnection tracked}. Other connections are returned unwrapped. Thread-safe.
  */
 public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
 
@@ -30,7 +30,10 @@ public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
   /** Makes transactions treat the proxy and the original as one resource. */
   public interface FactoryProxy extends InfrastructureProxy, RawTargetAccess {
 
-    /** Declared again, because Spring would otherwise replace the result with the proxy. */
+    /**
+     * Redeclared so that it belongs to a {@link RawTargetAccess} interface. Otherwise Spring AOP
+     * would replace the returned factory with the proxy.
+     */
     @Override
     Object getWrappedObject();
   }

@@ -11,10 +11,11 @@ import reactor.util.context.Context;
 /**
  * A subscription to a connection factory under a lock, which emits a {@link TrackedConnection}.
  *
- * <p>The R2DBC pool takes a connection back if this subscription is cancelled, even after it has
- * been emitted. That happens when Spring is cancelled while it begins a transaction. The next
- * borrower's writes would then never be committed, so that transaction is rolled back first.
- * Thread-safe.
+ * <p>If this subscription is cancelled, the R2DBC pool takes the connection back, even if it has
+ * already been emitted. This happens when Spring's transaction manager is cancelled while it begins
+ * a transaction. The connection would return to the pool with that transaction open, and the next
+ * borrower's writes would never be committed. So {@link #cancel} rolls the transaction back before
+ * it passes the cancellation on. Thread-safe.
  */
 final class ConnectionRequest extends Operators.DeferredSubscription
     implements CoreSubscriber<Object> {
@@ -23,7 +24,7 @@ final class ConnectionRequest extends Operators.DeferredSubscription
   private final LockedWork work;
   private final Duration timeout;
 
-  /** Set by the thread that emits it. */
+  /** The emitted connection; null until then. Written by the thread that emits it. */
   private volatile @Nullable TrackedConnection connection;
 
   ConnectionRequest(CoreSubscriber<? super Object> subscriber, LockedWork work, Duration timeout) {
@@ -32,7 +33,10 @@ final class ConnectionRequest extends Operators.DeferredSubscription
     this.timeout = timeout;
   }
 
-  /** The physical connections that a pool opens meanwhile do not belong to the work. */
+  /**
+   * Hides the {@link LockedWork} from the factory. A pool may open physical connections for this
+   * request, and they must not be tracked, because they outlive the work.
+   */
   @Override
   public Context currentContext() {
     return subscriber.currentContext().delete(LockedWork.class);

@@ -38,15 +38,15 @@ public final class DisconnectFilter implements WebFilter, Ordered {
             Operators.<Void, Void>lift((unused, server) -> new RequestSubscriber(server, timeout)));
   }
 
-  /** First, since other filters may take locks too. */
+  /** Runs before all other filters, because they may take locks too. */
   @Override
   public int getOrder() {
     return Ordered.HIGHEST_PRECEDENCE;
   }
 
   /**
-   * Intercepts the cancellation. An error that follows it, such as the interrupt of a blocking
-   * call, must still reach WebFlux's handlers, or Reactor would log it as dropped.
+   * Intercepts the cancellation that the server sends when the client disconnects, and lets {@link
+   * RequestCancellation} decide when to pass it on.
    */
   private static final class RequestSubscriber extends Operators.DeferredSubscription
       implements CoreSubscriber<Void> {
@@ -83,9 +83,13 @@ public final class DisconnectFilter implements WebFilter, Ordered {
     @Override
     public void onError(Throwable failure) {
       if (cancellation.wasDelayed()) {
-        // The handlers would ignore it, and nobody would learn that the work has failed.
+        // Work under a lock continued after the disconnect and failed. WebFlux's handlers would
+        // ignore the error because the client is gone, so have Reactor log it as dropped.
         Operators.onErrorDropped(failure, context);
       } else {
+        // The client is still connected, or the request was cancelled at once. Pass the error to
+        // WebFlux's handlers, so that a mere effect of the cancellation, such as an interrupted
+        // blocking call, is not logged as dropped.
         server.onError(failure);
       }
     }

@@ -8,12 +8,14 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * One execution of a publisher or coroutine under a lock, as found in its Reactor context.
+ * One execution of a publisher or coroutine under a lock, called the work. It is stored in the
+ * Reactor context of that execution.
  *
  * <p>Cancelling a subscription does not recall a write that was already sent. If the lock were
- * released at once, the next holder could read the old value. So the work delays the cancellation
- * that a client's disconnect causes, and knows the connections on which a write may be in flight.
- * Thread-safe; no method blocks.
+ * released at once, the next holder could read the old value. So this class does two things: it
+ * delays the cancellation that a web client's disconnect causes, and it tracks the connections on
+ * which a write may be in flight, so that the release can wait for them. Thread-safe; no method
+ * blocks.
  */
 public final class LockedWork {
 
@@ -21,7 +23,7 @@ public final class LockedWork {
   interface OpenConnection {
 
     /**
-     * Completes, never exceptionally, when no abandoned statement is in flight any more.
+     * Completes, never exceptionally, when no cancelled statement is still running.
      *
      * @param completed whether the work ended normally
      */
@@ -48,16 +50,17 @@ public final class LockedWork {
     return context.getOrDefault(LockedWork.class, null);
   }
 
-  /** Returns the context for the work itself. */
+  /** Returns the context with this work added, for the publishers that run under the lock. */
   public Context addTo(Context context) {
     return context.put(LockedWork.class, this);
   }
 
   /**
-   * Keeps the disconnect of a web client from cancelling the work, until {@link #end}. Not for a
-   * stream, which may end only by cancellation.
+   * Keeps the disconnect of a web client from cancelling the work, until {@link #end}. Do not call
+   * this for a stream, because cancellation may be the only way that it ends.
    *
-   * @return completes when the work may start, provided that it has not been cancelled by then
+   * @return a future to await before starting the work. If the request is already being cancelled,
+   *     it completes only after that cancellation has been delivered
    */
   public CompletableFuture<?> deferDisconnect() {
     return request == null ? CompletableFuture.completedFuture(null) : request.deferUntil(ended);
@@ -75,7 +78,10 @@ public final class LockedWork {
         connections.stream().map(it -> it.drain(completed)).toArray(CompletableFuture[]::new));
   }
 
-  /** Enclosing calls are cancelled together with this one, so their locks must wait too. */
+  /**
+   * Registers the connection with this work and all enclosing ones. They are cancelled together, so
+   * the release of an enclosing lock must wait for the connection too.
+   */
   void add(OpenConnection connection) {
     for (LockedWork work = this; work != null; work = work.enclosing) {
       work.connections.add(connection);

@@ -45,8 +45,10 @@ final class RequestCancellation {
   }
 
   /**
-   * Defers the cancellation until {@code workEnded} completes. If it is too late for that, the
-   * returned future makes the work wait for the cancellation, which must not hit its first write.
+   * Defers the cancellation until {@code workEnded} completes. The work must await the returned
+   * future before it starts. That future is normally complete. If the request is already being
+   * cancelled, it completes once the cancellation has been delivered, so that the work is cancelled
+   * before it starts and not during its first write.
    */
   CompletableFuture<?> deferUntil(CompletableFuture<?> workEnded) {
     synchronized (this) {

@@ -26,7 +26,8 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
 
 /**
- * An R2DBC connection that was opened under a lock.
+ * An R2DBC connection that was opened by a {@link LockedWork}, that is, by a publisher or coroutine
+ * under a lock. It delays the lock's release until its cancelled statements have ended.
  *
  * <p>A driver reports neither the end nor the outcome of a cancelled statement. But a connection
  * executes its statements in order, so the reply to a later validation query proves that the
@@ -36,21 +37,28 @@ final class TrackedConnection implements LockedWork.OpenConnection {
 
   private static final Logger LOGGER = System.getLogger(TrackedConnection.class.getName());
 
-  /** How long the owner of a connection gets to close it, before it is checked while open. */
+  /** How long {@link #drain} waits for a close before it sends the validation query instead. */
   private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
   private final Connection target;
   private final LockedWork work;
   private final Duration timeout;
+  /** Completes when the connection is closed or rolled back, and no longer delays a release. */
   private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
-  /** The operations whose end the driver has not reported. */
+  /** The number of operations whose end the driver has not reported. */
   private final AtomicInteger unfinishedOperations = new AtomicInteger();
 
-  /** Set by the thread that cancels a statement, or closes the connection during one. */
+  /**
+   * Whether a statement was cancelled, or was still running when the connection was closed. Written
+   * by the thread that cancels or closes.
+   */
   private volatile boolean anyCancelled;
 
-  /** Completes when the last transaction has begun. Set by the thread that begins it. */
+  /**
+   * Completes when the driver reports the end of the latest {@code beginTransaction}. Written by
+   * the thread that begins the transaction.
+   */
   private volatile CompletableFuture<?> beginEnded = CompletableFuture.completedFuture(null);
 
   /** Completes when the driver has queued all statements so far. Guarded by this. */
@@ -75,7 +83,8 @@ final class TrackedConnection implements LockedWork.OpenConnection {
   }
 
   /**
-   * Rolls back a transaction whose beginning has not been reported, so that nobody will end it.
+   * Rolls back if a {@code beginTransaction} has not completed. Its caller was cancelled and never
+   * learns that the transaction began, so it would neither commit nor roll back.
    *
    * @return completes, never exceptionally, when the connection may go back to its pool
    */
@@ -83,7 +92,8 @@ final class TrackedConnection implements LockedWork.OpenConnection {
     if (beginEnded.isDone()) {
       return beginEnded;
     }
-    // A driver skips the rollback until it has seen the reply to the beginning.
+    // Wait for the reply to BEGIN first. Until then, the driver sees no open transaction and would
+    // skip the rollback.
     return awaitStatements()
         .then(Mono.defer(() -> Mono.from(target.rollbackTransaction())).timeout(timeout))
         .onErrorComplete()
@@ -96,19 +106,25 @@ final class TrackedConnection implements LockedWork.OpenConnection {
     if (completed && !anyCancelled) {
       return CompletableFuture.completedFuture(null);
     }
-    // Closing comes after a rollback or other cleanup, and costs less than a query. A connection
-    // that is leaked or meant to stay open must not keep the lock.
+    // Prefer to wait for the connection's owner to close it: by then its rollback or other cleanup
+    // has ended, and an extra query is usually unnecessary. A connection that is leaked or meant to
+    // stay open must not keep the lock held, so fall back to the validation query after CLOSE_WAIT.
     return Mono.fromFuture(drained, true).timeout(CLOSE_WAIT, awaitStatements()).toFuture();
   }
 
   private Mono<Void> close() {
     return Mono.defer(this::awaitUnfinished)
         .then(Mono.defer(this::closeTarget))
-        // The connection must reach its pool even if the caller of close() is cancelled.
+        // cache() keeps the close running if its caller is cancelled, so that the connection still
+        // returns to its pool.
         .cache();
   }
 
-  /** An operator that is busy on another thread passes a cancellation on only after the close. */
+  /**
+   * Waits, before the close, for any operation that is still running, and treats it as cancelled.
+   * Its cancellation may not have arrived yet: a Reactor operator that is busy on another thread
+   * can forward it after {@code close()} has been called.
+   */
   private Mono<Void> awaitUnfinished() {
     if (unfinishedOperations.get() == 0) {
       return Mono.empty();
@@ -127,7 +143,10 @@ final class TrackedConnection implements LockedWork.OpenConnection {
     drained.complete(null);
   }
 
-  /** Completes when the statements sent so far have ended, or nothing more can be learned. */
+  /**
+   * Sends the validation query, and completes when the statements sent so far have ended. Also
+   * completes, without an error, if the query fails or times out.
+   */
   private Mono<Void> awaitStatements() {
     return Mono.fromFuture(this::queued, true)
         .then(Mono.defer(() -> Mono.from(target.validate(ValidationDepth.REMOTE))))
@@ -181,7 +200,11 @@ final class TrackedConnection implements LockedWork.OpenConnection {
     return result == object ? proxy : type.isInterface() ? proxyIfExecutable(result) : result;
   }
 
-  /** A driver may send a statement only when its {@link Result} is consumed. */
+  /**
+   * Proxies the objects that can send a statement, so that their operations are tracked. This
+   * includes a {@link Result}, because some drivers do not send the statement until its result is
+   * consumed.
+   */
   private Object proxyIfExecutable(Object value) {
     return value instanceof Statement || value instanceof Batch || value instanceof Result
         ? proxy(value)

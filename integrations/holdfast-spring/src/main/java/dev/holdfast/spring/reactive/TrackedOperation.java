@@ -12,10 +12,11 @@ import reactor.util.context.Context;
 /**
  * One subscription to a publisher of an R2DBC driver, such as that of a statement.
  *
- * <p>The driver never sees a cancellation while it is being subscribed to. It would send the
- * statement all the same, perhaps after the lock's release, and MariaDB's driver would never read
- * the reply. So an operation that is already cancelled does not start, and a later cancellation
- * waits until the driver has queued the statement. Thread-safe.
+ * <p>This class keeps a cancellation from reaching the driver during the driver's {@code subscribe}
+ * call. A driver that is cancelled then still sends the statement, perhaps after the lock's
+ * release, and MariaDB's driver never reads the reply. So an operation that is already cancelled is
+ * not started, and a later cancellation is held back until the driver has queued the statement.
+ * Thread-safe.
  */
 final class TrackedOperation extends Operators.DeferredSubscription
     implements CoreSubscriber<Object> {
@@ -29,13 +30,13 @@ final class TrackedOperation extends Operators.DeferredSubscription
   /** Set by the thread that cancels. */
   private volatile boolean cancelled;
 
-  /** Used only in the driver's signals, which are serial. */
+  /** Not volatile: only onSubscribe and onNext use it, and the driver calls them serially. */
   private Subscription driver = Operators.emptySubscription();
 
   /**
    * Creates the subscription.
    *
-   * @param onAbandoned runs if it is cancelled before its end
+   * @param onAbandoned runs if the operation is cancelled before it has ended
    */
   TrackedOperation(
       Publisher<?> operation, CoreSubscriber<? super Object> subscriber, Runnable onAbandoned) {
@@ -44,7 +45,7 @@ final class TrackedOperation extends Operators.DeferredSubscription
     this.onAbandoned = onAbandoned;
   }
 
-  /** Completes when the driver has queued the operation, or will never get it. */
+  /** Completes when the driver has queued the operation, or the operation was not started. */
   CompletableFuture<?> queued() {
     return queued;
   }
@@ -92,7 +93,8 @@ final class TrackedOperation extends Operators.DeferredSubscription
     }
     subscriber.onNext(value);
     if (cancelled) {
-      // Rows that have already arrived are emitted before the driver's subscribe method returns.
+      // Cancel the driver directly. It emits rows that have already arrived from inside its
+      // subscribe call, and cancel() holds the cancellation back until that call returns.
       driver.cancel();
     }
   }
