@@ -43,6 +43,7 @@ final class TrackedConnection implements LockedWork.OpenConnection {
   private final Connection target;
   private final LockedWork work;
   private final Duration timeout;
+
   /** Completes when the connection is closed or rolled back, and no longer delays a release. */
   private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 

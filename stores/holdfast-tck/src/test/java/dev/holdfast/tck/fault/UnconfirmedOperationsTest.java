@@ -64,7 +64,7 @@ class UnconfirmedOperationsTest {
     assertThat(time.runUntil(both::isDone, LONG)).isTrue();
     assertThatThrownBy(both::join)
         .hasCauseInstanceOf(StoreUnavailableException.class)
-        .hasMessageContaining("release of 'a'");
+        .hasMessageContaining("rollback of 'a'");
   }
 
   @Test
