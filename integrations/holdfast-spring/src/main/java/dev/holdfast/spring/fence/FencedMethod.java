@@ -136,7 +136,7 @@ public final class FencedMethod {
       // there is no commit to check.
       return body.run();
     }
-    return run(newFence(lease, store, exclusive, waitFor, FencedCall.current()), body);
+    return run(newCall(lease, store, exclusive, waitFor, FencedCall.current()), body);
   }
 
   private @Nullable Object runJoined(
@@ -149,7 +149,7 @@ public final class FencedMethod {
     }
     JoinedTransaction transaction =
         JoinedTransaction.requireJoinable(fencing.setup(methodName), methodName);
-    FencedCall call = newFence(lease, store, exclusive, waitFor, outer);
+    FencedCall call = newCall(lease, store, exclusive, waitFor, outer);
     try {
       return run(
           call,
@@ -179,7 +179,7 @@ public final class FencedMethod {
     return result;
   }
 
-  private FencedCall newFence(
+  private FencedCall newCall(
       Lease lease, String store, boolean exclusive, Duration waitFor, @Nullable FencedCall outer) {
     Fencing.Setup setup = fencing.setup(methodName);
     // Wait at least briefly for a commit in progress, even if the method does not wait for the

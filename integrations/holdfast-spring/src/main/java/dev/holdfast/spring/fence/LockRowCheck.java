@@ -147,7 +147,7 @@ final class LockRowCheck implements CommitCheck {
       throws SQLException {
     Replicas.await(
         call,
-        () -> showsEveryKnownGrant(call, dialect, connection),
+        () -> showsAllGrants(call, dialect, connection),
         pauseMillis -> {},
         "the read replica has not caught up with the primary, so it could return data that is older"
             + " than the lock. If this is not a replica of the lock's database, create the guard"
@@ -155,7 +155,7 @@ final class LockRowCheck implements CommitCheck {
     return inspect(call, dialect, connection);
   }
 
-  private static boolean showsEveryKnownGrant(
+  private static boolean showsAllGrants(
       FencedCall call, SqlDialect dialect, Connection connection) throws SQLException {
     for (LockRow row : call.lockRows()) {
       if (!dialect.findTables(connection, List.of(row.table())).exists(row.table())

@@ -54,9 +54,9 @@ final class Replicas {
     // Avoid a second connection to the primary, which could deadlock the pool. With several
     // primaries, the token may have gone to the wrong one. An exclusive holder notices that when
     // its token does not reach the replica; a read-lock holder cannot, so it always records again.
-    boolean connectedToPrimary =
+    boolean hasPrimaryConnection =
         fencedOnPrimary && call.connections.stream().anyMatch(it -> it.checks.isWritable());
-    return !connectedToPrimary || (!call.exclusive && hasSeveralPrimaries(call));
+    return !hasPrimaryConnection || (!call.exclusive && hasSeveralPrimaries(call));
   }
 
   private static boolean hasSeveralPrimaries(FencedCall call) {
@@ -64,7 +64,7 @@ final class Replicas {
     return sources.size() > 1 || sources.stream().anyMatch(DataSourceProxy::isRoutingDataSource);
   }
 
-  private static List<DataSource> primariesOfManagers(FencedCall call, FirstUse use) {
+  private static List<DataSource> candidatePrimaries(FencedCall call, FirstUse use) {
     List<DataSource> primaries = new ArrayList<>();
     for (DataSource source : call.setup.sources()) {
       DataSource primary = defaultTarget(source);
@@ -104,7 +104,7 @@ final class Replicas {
       return;
     }
     if (!use.isRouted() || call.recordedRow == null) {
-      for (DataSource primary : primariesOfManagers(call, use)) {
+      for (DataSource primary : candidatePrimaries(call, use)) {
         recordIfNeeded(table, call, primary);
       }
     }
@@ -128,9 +128,9 @@ final class Replicas {
               && call.exclusive
               && hasSeveralPrimaries(call)) {
             // The call may have recorded its token on a primary that does not feed this replica.
-            DataSource lazy = use.routedBy();
+            DataSource router = use.routedBy();
             for (DataSource primary :
-                lazy == null ? primariesOfManagers(call, use) : List.of(lazy)) {
+                router == null ? candidatePrimaries(call, use) : List.of(router)) {
               recordTokensOnPrimary(table, call, primary);
             }
           }

@@ -138,13 +138,13 @@ final class CollectionMerge {
     if (entry.getStatus() == Status.DELETED) {
       return true;
     }
-    int owner = List.of(entry.getPersister().getPropertyNames()).indexOf(mappedBy());
-    return owner >= 0
+    int ownerIndex = List.of(entry.getPersister().getPropertyNames()).indexOf(mappedBy());
+    return ownerIndex >= 0
         && entry.getLoadedState() != null
         && !values.same(
-            entry.getPersister().getPropertyTypes()[owner],
-            entry.getLoadedState()[owner],
-            entry.getPersister().getValue(entity, owner));
+            entry.getPersister().getPropertyTypes()[ownerIndex],
+            entry.getLoadedState()[ownerIndex],
+            entry.getPersister().getValue(entity, ownerIndex));
   }
 
   private String mappedBy() {
