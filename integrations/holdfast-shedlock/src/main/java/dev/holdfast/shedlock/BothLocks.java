@@ -16,9 +16,11 @@ import org.jspecify.annotations.Nullable;
  * the old provider that Holdfast replaces (see {@link HoldfastLockProvider#alsoLocking}). Used by
  * one thread at a time.
  *
- * <p>Holdfast's lock is acquired first, because its {@code lockAtLeastFor} can be undone if the old
- * lock is busy. Unlike an {@code AbstractSimpleLock}, this one can be unlocked after a refused
- * extension, because one of its two locks may still be held.
+ * <p>Holdfast's lock is acquired first. If the old lock then turns out to be busy, Holdfast's lock
+ * can be released at once, despite its {@code lockAtLeastFor}; the old lock could not be.
+ *
+ * <p>This class does not extend {@code AbstractSimpleLock}, which forbids {@code unlock} after a
+ * refused extension. Here, one of the two locks may still be held then, and must be unlocked.
  */
 final class BothLocks implements SimpleLock {
 
@@ -85,7 +87,7 @@ final class BothLocks implements SimpleLock {
         boolean unused = lease.holdAtLeast(Duration.ZERO);
       }
     } catch (UnsupportedOperationException holdAtLeastUnsupported) {
-      // Such a lease has no minimum hold time in the store.
+      // This lease does not support a minimum hold time, so there is none to remove.
     } catch (HoldfastException failure) {
       LOGGER.log(
           Level.WARNING,
@@ -136,7 +138,8 @@ final class BothLocks implements SimpleLock {
 
   /** Logs a failure instead of throwing, which would mask the job's own exception. */
   private static void unlockOld(SimpleLock lock, String name) {
-    // Connection pools and Redis clients can fail calls from an interrupted thread.
+    // Clear the interrupt flag during the unlock, because connection pools and Redis clients can
+    // fail calls from an interrupted thread.
     boolean interrupted = Thread.interrupted();
     try {
       lock.unlock();

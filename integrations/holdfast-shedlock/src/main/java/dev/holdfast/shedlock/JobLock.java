@@ -67,7 +67,8 @@ final class JobLock extends AbstractSimpleLock {
     } catch (UnsupportedOperationException holdAtLeastUnsupported) {
       return begin(newConfiguration, lease, false);
     } catch (HoldfastException failure) {
-      // The lease is still valid, and an exception would stop KeepAliveLockProvider's extensions.
+      // The lease is still valid, so only log the failure, and let doUnlock enforce the minimum
+      // hold time. Throwing would make KeepAliveLockProvider stop extending the lock.
       LOGGER.log(Level.WARNING, "The new lockAtLeastFor is not stored: {0}", failure.getMessage());
       return begin(newConfiguration, lease, false);
     }

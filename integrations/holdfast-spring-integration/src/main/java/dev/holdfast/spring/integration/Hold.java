@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Hold {
 
-  /** How far unlock postpones the expiry, so that it cannot occur during the release. */
+  /**
+   * How far {@link #unlock} postpones the expiry, so that the lock cannot expire during its
+   * release.
+   */
   private static final Duration RELEASE_GRACE = Duration.ofMinutes(1);
 
   private final Lease lease;
@@ -42,13 +45,13 @@ final class Hold {
   Hold(Lease lease, Duration ttl, @Nullable Hold previous) {
     this.lease = lease;
     this.previous = previous;
-    // If the lease has already ended, unlock() reports that.
+    // Ignore the result: if the lease has already ended, unlock() will report that.
     boolean unused = expireAfter(ttl);
   }
 
   /**
-   * Whether the lease has definitely ended. After the machine was suspended, this may be false
-   * until the store responds.
+   * Whether the lease has definitely ended. If the lease expired while the machine was suspended,
+   * this may still return false until the store responds.
    */
   boolean hasEnded() {
     return lease.lossReason().isPresent() || (hasTtl && !lease.isHeld());
@@ -112,9 +115,9 @@ final class Hold {
   }
 
   /**
-   * Records that the owner is about to receive an exception for the lost lock. Has no effect while
-   * the lease is only in doubt (the store has not confirmed it), because a later loss must still be
-   * reported.
+   * Records that the owner is about to receive an exception for the lost lock. If the lease is only
+   * in doubt (the store has not confirmed it recently) and not yet lost, nothing is recorded, so
+   * that a later loss is still reported.
    */
   void observeLoss() {
     lossObserved = lease.lossReason().isPresent();
@@ -152,12 +155,13 @@ final class Hold {
     holdCount--;
     if (holdCount > 0 && !superseded) {
       if (holdCount == resumeTtlAtCount && ttl.equals(Expiry.NEVER)) {
-        // A lease that has ended is reported by the last unlock.
+        // Ignore the result: if the lease has ended, the last unlock will report that.
         boolean unused = expireAfter(suspendedTtl);
       }
       return;
     }
-    // Postpone the expiry first, because close() would not report that the TTL had already elapsed.
+    // close() does not report that the TTL has already elapsed. Detect that first by trying to
+    // postpone the expiry, which fails if the lease has ended.
     boolean expired = hasTtl && !lease.closeAfter(RELEASE_GRACE);
     closeLease();
     if (loss != null) {

@@ -151,8 +151,9 @@ public final class HoldfastLockRegistry implements ExpirableLockRegistry, Renewa
    * Discards the registry's bookkeeping for locks that were lost or have expired, and that their
    * threads have not unlocked. The registry keeps no other state for locks that are not held.
    *
-   * <p>With an {@linkplain #alsoLocking old registry}, only forwards the call to it, because those
-   * threads must still be able to unlock the old lock.
+   * <p>With an {@linkplain #alsoLocking old registry}, this method discards nothing and only
+   * forwards the call to that registry. A thread that has lost Holdfast's lock still needs the
+   * bookkeeping to unlock the old lock.
    *
    * @param age the minimum time since their acquisition, in milliseconds
    */

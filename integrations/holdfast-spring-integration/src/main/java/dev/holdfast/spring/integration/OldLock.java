@@ -18,9 +18,10 @@ import org.springframework.integration.support.locks.RenewableLockRegistry;
  * {@link HoldfastLockRegistry#alsoLocking}). Every lock and unlock of Holdfast's lock is mirrored
  * on it, by the same thread. Immutable.
  *
- * <p>It is locked second, because it could expire during a wait for Holdfast's lock, whereas
- * Holdfast's lease is renewed while the old lock is awaited. A TTL of {@link Expiry#NEVER} stands
- * for the old registry's default.
+ * <p>The old lock is acquired after Holdfast's lock. In the opposite order, the old lock could
+ * expire while the thread waits for Holdfast's lock. Holdfast's lease does not expire during a
+ * wait, because the client renews it. A TTL of {@link Expiry#NEVER} stands for the old registry's
+ * default.
  */
 @SuppressWarnings("rawtypes")
 final class OldLock {
@@ -28,7 +29,8 @@ final class OldLock {
   /**
    * How long one attempt waits for the old lock before it releases Holdfast's lease and starts
    * again. In Spring's registries, a hung holder blocks the other threads of its process even after
-   * the TTL. If such a thread kept the lease while waiting, it would block all other processes too.
+   * its TTL has elapsed. If one of those blocked threads kept Holdfast's lease while it waited, it
+   * would block all other processes too.
    */
   private static final Duration WAIT_PER_ATTEMPT_MAX = Duration.ofSeconds(1);
 
@@ -89,7 +91,8 @@ final class OldLock {
     try {
       lease.close();
     } catch (LockLostException | ReleaseUnknownException ignored) {
-      // No work has run under the lease, and the client retries an unconfirmed release.
+      // Both are safe to ignore: no work has run under the lease, so a loss is harmless, and the
+      // client retries an unconfirmed release.
     }
   }
 
@@ -111,7 +114,10 @@ final class OldLock {
     return HoldfastLockRegistry.TIMED_LOCK_API_PRESENT && !ttl.equals(Expiry.NEVER);
   }
 
-  /** {@code JdbcLockRegistry} reports an interrupt as a {@link CannotAcquireLockException}. */
+  /**
+   * Throws the {@link InterruptedException} that caused the failure, if there is one. {@code
+   * JdbcLockRegistry} wraps it in a {@link CannotAcquireLockException}.
+   */
   private static void throwIfCausedByInterrupt(RuntimeException failure)
       throws InterruptedException {
     Throwable cause = failure;
@@ -152,7 +158,8 @@ final class OldLock {
   }
 
   void unlock() {
-    // Connection pools and Redis clients can fail calls from an interrupted thread.
+    // Clear the interrupt flag during the unlock, because connection pools and Redis clients can
+    // fail calls from an interrupted thread.
     var unused =
         Uninterruptibles.call(
             () -> {

@@ -128,8 +128,8 @@ class RegistryLock implements Lock {
   }
 
   /**
-   * Retries after an interrupt, which loses the request's position in the queue. The interrupt flag
-   * is restored on return.
+   * Acquires the lock, and retries after each interrupt. A retry starts again at the end of the
+   * lock's queue. The interrupt flag is restored on return.
    */
   private Optional<Lease> acquireUninterruptibly(Duration wait, Duration ttl) {
     return Uninterruptibles.call(() -> acquire(wait, ttl));

@@ -11,11 +11,13 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Provides fenced connections (proxies that check the fencing token before each commit) when the
- * application uses a data source directly instead of through its fencing proxy. This holder is
- * bound to the thread between the transactions of a {@code @Locked(fenced = true)} call, so that
- * {@code JdbcTemplate} and other users of {@link DataSourceUtils} obtain their connection from it.
- * Confined to that thread.
+ * A connection holder that supplies {@linkplain FencedConnection fenced connections}, which check
+ * the fencing token before each commit. It is needed when the application uses a data source
+ * directly instead of through its {@linkplain DataSourceProxy proxy}.
+ *
+ * <p>During a {@code @Locked(fenced = true)} call, this holder is bound to the thread whenever no
+ * transaction is open, so that {@code JdbcTemplate} and other users of {@link DataSourceUtils}
+ * obtain their connection from it. Confined to that thread.
  */
 final class BoundConnection extends ConnectionHolder {
 
@@ -62,7 +64,8 @@ final class BoundConnection extends ConnectionHolder {
     if (TransactionSynchronizationManager.getResource(source) == this) {
       TransactionSynchronizationManager.unbindResource(source);
     }
-    // A connection that is still in use is closed when the application releases it.
+    // Close the connection only if it is not in use. Otherwise the handle closes it later, when the
+    // application releases it.
     if (!isOpen()) {
       handle.close();
     }

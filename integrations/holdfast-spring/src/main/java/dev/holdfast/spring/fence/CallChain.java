@@ -10,9 +10,9 @@ import java.util.RandomAccess;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An unmodifiable list of fenced calls, oldest first. It shares its storage with the chain that it
- * extends, so that appending and searching take constant time even if thousands of calls join one
- * transaction. Confined to the calls' thread.
+ * An unmodifiable list of {@linkplain FencedCall fenced calls}, oldest first. It shares its storage
+ * with the chain that it extends, so that appending and searching take constant time even if
+ * thousands of calls join one transaction. Confined to the calls' thread.
  */
 final class CallChain extends AbstractList<FencedCall> implements RandomAccess {
 
@@ -49,7 +49,7 @@ final class CallChain extends AbstractList<FencedCall> implements RandomAccess {
   CallChain append(FencedCall call) {
     CallChain prefix = this;
     if (calls.size() > size) {
-      // Another call has already extended the shared storage.
+      // Another chain has already appended to the shared list, so copy this chain's calls first.
       prefix = new CallChain();
       for (FencedCall earlier : this) {
         prefix = new CallChain(prefix, earlier);
@@ -64,7 +64,10 @@ final class CallChain extends AbstractList<FencedCall> implements RandomAccess {
     return index < size && calls.get(index) == call;
   }
 
-  /** The first call that fences this lease; if {@code exclusive}, the first exclusive one. */
+  /**
+   * Returns the first call that runs under this lease, or null. If {@code exclusive} is set, calls
+   * that hold only a read lock are skipped.
+   */
   @Nullable FencedCall find(Lease lease, boolean exclusive) {
     Integer index = (exclusive ? firstExclusive : first).get(lease);
     return index != null && index < size ? calls.get(index) : null;

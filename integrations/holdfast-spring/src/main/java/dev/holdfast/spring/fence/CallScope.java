@@ -57,9 +57,9 @@ final class CallScope implements AutoCloseable {
     for (FencedManager manager : call.setup.managers()) {
       if (manager.proxyBypassable
           && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
-        // Suspend the caller's transaction now, so that a fenced connection can be bound to the
-        // thread below. If Spring's transaction advice suspended it later, there would be no hook
-        // for that.
+        // Suspend the caller's transaction now, so that the loop below can bind a fenced connection
+        // to the thread in its place. Spring's transaction advice would suspend it later, and
+        // offers no hook for binding a connection at that point.
         TransactionStatus nonTransactionalScope =
             manager.transactionManager.getTransaction(NO_TRANSACTION);
         cleanupSteps.push(() -> manager.transactionManager.commit(nonTransactionalScope));
@@ -107,7 +107,9 @@ final class CallScope implements AutoCloseable {
     runCleanupSteps();
   }
 
-  /** Runs every step even if one fails, because the thread returns to a pool. */
+  /**
+   * Runs every step even if one fails, so that no state of this call remains on a pooled thread.
+   */
   private void runCleanupSteps() {
     if (!cleanupSteps.isEmpty()) {
       try {

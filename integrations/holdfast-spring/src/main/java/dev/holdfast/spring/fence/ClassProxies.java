@@ -32,8 +32,8 @@ public final class ClassProxies {
   }
 
   /**
-   * Returns the class loader for the bean's proxy. With Spring Boot Devtools, the application's
-   * classes are in a child of Holdfast's loader.
+   * Returns the class loader for the bean's proxy. Prefers the bean's own loader, because
+   * Holdfast's loader cannot see the application's classes under Spring Boot Devtools.
    */
   public static ClassLoader loaderFor(Object bean) {
     ClassLoader loader = bean.getClass().getClassLoader();

@@ -19,20 +19,27 @@ interface CommitCheck {
   enum Access {
     /** Read and write. */
     WRITABLE,
-    /** Read only: the server accepts no writes, and has caught up with its primary. */
+    /** The call may only read. The server accepts no writes, and has caught up with its primary. */
     REPLICA,
-    /** Read only: the server has caught up. It accepts writes, but may still be a replica. */
+    /**
+     * The call may only read. The server has caught up with the primary. It accepts writes, but may
+     * be a replica nonetheless.
+     */
     READ_ONLY,
-    /** Read only: no fenced call can write to this database, so it needs no fencing. */
+    /**
+     * The call may only read. No fenced call can write to this database, so reads from it need no
+     * fencing.
+     */
     UNGUARDED
   }
 
   /**
    * How a call is fenced on a connection.
    *
-   * @param lockRows the SQL store's rows for the call's locks, if they are in this database
-   * @param usesGuardTable whether commits also check the guard table, which stores each lock's
-   *     highest token
+   * @param lockRows the {@linkplain LockRow rows in which the SQL store keeps the call's locks}, if
+   *     they are in this database
+   * @param usesGuardTable whether commits also check the {@linkplain GuardTable guard table}, which
+   *     stores each lock's highest token
    */
   record Plan(Access access, List<LockRow> lockRows, boolean usesGuardTable) {
 
@@ -63,8 +70,8 @@ interface CommitCheck {
   }
 
   /**
-   * The tokens that earlier calls in the same transaction have already recorded. Recording them
-   * again would make a loop over many locks quadratic.
+   * The tokens that earlier calls in the same transaction have already recorded. They are not
+   * recorded again, because a loop over many locks would then take quadratic time.
    *
    * @param callCount the number of calls that {@code plan} covers, from the start of the call chain
    */
@@ -81,8 +88,8 @@ interface CommitCheck {
   void beforeRouting(FencedCall call, DataSource source) throws SQLException;
 
   /**
-   * Records the tokens, so that earlier holders can no longer commit. The connection has no open
-   * transaction before or after this call.
+   * Records the call's tokens in the database, so that earlier lock holders can no longer commit.
+   * The connection has no open transaction before or after this call.
    */
   Plan recordTokens(FencedCall call, FirstUse use) throws SQLException;
 
@@ -97,9 +104,9 @@ interface CommitCheck {
   /**
    * Verifies the tokens, and blocks later holders until the transaction ends.
    *
-   * @param skipRowUpdate selects the calls whose guard rows must be locked but not updated, because
-   *     this transaction may be read-only, or the update would make another transaction of the call
-   *     fail
+   * @param skipRowUpdate selects the calls whose rows in the guard table must be locked but not
+   *     updated. That applies if this transaction may be read-only, or if an update would cause a
+   *     serialization failure in another open transaction under the same lock
    */
   void beforeCommit(
       FencedCall call, Connection connection, Plan plan, Predicate<FencedCall> skipRowUpdate)

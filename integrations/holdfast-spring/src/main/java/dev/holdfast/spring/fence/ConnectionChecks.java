@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records and checks fencing tokens on one connection, and remembers which call's tokens it has
- * recorded. {@link ConnectionFence} decides when these steps run. Like the connection, it is used
- * by one thread at a time.
+ * recorded. To record a token is to store it in the lock's <em>guard row</em>, its row in the
+ * {@link GuardTable}, so that earlier lock holders can no longer commit. {@link ConnectionFence}
+ * decides when these steps run. Like the connection, it is used by one thread at a time.
  */
 final class ConnectionChecks {
 
@@ -46,8 +47,8 @@ final class ConnectionChecks {
   private boolean schemaSwitched;
 
   /**
-   * The call that has joined the open transaction and recorded its tokens in it. Their guard rows
-   * stay locked until that transaction ends.
+   * The call that has joined the open transaction and recorded its tokens in it, if any. The guard
+   * rows of those tokens stay locked until the transaction ends.
    */
   private @Nullable FencedCall uncommittedCall;
 
@@ -63,7 +64,9 @@ final class ConnectionChecks {
 
   /** Must be called before the underlying connection's read-only flag changes. */
   void setReadOnly(boolean flag) throws SQLException {
-    // Query the flag only in a fenced call, because some drivers need a round trip for it.
+    // If the connection is already read-only, the pool has set the flag, so readOnly stays false.
+    // Some drivers need a round trip for isReadOnly(). Outside a fenced call, skip that query and
+    // assume that the application is the one that sets the flag.
     readOnly = flag && (readOnly || FencedCall.current() == null || !connection.isReadOnly());
     if (!flag && routedBy != null) {
       routedBy = null;
@@ -88,7 +91,7 @@ final class ConnectionChecks {
     return recordedCall != call || (isUnguarded() && isWrite);
   }
 
-  /** Commits the tokens. The connection must have no open transaction. */
+  /** Records the tokens and commits them. The connection must have no open transaction. */
   void recordTokens(FencedCall call, boolean isWrite) throws SQLException {
     if (!tryRelyOnSuspendedTransaction(call, isWrite)) {
       FirstUse use = new FirstUse(connection, source, readOnly, routedBy, isWrite);
@@ -125,10 +128,12 @@ final class ConnectionChecks {
   }
 
   /**
-   * Returns true if the tokens must not be recorded, because a suspended transaction of this thread
-   * has locked one of the call's guard rows and recording would wait for it. That row lock already
-   * keeps earlier holders from committing, which is enough for a read. A write is refused, because
-   * the database could abort the suspended transaction and leave this one running.
+   * Returns true if a suspended transaction of this thread has locked one of the call's guard rows.
+   * The tokens must not be recorded then, because recording would wait for that row lock.
+   *
+   * <p>A read may proceed without them, because the row lock already keeps earlier holders from
+   * committing. A write is rejected, because the database could abort the suspended transaction,
+   * and so release the row lock, while this transaction continues.
    */
   private boolean tryRelyOnSuspendedTransaction(FencedCall call, boolean isWrite) {
     boolean locked =
@@ -156,11 +161,11 @@ final class ConnectionChecks {
   }
 
   /**
-   * Checks the tokens if the transaction may have written. Returns whether a commit could change
-   * data.
+   * Checks the tokens if the transaction may have written. Returns whether committing this
+   * transaction could change data.
    *
-   * @param hasOtherSnapshot tests whether another transaction under the given call's lock has a
-   *     snapshot
+   * @param hasOtherSnapshot tests whether another open transaction under the given call's lock
+   *     reads from a snapshot, that is, runs above READ COMMITTED
    */
   boolean checkTokensIfWritten(
       FencedCall call, SqlKind kind, Predicate<FencedCall> hasOtherSnapshot) throws SQLException {
@@ -172,8 +177,9 @@ final class ConnectionChecks {
     if (!(kind.writes() && writeIntended) && !dialect.mayHaveWritten(connection)) {
       return false;
     }
-    // Only PostgreSQL can confirm a write. Elsewhere, a function in a query is most likely a
-    // built-in one.
+    // Decide whether a query that calls a function counts as a write. On PostgreSQL it does,
+    // because mayHaveWritten has just confirmed a write. Other databases cannot confirm one, so
+    // assume that the function is a built-in that writes nothing.
     boolean wrote = kind.writes() || dialect == SqlDialect.POSTGRESQL;
     if (!wrote && isUnguarded() && !reliesOnSuspendedTransaction) {
       return !readOnly;
@@ -181,7 +187,7 @@ final class ConnectionChecks {
     CommitCheck check = call.setup.commitCheck();
     try {
       if (schemaSwitched && !call.lockRows().isEmpty()) {
-        // The schema determines which of the tables are visible.
+        // The new schema may have a different guard table or lock table, so make a new plan.
         plan = check.recordTokensInTransaction(call, connection, Recorded.NOTHING);
         schemaSwitched = false;
       }
@@ -198,15 +204,17 @@ final class ConnectionChecks {
 
   void limitIdleTime(FencedCall call) throws SQLException {
     if (idleTimeoutReset == null) {
-      // A transaction on a replica blocks no other holder.
+      // Lock rows enable a default idle timeout. Pass none on a replica, where an idle transaction
+      // cannot block another lock holder.
       List<LockRow> rows = isReplica() ? List.of() : plan.lockRows();
       idleTimeoutReset = FencedCall.callUnfenced(() -> call.setup.limitIdleTime(connection, rows));
     }
   }
 
   void afterCommitInSql() {
-    // On PostgreSQL, the commit has reset the idle timeout. Other databases keep it, because the
-    // transaction may still be open and hold the row locks from the token check.
+    // On PostgreSQL (NO_RESET), the commit has cleared the idle timeout, so let the next statement
+    // set it again. On other databases, leave the timeout in place: the statement may not have
+    // committed, and the transaction would then still hold the row locks from the token check.
     if (idleTimeoutReset == SqlDialect.NO_RESET) {
       idleTimeoutReset = null;
     }
@@ -217,7 +225,10 @@ final class ConnectionChecks {
     schemaSwitched = true;
   }
 
-  /** The rollback may have undone the uncommitted tokens and released their row locks. */
+  /**
+   * Makes the next statement record the tokens again if they are uncommitted, because the rollback
+   * may have undone them and released their row locks.
+   */
   void rolledBackToSavepoint() {
     if (uncommittedCall != null) {
       recordedCall = null;

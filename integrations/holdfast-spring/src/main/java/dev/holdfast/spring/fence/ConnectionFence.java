@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the transactions of one connection. During a {@link FencedCall}, it records the fencing
- * tokens in the database's guard table before the first statement, so that earlier lock holders can
- * no longer commit. It then runs the {@link CommitCheck} before every commit. Like the connection,
- * it is used by one thread at a time.
+ * tokens in the database's {@linkplain GuardTable guard table} before the first statement, so that
+ * earlier lock holders can no longer commit. It then runs the {@link CommitCheck} before every
+ * commit. Like the connection, it is used by one thread at a time.
  */
 final class ConnectionFence {
 
@@ -67,8 +67,9 @@ final class ConnectionFence {
   }
 
   /**
-   * Classifies a statement. Outside fenced calls, the SQL is parsed only in a transaction that
-   * Spring does not manage; elsewhere the kind is irrelevant.
+   * Classifies a statement. The SQL is parsed only during a fenced call, or in a transaction that
+   * Spring does not manage, which a later fenced call may find still open. In all other cases the
+   * kind is irrelevant, and this returns {@code WRITE}.
    */
   SqlKind kindOf(String sql) throws SQLException {
     boolean kindIsIrrelevant =
@@ -133,7 +134,8 @@ final class ConnectionFence {
 
   private void recordTokens(FencedCall call, boolean isWrite) throws SQLException {
     if (connection.getAutoCommit()) {
-      // An unproxied JPA provider ends its transactions without notifying this class.
+      // Auto-commit is on, so no transaction is open. Reset the tracked state, which may be stale:
+      // a JPA provider that bypasses the proxy ends its transactions without notifying this class.
       databaseTransactionEnded();
     }
     if (isCallersTransaction(call) && !isWrite) {
@@ -151,8 +153,8 @@ final class ConnectionFence {
     if (owningCall == call && hasRunStatements()) {
       checks.recordTokensInTransaction(call, isWrite, call == joinedCall);
     } else {
-      // Any open transaction has only read. Recording the tokens ends it, which discards a
-      // snapshot taken before the lock was acquired.
+      // If a transaction is open, it has written nothing, so recording the tokens may safely end
+      // it. That also discards any snapshot that it took before the lock was acquired.
       databaseTransactionEnded();
       checks.recordTokens(call, isWrite);
     }
@@ -195,8 +197,8 @@ final class ConnectionFence {
   }
 
   /**
-   * Verifies before the commit. A failure rejects the whole call, because the application could
-   * otherwise catch it and continue, unaware of the rollback.
+   * Runs {@link #verify}, and rejects the whole call if an SQL error occurs. Otherwise the
+   * application could catch the error and continue, unaware that its transaction was rolled back.
    */
   private void verifyOrRejectCall(FencedCall call, boolean committing) {
     try {
@@ -206,12 +208,16 @@ final class ConnectionFence {
     }
   }
 
-  /** Rolls the transaction back if it must not commit, so that no later cleanup can commit it. */
+  /**
+   * Checks the call's leases and tokens. If a check fails, rolls the transaction back, so that no
+   * later cleanup can commit it.
+   */
   private void verify(FencedCall call, boolean committing) throws SQLException {
     try {
       call.requireLeases();
       if (call == joinedCall && hasRunStatements()) {
-        // If no statement has run since the call joined, its tokens are not recorded yet.
+        // Record the tokens now if necessary. A call that has joined a transaction records them at
+        // its first statement, and it may have run none.
         ensureFenced(SqlKind.NONE);
       }
       boolean wrote =
@@ -274,7 +280,8 @@ final class ConnectionFence {
   }
 
   /**
-   * Commits, and rejects the fenced call if that fails, because Spring would ignore the exception.
+   * Commits. If that fails, rejects the fenced call, because Spring would swallow a plain exception
+   * and the call would appear to succeed.
    */
   private void commitOrRejectCall(FencedCall call) {
     try {
@@ -301,8 +308,9 @@ final class ConnectionFence {
   }
 
   /**
-   * Called when the application's transaction ends. {@link #databaseTransactionEnded} alone also
-   * runs when the database transaction is restarted to record tokens.
+   * Called when the application's transaction ends. Also forgets the joined call. {@link
+   * #databaseTransactionEnded} does not, because it also runs when this class restarts the database
+   * transaction to record tokens.
    */
   private void applicationTransactionEnded() {
     databaseTransactionEnded();
@@ -335,9 +343,10 @@ final class ConnectionFence {
     } else if (!returnedNormally) {
       rollBackQuietly();
     } else if (inCallback || !transactionKind.writes()) {
-      // Without a definite write, the transaction contains only queries that call functions, run
-      // outside a Spring transaction on a pool with auto-commit off. Commit them as auto-commit
-      // would.
+      // Commit in two cases. A completion callback's writes would be committed by Spring anyway.
+      // And a transaction without a definite write contains only queries that call functions. Those
+      // ran outside a Spring transaction on a pool with auto-commit off, so commit them as
+      // auto-commit would have.
       commitOrRejectCall(call);
     } else {
       rollBackQuietly();
@@ -355,7 +364,8 @@ final class ConnectionFence {
                 + " back. Use a transaction if the pool has auto-commit off",
             owningCall.lease.name());
       }
-      // Some pools would leave the transaction to the connection's next user.
+      // Roll back, because some pools would pass the open transaction on to the connection's next
+      // user.
       rollBackQuietly();
     }
     applicationTransactionEnded();

@@ -89,7 +89,8 @@ final class DataSourceProxy implements MethodInterceptor {
       }
       case "isWrapperFor" -> {
         if (arguments[0] == FencedDataSource.class) {
-          // A routing data source would report only on its current target.
+          // Do not ask a routing data source: it would answer only for its current target, and its
+          // other targets may have no proxy.
           return replacesBean
               || (!isRoutingDataSource(target) && target.isWrapperFor(FencedDataSource.class));
         }
@@ -99,7 +100,8 @@ final class DataSourceProxy implements MethodInterceptor {
       }
       default -> {}
     }
-    // Methods such as Hikari's evictConnection recognize only their own connections.
+    // Unwrap a fenced connection that is passed as an argument, because methods such as Hikari's
+    // evictConnection recognize only the pool's own connections.
     FencedConnection fencedArgument =
         arguments.length == 1 ? FencedConnection.of(arguments[0]) : null;
     if (fencedArgument != null) {

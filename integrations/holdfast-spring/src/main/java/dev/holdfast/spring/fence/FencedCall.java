@@ -26,9 +26,9 @@ import org.springframework.transaction.TransactionException;
  * connections and the outcome of its transactions. Confined to its thread.
  *
  * <p>Each commit is checked against a row in the application's database. The lock's <em>guard
- * row</em> stores the highest accepted fencing token, which must not exceed the call's. If the SQL
- * store keeps the lock in the same database, its <em>lock row</em> must still show the call's
- * grant.
+ * row</em>, in the {@link GuardTable}, stores the highest accepted fencing token, which must not
+ * exceed the call's token. If the SQL store keeps the lock in the same database, its <em>lock
+ * row</em> (a {@link LockRow}) must still show that the lock is granted to this call.
  */
 final class FencedCall {
 
@@ -70,7 +70,10 @@ final class FencedCall {
   /** The guard row as this call last saw it in a writable database. */
   GuardTable.@Nullable Row recordedRow;
 
-  /** Whether this call has found its lock rows in a writable database that needs no guard table. */
+  /**
+   * Whether this call has found a writable database that contains all of its lock rows and needs no
+   * guard table. Checking those rows is then enough to fence a commit.
+   */
   boolean lockRowsSuffice;
 
   /** Whether this call has joined its caller's transaction, and has since returned or thrown. */
@@ -105,7 +108,9 @@ final class FencedCall {
     this.exclusive = exclusive;
     this.maxWait = maxWait;
     this.setup = setup;
-    // Also share the connections of a suspended joined transaction, which may use the same lock.
+    // Share the set of connections with the outer call. If there is none, share it with the last
+    // call that joined a transaction that is now suspended, because that call may use the same
+    // lock.
     FencedCall related = outer == null ? JoinedTransaction.lastCallOnThread() : outer;
     this.connections = related == null ? ConcurrentHashMap.newKeySet() : related.connections;
     this.openTransactions = outer == null ? new ArrayDeque<>() : outer.openTransactions;
@@ -169,7 +174,10 @@ final class FencedCall {
     return lockRow;
   }
 
-  /** Recorded before the commit, because a commit that fails may still have taken effect. */
+  /**
+   * Notes that the calls may have committed data. Called before the commit, because a commit that
+   * throws may still have taken effect.
+   */
   void markMayHaveCommitted() {
     callChain.forEach(call -> call.mayHaveCommitted = true);
   }
@@ -189,9 +197,9 @@ final class FencedCall {
   }
 
   /**
-   * Like {@link #requireLeases}, but skips joined calls that have already returned. The commit
-   * checks their leases; doing so before each statement would make a loop over many locks
-   * quadratic.
+   * Like {@link #requireLeases}, but skips joined calls that have already returned. Their leases
+   * are checked only at commit, because checking them before each statement would make a loop over
+   * many locks take quadratic time.
    */
   void requireActiveLeases() {
     throwIfCallChainRejected();
@@ -264,8 +272,8 @@ final class FencedCall {
   }
 
   /**
-   * The outermost call determines the exception type, because its caller may be the one that
-   * retries.
+   * Creates the exception for a lost lock. Its type depends on whether the outermost call may have
+   * committed anything, because that call's caller may use the type to decide whether to retry.
    */
   private RuntimeException lossException(String lockName, Throwable cause) {
     return callChain.get(0).mayHaveCommitted
@@ -273,7 +281,10 @@ final class FencedCall {
         : new FencedRollbackException(methodName, lockName, store, cause);
   }
 
-  /** A normal return counts as success only if the method has not swallowed a rejection. */
+  /**
+   * Called when the method has returned normally. Throws if the call was rejected and the method
+   * swallowed that exception.
+   */
   void checkNormalReturn() {
     throwIfRejected();
     if (!reachedCommit && !mayHaveCommitted) {
@@ -288,18 +299,21 @@ final class FencedCall {
     if (failure instanceof FencedRollbackException inner && mayHaveCommitted) {
       return lossException(inner.lockName(), Objects.requireNonNull(inner.getCause()));
     }
-    // The caller would interpret LockNotAcquiredException to mean that nothing was committed.
+    // This call may already have committed, so replace the exception. The caller would take a
+    // LockNotAcquiredException to mean that nothing was committed.
     if (failure instanceof LockNotAcquiredException busy && mayHaveCommitted) {
       return lossException(busy.lockName(), busy);
     }
     if (isFromDataAccess(failure)) {
-      // Frameworks wrap our exception, or replace it with that of a failed rollback.
+      // If a call was rejected, report that rejection. A data access framework may have wrapped it,
+      // or replaced it with the exception of a failed rollback.
       for (FencedCall call : callChain) {
         if (call.rejection != null) {
           return call.toCallerException(call.rejection);
         }
       }
-      // The database may have ended the session of a paused holder.
+      // If the lease is no longer held, report the failure as a lost lock. Its likely cause is that
+      // the database ended the session while this process was paused.
       if (!mayHaveCommitted && !lease.isHeld()) {
         return lossException(lease.name(), failure);
       }

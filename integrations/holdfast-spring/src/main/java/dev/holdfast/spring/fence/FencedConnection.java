@@ -194,8 +194,8 @@ final class FencedConnection implements InvocationHandler {
       case "setReadOnly" -> fence.checks.setReadOnly(Boolean.TRUE.equals(firstArgument));
       case "setSavepoint" -> fence.registerStatement(SqlKind.READ);
       case "unwrap" -> {
-        // The driver's own interfaces, such as PostgreSQL's COPY, can write without being
-        // intercepted.
+        // The application can write through the unwrapped connection without being intercepted, for
+        // example with PostgreSQL's COPY. Therefore count the unwrap as a possible write.
         fence.registerStatement(SqlKind.FUNCTION_CALL);
         FencedCall call = FencedCall.current();
         if (call != null && target.getAutoCommit()) {

@@ -12,8 +12,8 @@ import org.springframework.core.InfrastructureProxy;
 public interface FencedDataSource extends InfrastructureProxy, RawTargetAccess {
 
   /**
-   * Redeclared here, because Spring AOP would otherwise replace the returned data source with its
-   * proxy.
+   * Returns the wrapped data source. It is redeclared in this {@link RawTargetAccess} interface,
+   * because Spring AOP would otherwise replace the returned data source with its proxy.
    */
   @Override
   Object getWrappedObject();

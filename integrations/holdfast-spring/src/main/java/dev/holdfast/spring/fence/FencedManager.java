@@ -60,8 +60,10 @@ final class FencedManager implements TransactionExecutionListener {
   }
 
   /**
-   * Records the fencing tokens now, if the JPA provider could read before the first transaction
-   * records them. Otherwise an earlier holder could still commit after that read.
+   * Records the fencing tokens in the database before the method starts, if the JPA provider
+   * bypasses the proxy. Such a provider can read outside a transaction without being seen. If the
+   * tokens were recorded only when the first transaction begins, an earlier lock holder could still
+   * commit after that read.
    *
    * @param expectsQueries whether the method may query this database outside a transaction
    */
@@ -107,10 +109,11 @@ final class FencedManager implements TransactionExecutionListener {
   /** Whether the thread is in a transaction of this manager. */
   boolean isInTransaction() {
     var mandatory = new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_MANDATORY);
-    // A read-only definition passes the manager's validation of any transaction.
+    // Ask for a read-only transaction. A manager that validates existing transactions rejects a
+    // read-write definition if the open transaction is read-only.
     mandatory.setReadOnly(true);
     try {
-      // This only participates in an existing transaction, so the status needs no commit.
+      // MANDATORY never begins a transaction, so the returned status needs no commit.
       return transactionManager.getTransaction(mandatory).hasTransaction();
     } catch (IllegalTransactionStateException none) {
       return false;
@@ -223,8 +226,9 @@ final class FencedManager implements TransactionExecutionListener {
 
   /**
    * Rolls back a transaction whose start was rejected. When a listener throws, Spring resumes the
-   * suspended scope but leaves the new transaction open. Rolling back a copy of the status avoids
-   * resuming that scope twice.
+   * suspended outer transaction, if any, but leaves the new one open. This method rolls back a copy
+   * of the status without the suspended resources, so that Spring does not resume them a second
+   * time.
    */
   private void abort(DefaultTransactionStatus status, Throwable failure) {
     untrack(status);
@@ -252,7 +256,8 @@ final class FencedManager implements TransactionExecutionListener {
       JoinedTransaction.markCommitting();
     }
     if (joined != null && !transaction.isRollbackOnly()) {
-      // The connection proxy would check too, but JPA wraps exceptions thrown during its commit.
+      // Check the joined calls now. The connection proxy would check them during the commit, but
+      // JPA would then wrap the exception in one of its own.
       joined.lastJoinedCall().requireLeases();
       flushAndCheck((DefaultTransactionStatus) transaction, joined::checkTokens);
     }
@@ -269,7 +274,8 @@ final class FencedManager implements TransactionExecutionListener {
 
   private void flushAndCheck(DefaultTransactionStatus status, FencedCall.SqlAction check) {
     if (jpa && !status.isReadOnly() && Jpa.flushesAutomatically(transactionManager)) {
-      // JPA would flush inside the commit, after the check, and a flush can block for a long time.
+      // Flush before the check. Otherwise JPA would flush inside the commit, after the check, and
+      // the lease could expire while that flush blocks.
       status.flush();
     }
     try {
@@ -286,7 +292,8 @@ final class FencedManager implements TransactionExecutionListener {
       try {
         joined.lastJoinedCall().requireLeases();
       } catch (RuntimeException ignored) {
-        // The call has recorded its rejection, which is thrown only if the rollback fails.
+        // Let the rollback proceed. The call has remembered this exception, and finishCompleting
+        // throws it if the rollback fails.
       }
     }
   }
@@ -306,7 +313,8 @@ final class FencedManager implements TransactionExecutionListener {
 
   /**
    * If the commit or rollback failed and a joined call was rejected, throws the rejection. The
-   * database may have ended a paused holder's session, and the caller should see the lock loss.
+   * failure may only mean that the database ended the session while this process was paused, so the
+   * caller should see the lost lock instead.
    */
   private void finishCompleting(TransactionExecution transaction, @Nullable Throwable failure) {
     FencedCall joinedCall = completingCalls.remove(transaction);
@@ -320,7 +328,8 @@ final class FencedManager implements TransactionExecutionListener {
     OpenTransaction openTransaction = untrack(transaction);
     finishCompleting(transaction, failure);
     if (openTransaction != null && failure != null) {
-      // JPA has wrapped the rejection. Throw it unwrapped, so that the method can catch it.
+      // If the commit failed because the call was rejected, JPA has wrapped that exception. Throw
+      // it unwrapped, so that the method can catch it by its type.
       openTransaction.call.throwIfCallChainRejected();
     }
   }
@@ -388,8 +397,9 @@ final class FencedManager implements TransactionExecutionListener {
     }
 
     /**
-     * Rejects the call if it ran code with NOT_SUPPORTED propagation. Spring offers no hook to bind
-     * a fenced connection for that code, so this can be detected only afterwards.
+     * Rejects the call if it ran code with NOT_SUPPORTED propagation. Spring offers no hook for
+     * binding a fenced connection before such code runs. Its statements therefore go unchecked, and
+     * the call can only be rejected afterwards.
      */
     @Override
     public void resume() {

@@ -90,7 +90,8 @@ public final class FencedMethod {
       }
       JoinedTransaction.requireJoinable(fencing.setup(methodName), methodName);
     }
-    // JPA would join the finished transaction, and never write the method's changes.
+    // Refuse a call from an afterCompletion callback of a JPA transaction. The method would join
+    // the finished transaction, and its changes would never be written.
     if (!TransactionSynchronizationManager.isSynchronizationActive()
         && (propagation == TransactionDefinition.PROPAGATION_REQUIRED
             || propagation == TransactionDefinition.PROPAGATION_MANDATORY)
@@ -110,7 +111,7 @@ public final class FencedMethod {
         && propagation != TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
   }
 
-  /** Whether an enclosing call on this thread already fences that lease. */
+  /** Whether an enclosing fenced call on this thread already checks this lease's token. */
   public static boolean isFenced(Lease lease, boolean exclusive) {
     FencedCall outer = FencedCall.current();
     return outer != null && outer.covers(lease, exclusive);
@@ -163,8 +164,8 @@ public final class FencedMethod {
   }
 
   /**
-   * Checks the leases before and after the body. This reports a lost lock early; the caller's
-   * commit would fail anyway.
+   * Checks the leases before and after the body. The commit of the caller's transaction would
+   * detect a lost lock anyway; these checks only report it earlier.
    *
    * @param leaseOwner the call that first fenced this method's lease: {@code call} itself, or an
    *     earlier call in its chain
@@ -182,8 +183,9 @@ public final class FencedMethod {
   private FencedCall newCall(
       Lease lease, String store, boolean exclusive, Duration waitFor, @Nullable FencedCall outer) {
     Fencing.Setup setup = fencing.setup(methodName);
-    // Wait at least briefly for a commit in progress, even if the method does not wait for the
-    // lock.
+    // Limit the wait for database row locks to the method's waitFor, but allow at least MIN_WAIT:
+    // even a method that does not wait for its lock may have to wait for another transaction's
+    // commit. The configured maximum caps both.
     Duration wait =
         Collections.min(
             List.of(setup.timeouts().maxWait(), Collections.max(List.of(waitFor, MIN_WAIT))));

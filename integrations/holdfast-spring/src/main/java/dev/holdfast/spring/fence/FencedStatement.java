@@ -171,7 +171,8 @@ final class FencedStatement implements InvocationHandler {
     }
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null) {
-      // A query on an unsupported database, which may have no transactions.
+      // This is a query on an unsupported database, which may have no transactions. Run it
+      // unchecked, and assume that it may have written.
       call.markMayHaveCommitted();
       return execution.run();
     }
@@ -195,8 +196,9 @@ final class FencedStatement implements InvocationHandler {
         throw error;
       }
     }
-    // Maintenance commands such as VACUUM cannot run in a transaction. They cannot overwrite a
-    // later holder's data, so only the leases are checked.
+    // The statement failed because it cannot run in a transaction, so run it again with
+    // auto-commit. It is a maintenance command such as VACUUM, which cannot overwrite a later
+    // holder's data. Checking the leases without the tokens is therefore enough.
     call.requireLeases();
     call.markMayHaveCommitted();
     return execution.run();

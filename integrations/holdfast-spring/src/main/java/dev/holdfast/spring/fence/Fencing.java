@@ -73,9 +73,9 @@ public final class Fencing {
     }
 
     /**
-     * Applies the configured idle timeout. If none is set and the call has lock rows in the SQL
-     * store, applies the session TTL: while the transaction locks such a row, nobody else can
-     * acquire the lock.
+     * Applies the configured idle timeout. If none is set and the call has {@linkplain LockRow lock
+     * rows}, applies the lock client's session TTL instead. Some limit is needed then, because
+     * nobody else can acquire the lock while an idle transaction keeps such a row locked.
      */
     SqlDialect.Reset limitIdleTime(Connection connection, List<LockRow> lockRows)
         throws SQLException {
@@ -112,8 +112,9 @@ public final class Fencing {
 
   /**
    * Creates the guard table, which stores the fencing tokens, in the primary transaction manager's
-   * database, so that a failure shows at startup. With the SQL store, only a call can tell whether
-   * the table is needed.
+   * database, so that a failure shows at startup. If all locks are in the SQL store and no guard
+   * bean is declared, {@code initialize-schema=always} does not create the table here: it is
+   * unnecessary if the locks are in the same database, and only a call can find that out.
    */
   void prepare(String methodName) {
     FencedManager primary = setup(methodName).primary();
@@ -132,8 +133,8 @@ public final class Fencing {
         guardTable().create(connection);
       }
     } catch (SQLException | RuntimeException failure) {
-      // A routing data source throws an unchecked exception at startup, because no request has
-      // selected a database yet.
+      // Fail startup only for an SQL error with initialize-schema=always. An unchecked exception is
+      // expected from a routing data source, because no request has selected a database yet.
       if (mode == InitializeSchema.ALWAYS && failure instanceof SQLException) {
         throw new DataAccessResourceFailureException(
             "Could not initialize the guard table (holdfast.jdbc.initialize-schema)", failure);
@@ -257,7 +258,8 @@ public final class Fencing {
             ? jdbc.getDataSource()
             : DataSourcePostProcessor.JPA_PRESENT ? Jpa.dataSource(manager) : null;
     TransactionExecutionListener listener = new UnsupportedManager(manager.getClass().getName());
-    // Without synchronization, a caller's open transaction could not be detected.
+    // A manager with transaction synchronization turned off stays unsupported, because a fenced
+    // call could not detect its caller's open transaction.
     if (source != null
         && ((AbstractPlatformTransactionManager) manager).getTransactionSynchronization()
             != AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
@@ -265,7 +267,7 @@ public final class Fencing {
       fenced.proxyConnections();
       listener = fenced;
     }
-    // Replaces the list, which other threads may be iterating over.
+    // Replace the list instead of adding to it, because other threads may be iterating over it.
     List<TransactionExecutionListener> listeners =
         new CopyOnWriteArrayList<>(manager.getTransactionExecutionListeners());
     listeners.add(listener);

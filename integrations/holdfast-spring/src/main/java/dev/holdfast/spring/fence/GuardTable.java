@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies fencing tokens against the table of a {@link JdbcGuard}, which has one row per lock with
- * the highest accepted token. Nothing about a database is cached, because one data source may route
- * to several databases. Immutable.
+ * the highest accepted token. To <em>record</em> a token is to store it in that row, after which
+ * earlier lock holders can no longer commit. Nothing about a database is cached, because one data
+ * source may route to several databases. Immutable.
  */
 final class GuardTable implements CommitCheck {
 
@@ -77,7 +78,8 @@ final class GuardTable implements CommitCheck {
       }
       return Access.UNGUARDED;
     }
-    // With auto-commit, reading the row takes no lock and leaves no snapshot, at any isolation.
+    // Use auto-commit, so that reading the row takes no lock and leaves no snapshot open, whatever
+    // the isolation level.
     try (var unused = withAutoCommit(connection, true)) {
       Access access = Access.WRITABLE;
       for (FencedCall call : innermost.callChain) {
@@ -115,7 +117,8 @@ final class GuardTable implements CommitCheck {
         throw error;
       }
       if (use.isRouted() && call.recordedRow != null) {
-        // The primary has the table, so this replica lags.
+        // The primary has the table, so this is a replica that has not received it yet. Return an
+        // empty row, which makes the call wait for the replica to catch up.
         return new Row(0, 0, false);
       }
       if (tryToCreate(dialect, use, error)) {
@@ -266,9 +269,13 @@ final class GuardTable implements CommitCheck {
   }
 
   /**
-   * Updates the row where possible. Above READ COMMITTED, a waiting {@link JdbcGuard} detects that
-   * its snapshot predates this commit only if the row was modified. The update also shows how far a
-   * replica has caught up.
+   * Checks the tokens and locks their rows. For an exclusive lock, also updates the row unless
+   * {@code skipRowUpdate} forbids it.
+   *
+   * <p>The update has two purposes. Above READ COMMITTED, a {@link JdbcGuard} that waits for the
+   * row can detect that its snapshot predates this commit only if the row was modified. The update
+   * also increments the {@code checks} counter, which shows whether a replica has received this
+   * commit.
    */
   @Override
   public void beforeCommit(
@@ -299,7 +306,8 @@ final class GuardTable implements CommitCheck {
           connection.rollback();
         }
         if (SqlDialect.isConflict(error)) {
-          // Above READ COMMITTED, a successor's token surfaces as a serialization failure.
+          // Above READ COMMITTED, the conflict may mean that a later holder has recorded its token.
+          // Read the row again in a new transaction; read() rejects the call if that is so.
           try (SqlDialect.Reset unused = connection::rollback) {
             read(call, dialect, connection);
           }
@@ -335,7 +343,7 @@ final class GuardTable implements CommitCheck {
                 ? "is missing in %s and cannot be created here. Create it with a migration"
                 : "is missing in %s. Create it with a migration, or set"
                     + " holdfast.jdbc.initialize-schema=always";
-    // Not the URL, which may contain a password.
+    // Name the database by its catalog, because the URL may contain a password.
     String database = "database '" + connection.getCatalog() + "'";
     throw call.rejectAsUnfenceable(
         "the guard table " + guard.table() + " " + advice.formatted(database), error);

@@ -28,7 +28,8 @@ final class Jpa {
   /**
    * Proxies the data source of an entity manager factory, in case it is not a bean. A {@code
    * LazyConnectionDataSourceProxy} is proxied even if no {@code @Locked(fenced = true)} method is
-   * known yet, because its commits could not be intercepted later.
+   * known yet. If such a method appeared later, it would be too late to add the proxy, and there is
+   * no other way to fence a lazy data source.
    */
   static void proxyDataSourceOfFactory(Object bean, Supplier<Boolean> hasFencedMethod) {
     if (bean instanceof LocalContainerEntityManagerFactoryBean factory) {
@@ -85,8 +86,8 @@ final class Jpa {
   }
 
   /**
-   * Whether the flush mode is AUTO. COMMIT does not count, because JPA also reports Hibernate's
-   * MANUAL mode as COMMIT.
+   * Whether the flush mode is AUTO. Returns false for COMMIT, because JPA also reports Hibernate's
+   * MANUAL mode as COMMIT, and a MANUAL session must not be flushed.
    */
   static boolean flushesAutomatically(TransactionManager manager) {
     EntityManagerHolder holder = holder(manager);

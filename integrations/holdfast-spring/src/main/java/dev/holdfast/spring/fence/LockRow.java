@@ -47,8 +47,9 @@ final class LockRow implements Comparable<LockRow> {
   }
 
   /**
-   * Whether the call's grant is visible through this connection, which proves that it is connected
-   * to the lock's database or a replica. Rejects the call if the grant was superseded.
+   * Whether the row, read through this connection, shows that the lock is granted to the call. If
+   * so, the connection is to the lock's database or to a replica of it. Rejects the call if the row
+   * shows that a later grant has replaced the call's.
    */
   boolean isVisible(Connection connection) throws SQLException {
     Grant grant = row.read(connection);
@@ -78,7 +79,8 @@ final class LockRow implements Comparable<LockRow> {
       }
     } catch (SQLException error) {
       if (SqlDialect.isConflict(error)) {
-        // Above READ COMMITTED, a successor's grant surfaces as a serialization failure.
+        // Above READ COMMITTED, the conflict may mean that the lock has a new holder. Read the row
+        // again in a new transaction, and report a lost lock if the call's grant is gone.
         connection.rollback();
         try (SqlDialect.Reset unused = connection::rollback) {
           if (!isVisible(connection)) {

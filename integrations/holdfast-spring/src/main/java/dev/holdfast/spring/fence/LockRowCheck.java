@@ -17,9 +17,10 @@ import javax.sql.DataSource;
  * Fences a commit against the {@linkplain LockRow lock's row} if the SQL store is in the
  * connection's database. All other cases are delegated to the {@link GuardTable}.
  *
- * <p>The lock's row does not stop a writer that checks only the guard table. That table is
- * therefore used as well wherever it exists. Nothing about a database is cached, because one data
- * source may route to several databases, and the guard table may be created at any time. Immutable.
+ * <p>Locking the lock's row does not stop another writer that checks only the guard table. If the
+ * database has a guard table, this class therefore checks both. Nothing about a database is cached,
+ * because one data source may route to several databases, and the guard table may be created at any
+ * time. Immutable.
  */
 final class LockRowCheck implements CommitCheck {
 
@@ -29,7 +30,7 @@ final class LockRowCheck implements CommitCheck {
   /**
    * The lock rows and tables that were found through a connection.
    *
-   * @param visible the lock rows in which the call's grant is visible
+   * @param visible the lock rows that show the call's grant, that is, show the call as a holder
    * @param notVisible the lock rows whose table exists but lacks the grant, although the lock is
    *     held. The connection is then to another database, or to a lagging replica
    */
@@ -49,8 +50,9 @@ final class LockRowCheck implements CommitCheck {
   }
 
   /**
-   * Whether this is the address of a SQL store. Probing the lease with {@link LockRow#of} instead
-   * would disable its local handoff, whatever the store.
+   * Whether this is the address of a SQL store. The address is tested rather than the lease,
+   * because calling {@link LockRow#of} would stop the lease from being handed directly to another
+   * waiter in this process, even in another store.
    */
   static boolean isSqlStore(String address) {
     return SQL_STORE.matcher(address).lookingAt();
@@ -86,7 +88,8 @@ final class LockRowCheck implements CommitCheck {
     if (dialect == null || !dialect.supportsSqlStore() || call.lockRows().isEmpty()) {
       return guardTable.recordTokens(call, use);
     }
-    // With auto-commit, no query takes a lock or reads a snapshot that is older than the grant.
+    // Use auto-commit, so that no query takes a lock or reads from a snapshot that is older than
+    // the grant.
     try (var unused = GuardTable.withAutoCommit(connection, true)) {
       Findings found = inspect(call, dialect, connection);
       boolean mayBeReplica =
@@ -105,7 +108,9 @@ final class LockRowCheck implements CommitCheck {
       }
       Access access = recordInGuardTable(call, use, found);
       if (access == Access.UNGUARDED && !found.notVisible().isEmpty()) {
-        // This may be a replica that accepts writes, as those of MariaDB and MySQL do by default.
+        // The database has the lock table but not the grant, so it may be a lagging replica
+        // although it accepts writes (MariaDB and MySQL replicas do by default). Wait for it to
+        // catch up.
         awaitGrants(call, dialect, connection);
       }
       return new Plan(access, found.visible(), true);
@@ -127,8 +132,8 @@ final class LockRowCheck implements CommitCheck {
   }
 
   /**
-   * Warns if the lock is still held. The higher token then comes from another store, so a retry
-   * would fail too.
+   * Warns if the guard table has a higher token although the call still holds the lock. That token
+   * must come from another lock store, so a retry would fail too.
    */
   private void warnIfTokenIsForeign(LockRow row, StaleTokenException stale, Connection connection)
       throws SQLException {
@@ -178,7 +183,8 @@ final class LockRowCheck implements CommitCheck {
     if (newRows.isEmpty() && earlierRows.isEmpty()) {
       return guardTable.recordTokensInTransaction(call, connection, earlier);
     }
-    // The transaction has no snapshot that is older than the grants.
+    // It is safe to read the rows inside the open transaction, because it has no snapshot that is
+    // older than the grants.
     Findings found = inspect(newRows, dialect, connection);
     boolean usesGuardTable =
         !lockRowsSuffice(call, found.hasGuardTable(), earlierRows.size() + found.visible().size());
@@ -188,7 +194,8 @@ final class LockRowCheck implements CommitCheck {
     if (earlierRows.isEmpty()) {
       return new Plan(Access.WRITABLE, found.visible(), usesGuardTable);
     }
-    // Extended in place, because a copy for each lock would take quadratic time.
+    // Append to the earlier plan's list, because copying it for each lock would take quadratic
+    // time.
     earlierRows.addAll(found.visible());
     return new Plan(Access.WRITABLE, earlierRows, usesGuardTable);
   }
@@ -197,7 +204,8 @@ final class LockRowCheck implements CommitCheck {
   public void beforeCommit(
       FencedCall call, Connection connection, Plan plan, Predicate<FencedCall> skipRowUpdate)
       throws SQLException {
-    // Lock the guard rows first. Waiting for them while holding a lock row would block the store.
+    // Lock the guard rows first. If this transaction waited for them while it held a lock row, the
+    // SQL store's own operations on that lock would be blocked too.
     if (plan.usesGuardTable()) {
       guardTable.beforeCommit(call, connection, plan, skipRowUpdate);
     }
@@ -268,7 +276,8 @@ final class LockRowCheck implements CommitCheck {
         throw row.translateSetupError(dialect, error);
       }
     }
-    // A lost lease also shows no grant, and must not be mistaken for an unrelated database.
+    // A grant can be missing because this is another database or a lagging replica, or because the
+    // lease was lost. Ask the store, and reject the call in the last case.
     notVisible.forEach(LockRow::requireHeldInStore);
     return new Findings(
         visible, notVisible, tables.exists(guardTable.name()), tables.readOnlyServer());

@@ -14,9 +14,12 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Prevents a {@code @Locked(fenced = true)} call from reading database replica data that predates
- * its lock. The fencing token is recorded on the primary after every earlier holder's commit, so a
- * replica that has the token has those commits too. Runs on the calling thread.
+ * Prevents a {@code @Locked(fenced = true)} call from reading stale data from a database replica.
+ * Runs on the calling thread.
+ *
+ * <p>The call first records its fencing token in the {@linkplain GuardTable guard table} on the
+ * primary, and then waits until the replica shows that token. The token is recorded after all
+ * commits of earlier lock holders, so a replica that has the token has those commits too.
  */
 final class Replicas {
 
@@ -26,16 +29,17 @@ final class Replicas {
     void accept(T argument) throws SQLException;
   }
 
-  // The pause between polls doubles from 1 ms. When it reaches this value, the token may be
-  // recorded again on other primaries.
+  // The pause between polls of a replica starts at 1 ms and doubles. If the replica still lacks the
+  // token when the pause reaches this value, awaitCatchUp suspects that the token went to the wrong
+  // primary, and records it again.
   private static final long RECORD_AGAIN_AT_PAUSE_MILLIS = 16;
   private static final long MAX_POLL_MILLIS = 50;
 
   private Replicas() {}
 
   /**
-   * Records the tokens through a writable connection, unless the call appears to have recorded them
-   * already.
+   * Records the call's tokens on the data source's primary, if {@link #needsPrimary} says that this
+   * is necessary.
    */
   static void recordIfNeeded(GuardTable table, FencedCall call, DataSource source)
       throws SQLException {
@@ -45,15 +49,18 @@ final class Replicas {
   }
 
   /**
-   * Whether the call must connect to the primary before it reads from a replica.
+   * Whether the call must open a new connection to the primary before it reads from a replica.
    *
-   * @param fencedOnPrimary whether the call has already recorded its tokens, or found its lock
-   *     rows, on some primary
+   * @param fencedOnPrimary whether the call has already prepared a primary for fencing: it has
+   *     either recorded its tokens there, or found that its {@linkplain LockRow lock rows} are
+   *     there and no guard table is needed
    */
   static boolean needsPrimary(FencedCall call, boolean fencedOnPrimary) {
-    // Avoid a second connection to the primary, which could deadlock the pool. With several
-    // primaries, the token may have gone to the wrong one. An exclusive holder notices that when
-    // its token does not reach the replica; a read-lock holder cannot, so it always records again.
+    // If the call is already connected to a primary, do not open a second connection, which could
+    // deadlock the pool. With several primaries, however, that connection may be to one that does
+    // not feed this replica. An exclusive holder detects this later, when its token does not reach
+    // the replica. A read-lock holder stores no token and cannot detect it, so with several
+    // primaries it always opens a new connection.
     boolean hasPrimaryConnection =
         fencedOnPrimary && call.connections.stream().anyMatch(it -> it.checks.isWritable());
     return !hasPrimaryConnection || (!call.exclusive && hasSeveralPrimaries(call));
@@ -64,6 +71,10 @@ final class Replicas {
     return sources.size() > 1 || sources.stream().anyMatch(DataSourceProxy::isRoutingDataSource);
   }
 
+  /**
+   * Returns the data sources that may be the replica's primary: the default target of each
+   * transaction manager's data source, except for the replica itself.
+   */
   private static List<DataSource> candidatePrimaries(FencedCall call, FirstUse use) {
     List<DataSource> primaries = new ArrayList<>();
     for (DataSource source : call.setup.sources()) {
@@ -80,9 +91,10 @@ final class Replicas {
     onPrimary(source, connection -> table.recordIfWritable(call, connection, source));
   }
 
-  /** Runs work on a new connection to the writable side of a data source. */
+  /** Runs work on a new connection to a data source's primary. */
   static void onPrimary(DataSource source, SqlConsumer<Connection> work) throws SQLException {
-    // Clear the read-only flag, because routing data sources commonly use it to choose a replica.
+    // Clear the thread's read-only flag meanwhile, because routing data sources commonly use it to
+    // choose a replica.
     boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
     try (Connection connection = source.getConnection()) {
@@ -92,7 +104,10 @@ final class Replicas {
     }
   }
 
-  /** Returns once the replica shows what the call has recorded on the primary. */
+  /**
+   * Waits until the replica shows what the call has recorded on the primary. Records the tokens
+   * there first if necessary. Rejects the call if no primary is found, or if the wait times out.
+   */
   static void awaitCatchUp(
       GuardTable table,
       FencedCall call,
@@ -109,8 +124,9 @@ final class Replicas {
       }
     }
     if (call.recordedRow == null && call.lockRowsSuffice && use.routedBy() != null) {
-      // So far the call has used only a primary without a guard table. This replica has the
-      // table, so it follows another primary.
+      // The call has recorded no token, because the primary that it has used so far has no guard
+      // table. This replica does have one, so it must follow a different primary. Record the token
+      // there, through the data source that chose this replica.
       recordTokensOnPrimary(table, call, use.routedBy());
     }
     if (call.recordedRow == null) {
@@ -127,7 +143,9 @@ final class Replicas {
           if (pause == RECORD_AGAIN_AT_PAUSE_MILLIS
               && call.exclusive
               && hasSeveralPrimaries(call)) {
-            // The call may have recorded its token on a primary that does not feed this replica.
+            // The token has not arrived, so it may have gone to a primary that does not feed this
+            // replica. Record it again through the data source that chose the replica or, if there
+            // is none, on every candidate primary.
             DataSource router = use.routedBy();
             for (DataSource primary :
                 router == null ? candidatePrimaries(call, use) : List.of(router)) {
@@ -179,9 +197,10 @@ final class Replicas {
   }
 
   /**
-   * An exclusive holder waits for its own token. A read-lock holder stores no token, so it waits
-   * until the replica's row has the primary's token and {@code checks} counter, which each writer's
-   * commit increments.
+   * Whether the replica has the commits of all earlier holders. For an exclusive holder, it does
+   * once its row shows that holder's own token. A read-lock holder stores no token, so it compares
+   * the replica's row with the primary's. Both the token and the {@code checks} counter, which each
+   * writer's commit increments, must have reached the primary's values.
    */
   private static boolean hasCaughtUp(FencedCall call, Row replica) {
     Row primary = call.recordedRow;
@@ -192,6 +211,10 @@ final class Replicas {
             && replica.checks() >= primary.checks();
   }
 
+  /**
+   * Unwraps a data source, following each router to its default target. Returns null if a router
+   * has no default target.
+   */
   private static @Nullable DataSource defaultTarget(@Nullable DataSource source) {
     if (source instanceof DelegatingDataSource wrapper) {
       return defaultTarget(wrapper.getTargetDataSource());

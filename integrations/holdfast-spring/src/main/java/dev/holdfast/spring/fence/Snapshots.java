@@ -19,7 +19,10 @@ public final class Snapshots {
 
   private Snapshots() {}
 
-  /** Whether the transaction is known to have run no statement. Only a fencing proxy can tell. */
+  /**
+   * Whether the transaction is known to have run no statement. Only a {@code FencedConnection}
+   * proxy tracks statements, so this returns false if a connection has no such proxy.
+   */
   public static boolean isTransactionUnused() {
     List<Connection> connections = boundConnections();
     return !connections.isEmpty()

@@ -39,7 +39,11 @@ enum SqlDialect {
       return NO_RESET;
     }
 
-    /** By default, the driver applies the read-only flag only to explicit transactions. */
+    /**
+     * Clears the read-only flag unless the server is enforcing it. By default, the driver ignores
+     * the flag in auto-commit mode, so wrapping a statement in a transaction would otherwise make
+     * an allowed write fail.
+     */
     @Override
     Reset matchAutoCommitWritability(Connection connection) throws SQLException {
       if (!connection.isReadOnly()
@@ -72,7 +76,9 @@ enum SqlDialect {
     }
   },
 
-  /** MariaDB and MySQL, whose settings outlast the transaction. */
+  /**
+   * MariaDB and MySQL. Their settings outlast the transaction, so each must be restored explicitly.
+   */
   MYSQL("@@GLOBAL.read_only NOT IN ('0', 'OFF')") {
     @Override
     Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction)
@@ -82,7 +88,8 @@ enum SqlDialect {
 
     @Override
     Reset limitIdleTime(Connection connection, Duration idle) throws SQLException {
-      // MySQL's LEAST returns a decimal here, which the variable does not accept.
+      // The cast is needed because MySQL's LEAST returns a decimal here, which wait_timeout
+      // rejects.
       String limit = "CAST(LEAST(@@wait_timeout, " + seconds(idle) + ") AS UNSIGNED)";
       return set(connection, "wait_timeout", limit);
     }
@@ -132,7 +139,7 @@ enum SqlDialect {
     }
   },
 
-  /** SQLite's own busy timeout bounds the wait. */
+  /** SQLite. No lock timeout is set, because SQLite's own busy timeout already bounds the wait. */
   SQLITE("0") {
     @Override
     Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction) {
@@ -251,7 +258,7 @@ enum SqlDialect {
    * Whether a table exists, even if it is newer than the transaction's snapshot.
    *
    * @throws SQLException an {@linkplain #isAccessError access error} if the server does not reveal
-   *     it: MariaDB and MySQL hide tables for which the user has no privilege
+   *     whether the table exists: MariaDB and MySQL hide tables for which the user has no privilege
    */
   boolean existsNow(Connection connection, String table) throws SQLException {
     if (this != MYSQL) {
@@ -261,12 +268,14 @@ enum SqlDialect {
       if (findTables(connection, List.of(table)).exists(table)) {
         return true;
       }
-      // CHECKSUM is run only to test the privilege. A SELECT would also fail for a missing table,
-      // and the driver would log that error.
+      // The catalog does not list the table, so it is either missing or hidden from this user.
+      // CHECKSUM TABLE tells these apart: it fails only if the user lacks the privilege. A SELECT
+      // would also fail for a missing table, and the driver would log that error.
       execute(connection, "CHECKSUM TABLE " + table + " QUICK");
       return false;
     }
-    // MySQL reads its catalog through the snapshot. A failed query leaves the transaction intact.
+    // Query the table itself, because MySQL reads its catalog from the transaction's snapshot and
+    // would miss a newer table. On MySQL, a failed query does not abort the transaction.
     try {
       execute(connection, "SELECT 1 FROM " + table + " WHERE 1 = 0");
       return true;
@@ -321,7 +330,10 @@ enum SqlDialect {
     return "2D000".equals(error.getSQLState());
   }
 
-  /** After LOCK TABLES, MariaDB and MySQL allow access only to those tables. */
+  /**
+   * Whether the error means that LOCK TABLES is in effect. MariaDB and MySQL then deny access to
+   * all other tables.
+   */
   boolean isHiddenByTableLocks(SQLException error) {
     return this == MYSQL && error.getErrorCode() == 1100;
   }
@@ -331,7 +343,10 @@ enum SqlDialect {
     return String.valueOf(error.getSQLState()).startsWith("42");
   }
 
-  /** PostgreSQL runs VACUUM and similar commands only outside a transaction. */
+  /**
+   * Whether the error means that the statement cannot run in a transaction, as with VACUUM on
+   * PostgreSQL.
+   */
   static boolean needsAutoCommit(SQLException error) {
     return "25001".equals(error.getSQLState());
   }

@@ -35,7 +35,8 @@ enum SqlKind {
   /** Begins a transaction or switches auto-commit without {@code Connection.setAutoCommit}. */
   BEGIN;
 
-  // MariaDB and MySQL execute comments that start with ! or M!.
+  // Skips leading comments to find the first keyword. Comments that start with ! or M! are not
+  // skipped, because MariaDB and MySQL execute their content.
   private static final Pattern FIRST_WORD =
       Pattern.compile("(?:[\\s({?=]++|--[^\\n]*+|/\\*(?!M?!)(?>.*?\\*/))*+(\\w++)", Pattern.DOTALL);
   private static final Pattern TOKEN =
@@ -127,8 +128,8 @@ enum SqlKind {
       }
       String word = tokens.group(1) == null ? ";" : tokens.group(1).toLowerCase(Locale.ROOT);
       if (WRITE_WORDS.contains(word)) {
-        // FOR UPDATE writes nothing, but its row locks end with the transaction, so it counts as a
-        // possible write.
+        // FOR UPDATE is not a definite write. It still counts as a possible write, because it takes
+        // row locks that last until the transaction ends.
         boolean lockingClause =
             (previous.equals("for") || previous.equals("key")) && !isSetStatement(sql, start);
         if (!quoted && !lockingClause) {

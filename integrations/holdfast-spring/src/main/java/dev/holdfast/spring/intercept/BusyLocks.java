@@ -75,7 +75,10 @@ final class BusyLocks {
         + ". Wait longer, skip the call, or inspect the holder";
   }
 
-  /** Names the holding client and thread (its {@code party}), or counts several holders. */
+  /**
+   * Describes the holders. A single holder is named by its {@code party()}, which identifies its
+   * client and thread; several holders are only counted.
+   */
   private static String describeHolders(QueueHead head) {
     if (head.view().holders().isEmpty()) {
       return "its holder is unknown";

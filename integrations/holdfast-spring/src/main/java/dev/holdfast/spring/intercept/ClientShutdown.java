@@ -38,7 +38,10 @@ public final class ClientShutdown implements DestructionAwareBeanPostProcessor {
     }
   }
 
-  /** A client with {@code destroyMethod = ""} outlives the context. */
+  /**
+   * Whether Spring closes the client. A client with {@code destroyMethod = ""} outlives the
+   * context, so it must not be shut down.
+   */
   private boolean closedBySpring(String name) {
     String method =
         factory.containsBeanDefinition(name)

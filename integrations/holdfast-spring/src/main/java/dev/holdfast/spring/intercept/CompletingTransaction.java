@@ -40,8 +40,9 @@ final class CompletingTransaction {
   }
 
   /**
-   * Tracks the bean's transactions if it is one of Spring's JDBC transaction managers. A subclass
-   * could clean up differently, and then a lock would never be released.
+   * Tracks the bean's transactions if it is one of Spring's JDBC transaction managers. Subclasses
+   * are not tracked: {@link #locks()} relies on the exact cleanup steps of Spring's classes, and
+   * would never release a lock if a subclass changed them.
    */
   static void track(Object bean) {
     if (bean.getClass() == DataSourceTransactionManager.class
@@ -50,7 +51,7 @@ final class CompletingTransaction {
       List<TransactionExecutionListener> listeners =
           new CopyOnWriteArrayList<>(manager.getTransactionExecutionListeners());
       if (listeners.stream().noneMatch(Tracker.class::isInstance)) {
-        // First, because Spring skips the remaining listeners if one throws.
+        // Add the tracker first, because Spring skips the remaining listeners if one throws.
         listeners.add(0, new Tracker());
         manager.setTransactionExecutionListeners(listeners);
       }
@@ -73,7 +74,8 @@ final class CompletingTransaction {
       KeptLocks opened = KeptLocks.open();
       locks = opened;
       afterReset.add(() -> opened.end(false));
-      // Spring has no callback after the reset, but its last step is to clear this holder.
+      // Spring has no callback after it resets the connection, but its last step is to clear the
+      // connection holder. Substitute a holder whose clear() also runs the deferred actions.
       transaction.setConnectionHolder(
           new ConnectionHolder(holder.getConnection()) {
             @Override
@@ -86,7 +88,10 @@ final class CompletingTransaction {
     return locks;
   }
 
-  /** If a callback keeps locks, defers the action until after the reset and returns true. */
+  /**
+   * If a callback has called {@link #locks()}, defers the action until Spring has reset the
+   * connection, and returns true. Otherwise does nothing and returns false.
+   */
   boolean deferIfLocksAreKept(Runnable action) {
     return locks != null && afterReset.add(action);
   }

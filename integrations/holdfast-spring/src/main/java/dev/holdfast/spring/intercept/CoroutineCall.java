@@ -108,7 +108,8 @@ public final class CoroutineCall {
       throws Throwable {
     @Nullable Object[] filled =
         lease == null ? arguments : call.method().withLease(arguments, lease);
-    // AspectJ advice looks up the invocation on its thread, which the proxy has left by now.
+    // Expose the invocation on this thread again. AspectJ advice reads it from a thread-local,
+    // which Spring's proxy has cleared by the time that the coroutine gets here.
     return ExposeInvocationInterceptor.INSTANCE.invoke(
         ((ProxyMethodInvocation) call.invocation()).invocableClone(filled));
   }
@@ -116,8 +117,8 @@ public final class CoroutineCall {
   /**
    * Releases the lease.
    *
-   * @param blocking runs the blocking release that cancels the minimum hold time if the function
-   *     never started
+   * @param blocking runs the release if it has to block. That is the case if the function never
+   *     started, so that the lock's minimum hold time must be cancelled
    */
   public CompletableFuture<Void> release(Lease lease, Executor blocking) {
     return interceptor.requiresBlockingRelease(call, lease)

@@ -98,9 +98,11 @@ final class Coroutines {
   }
 
   /**
-   * Marks a non-suspending call as nested if it comes from a coroutine that holds a lock. The call
-   * cannot reenter the coroutine's locks: it would have to suspend to wait for sibling coroutines
-   * that share them.
+   * Marks a non-suspending call as nested if it comes from a coroutine that holds a lock. A nested
+   * call is still allowed during shutdown.
+   *
+   * <p>The call does not reenter the coroutine's locks. Sibling coroutines may share those locks,
+   * and a non-suspending call cannot suspend to wait for its turn among them.
    *
    * @param blocks whether the call waits for its lock on the calling thread
    * @throws ReentrantWaitException if the call would block on a lock that its own coroutine holds

@@ -84,7 +84,7 @@ final class DeferredWork {
         }
       };
 
-  /** At most one entry for each annotated method. */
+  /** The methods that have been warned about. Bounded by the number of annotated methods. */
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   private DeferredWork() {}

@@ -23,7 +23,8 @@ import org.springframework.context.SmartLifecycle;
 public final class GuardedCalls implements SmartLifecycle {
 
   /**
-   * Schedulers and executors stop in phase {@code Integer.MAX_VALUE / 2}, connections in phase 0.
+   * Makes Spring stop this bean after schedulers and executors (phase {@code Integer.MAX_VALUE /
+   * 2}) and before connections (phase 0). Higher phases stop first.
    */
   static final int PHASE = Integer.MAX_VALUE / 2 - 4096;
 
@@ -57,7 +58,8 @@ public final class GuardedCalls implements SmartLifecycle {
   private boolean started;
   // Guarded by mutex.
   private boolean stopping;
-  // Written by stop(), which Spring skips after a failed start; read when beans are destroyed.
+  // Written by stop(), and read when the beans are destroyed. Stays zero after a failed startup,
+  // because Spring does not call stop() then.
   private volatile Duration timeoutLeft = Duration.ZERO;
 
   /**
@@ -92,8 +94,8 @@ public final class GuardedCalls implements SmartLifecycle {
   /**
    * Registers a method that starts running under a lease.
    *
-   * @param nested whether it is called by another {@code @Locked} method, which must be able to
-   *     finish
+   * @param nested whether it is called by another {@code @Locked} method. Such a call is allowed
+   *     during shutdown, so that the outer method can finish
    * @param synchronous whether its work ends when the method returns
    * @throws ClientClosedException if the application is stopping and the call is not nested
    */

@@ -61,7 +61,7 @@ public final class HeldLocks {
         .noneMatch(it -> it.method().result() != ResultKind.VALUE && it.grants().containsKey(key));
   }
 
-  /** Whether a running fenced method holds the lock. */
+  /** Whether a running {@code @Locked(fenced = true)} method holds the lock. */
   static boolean isFenced(LockId key) {
     return holds().anyMatch(it -> it.method().fenced() != null && it.grants().containsKey(key));
   }

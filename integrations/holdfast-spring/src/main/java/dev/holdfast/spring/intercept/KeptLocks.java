@@ -51,7 +51,8 @@ final class KeptLocks {
   /** The locks of the thread's current transaction, which must be open or running its callbacks. */
   static KeptLocks ofCurrentTransaction() {
     CompletingTransaction completing = OpenTransactions.completing();
-    // As a side effect, locks() defers the release of the transaction's earlier locks.
+    // In a completion callback, call locks() even if its result is not returned. The call also
+    // keeps the transaction's earlier locks from being released until Spring resets the connection.
     KeptLocks callbackLocks = completing == null ? null : completing.locks();
     return callbackLocks == null || OpenTransactions.isOpen()
         ? ReleaseOnCompletion.findOrRegister()
@@ -105,13 +106,14 @@ final class KeptLocks {
 
   void end(boolean rolledBack) {
     ended = true;
-    // Removes this set from the thread.
+    // Called for its side effect: all() removes ended sets, including this one, from the thread.
     List<KeptLocks> unused = all();
     for (Runnable release : releases) {
       try {
         release.run();
       } catch (RuntimeException failure) {
-        // The outcome of the transaction is final, and the other locks must be released too.
+        // Only log the failure: the transaction has already ended, and the remaining locks must
+        // still be released.
         LOGGER.log(
             Level.WARNING,
             failure instanceof LockLostException lost && rolledBack
@@ -130,7 +132,10 @@ final class KeptLocks {
 
     private final KeptLocks locks = open();
 
-    /** False if a commit callback has registered this object. */
+    /**
+     * Set by {@link #beforeCompletion}. Stays false if an after-commit callback has registered this
+     * object, because Spring is past that step by then.
+     */
     private boolean registeredBeforeCompletion;
 
     static KeptLocks findOrRegister() {
@@ -144,7 +149,9 @@ final class KeptLocks {
       return completion.locks;
     }
 
-    /** The leases are checked as late as Spring allows. */
+    /**
+     * Runs after the other synchronizations, so that the leases are checked as late as possible.
+     */
     @Override
     public int getOrder() {
       return Ordered.LOWEST_PRECEDENCE;

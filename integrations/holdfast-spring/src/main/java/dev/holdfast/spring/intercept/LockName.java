@@ -278,7 +278,8 @@ final class LockName {
 
   private void checkNoCollection(Expression part, String operandPrefix, @Nullable Object value) {
     if (elementsOf(value) == null && !(value instanceof Map)) {
-      // An Iterable is not expanded, because it may be infinite or readable only once.
+      // Reject a plain Iterable in names instead of expanding it into one name per element, because
+      // it may be infinite or readable only once.
       if (use == Use.ONE_OF_SEVERAL && value instanceof Iterable && !(value instanceof Path)) {
         throw new IllegalArgumentException(
             messagePrefix(part)
@@ -306,8 +307,8 @@ final class LockName {
         problem -> {
           throw new IllegalArgumentException(messagePrefix(part) + operandPrefix + problem);
         };
-    // Only warn, and do not normalize the name: during a rolling deploy, old and new instances
-    // would then use different locks.
+    // For an ambiguous value in a single name, only warn. Normalizing the value would change the
+    // lock's name, so old and new instances would use different locks during a rolling deploy.
     Consumer<String> warn =
         problem -> {
           if (!warned.getAndSet(true)) {

@@ -47,8 +47,8 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
   }
 
   /**
-   * Checks only for the annotation's presence. Its placeholders and bean references may be
-   * resolvable only at run time, not during AOT processing.
+   * Matches methods that have the annotation, without parsing it. The pointcut also runs during AOT
+   * processing, when the annotation's placeholders and bean references may not be resolvable.
    */
   private static final class LockedPointcut extends StaticMethodMatcherPointcut {
 

@@ -113,10 +113,10 @@ record LockedCall(
 
   /** Invokes the method when enclosing calls or transactions hold all of its names. */
   @Nullable Object proceedReentrant() throws Throwable {
-    // If this method is fenced (its commits check the fencing token) and the outer call is not,
-    // reload the cached JPA entities: an earlier holder can still commit until the token is
-    // recorded in the database. Also reload if only a transaction keeps the lock: the call that
-    // acquired it may not have reloaded them.
+    // Reload the cached JPA entities in two cases. (1) A lock is held only by a transaction, not by
+    // a running call: whoever acquired it may not have reloaded them. (2) This method is fenced
+    // (its commits check the fencing token) and the outer call is not: an earlier holder can still
+    // commit until this call records its token in the database.
     boolean refresh =
         !names.stream().map(this::lockId).allMatch(HeldLocks::isHeldByRunningCall)
             || (method.fenced() != null
@@ -128,8 +128,8 @@ record LockedCall(
   /** Invokes the method under a newly acquired lease of {@link #namesToAcquire}. */
   @Nullable Object proceedWithNewLease(Lease lease) throws Throwable {
     Map<String, Lease> members = membersWith(lease);
-    // Do not refresh for publishers: the method may run on any thread, whose persistence context
-    // is not the caller's.
+    // Do not reload JPA entities for a method that returns a publisher. It may run on any thread,
+    // and that thread's persistence context would not be the caller's.
     boolean refresh = method.result() == ResultKind.VALUE || method.result() == ResultKind.STAGE;
     return run(reentered.isEmpty() ? lease : CombinedLease.of(name(), members), members, refresh);
   }
@@ -164,8 +164,9 @@ record LockedCall(
 
   /**
    * Hands the locks to the caller's transaction if {@link #keepsLocks} is set. Returns the leases
-   * that this call must check for loss explicitly, because it will not release them. Fenced leases
-   * are omitted, because they have their own checks.
+   * that a transaction keeps and that this call must therefore check for loss itself: a loss is
+   * normally reported by the release, which comes only after the call. The leases of fenced methods
+   * are omitted, because fencing checks them.
    */
   private List<Lease> handToTransaction(Map<LockId, Grant> grants) {
     KeptLocks kept = keepsLocks ? KeptLocks.ofCurrentTransaction() : null;
@@ -188,8 +189,9 @@ record LockedCall(
   }
 
   /**
-   * Wraps the method in one nested fenced call per lease. The leases are sorted by name, which
-   * prevents deadlocks on guard rows.
+   * Wraps the method in one nested fenced call per lease. The leases are sorted by name, so all
+   * callers lock the database rows that store the fencing tokens in the same order, and cannot
+   * deadlock on them.
    */
   private @Nullable Object runFenced(Iterator<Lease> leases, boolean refresh) throws Throwable {
     FencedMethod fenced = method.fenced();

@@ -121,15 +121,15 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
     checkSelfCalls(type, unfenced, false);
     checkSelfCalls(type, fenced.keySet(), true);
-    // Skip lazy beans: their first call prepares the guard table, after the database migrations
-    // have run.
+    // Skip lazy beans, which have no instance yet. For them, the first call creates the table of
+    // fencing tokens, by which time the database migrations have run.
     if (instance != null
         && !(instance instanceof FactoryBean)
         && !(unfenced.isEmpty() && fenced.isEmpty())
         && !isMock(instance)) {
       checkAdvice(beanName, instance, type, !fenced.isEmpty());
-      // A loop, because a method reference would load FencedMethod, which needs the optional
-      // spring-tx.
+      // Do not replace this loop with a method reference. That would load FencedMethod even if
+      // there is no fenced method, and the class needs spring-tx, which is optional.
       for (FencedMethod method : fenced.values()) {
         method.prepare();
       }
@@ -137,8 +137,8 @@ public final class LockedChecks implements SmartInitializingSingleton {
   }
 
   /**
-   * Whether the bean is a Mockito mock. A {@code @MockitoBean} has no proxy, and runs none of the
-   * real code.
+   * Whether the bean is a Mockito mock. A mock, such as a {@code @MockitoBean}, runs none of the
+   * real code, so its missing proxy must not be reported.
    */
   private boolean isMock(Object instance) {
     try {
@@ -219,7 +219,11 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  /** An explicit atLeast of zero means that the lock should only prevent overlapping runs. */
+  /**
+   * Warns if a fixed-rate or fixed-delay job has no {@code atLeast}, because every instance would
+   * run it in each period. An explicit zero suppresses the warning: it declares that the lock
+   * should only prevent overlapping runs.
+   */
   private static void checkSchedule(Method method, LockedMethod locked) {
     if (locked.atLeast().isEmpty()
         && AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class).stream()

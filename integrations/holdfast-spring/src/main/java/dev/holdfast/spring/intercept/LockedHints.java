@@ -25,7 +25,7 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
     hints.resources().registerPattern("dev/holdfast/redis/script/*.lua");
     hints.resources().registerPattern("dev/holdfast/guard/jdbc/*.sql");
     hints.resources().registerPattern("dev/holdfast/jdbc/schema/*.sql");
-    // Lock name expressions access it by reflection.
+    // SpEL expressions in lock names read their root object by reflection.
     hints.reflection().registerType(LockName.Root.class, MemberCategory.INVOKE_DECLARED_METHODS);
   }
 
@@ -53,7 +53,8 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
     }
     if (locked.name().contains("#{")
         || Stream.of(locked.names()).anyMatch(it -> it.contains("#{"))) {
-      // A lock name may use a property of a parameter.
+      // Register the parameter types, because the expression may read their properties by
+      // reflection.
       new BindingReflectionHintsRegistrar()
           .registerReflectionHints(hints, method.getParameterTypes());
     }

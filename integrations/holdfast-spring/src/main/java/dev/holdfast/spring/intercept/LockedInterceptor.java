@@ -140,8 +140,9 @@ public final class LockedInterceptor implements MethodInterceptor {
   }
 
   /**
-   * Invokes the method. With onLost = INTERRUPT, watches each lease unless an enclosing call holds
-   * it.
+   * Invokes the method. With {@code onLost = INTERRUPT}, interrupts the thread if a lease is lost
+   * meanwhile. Leases that an enclosing call holds are left to that call's own {@code onLost}
+   * policy.
    */
   private static @Nullable Object proceedInterruptibly(LockedCall call, @Nullable Lease acquired)
       throws Throwable {
@@ -171,8 +172,9 @@ public final class LockedInterceptor implements MethodInterceptor {
     }
     transaction.releaseAtEnd(() -> release(call, lease, null));
     if (!call.keepsLocks()) {
-      // A nested call handed the lease over. It may have registered only one member of the
-      // multi-lock. If it has onLost = LOG, it has not requested a check at commit either.
+      // A nested call has handed the lease to the transaction, but possibly only in part. Register
+      // every member of a multi-lock, since the nested call may have used only one. Also request
+      // the lease check at commit, which the nested call omits if it has onLost = LOG.
       Map<String, Lease> members = call.membersWith(lease);
       for (String name : call.namesToAcquire()) {
         transaction.keep(

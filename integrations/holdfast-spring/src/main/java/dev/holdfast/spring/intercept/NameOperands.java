@@ -34,7 +34,8 @@ final class NameOperands {
   /**
    * Creates a visitor for one evaluation.
    *
-   * @param callBeans whether to repeat calls to beans, which may be expensive
+   * @param callBeans whether to evaluate operands that call a bean. That repeats the call, which
+   *     may be expensive
    * @param operandConsumer receives each operand's source text and value
    */
   NameOperands(
@@ -68,7 +69,8 @@ final class NameOperands {
     } else {
       if (isOperand && !(node instanceof OpPlus)) {
         if (!callBeans && usesBean(node)) {
-          // The bean is not called again, so the source text serves as a non-empty value.
+          // This operand calls a bean and is not evaluated again. Report its source text as a
+          // placeholder value, so that it counts as non-empty.
           operandConsumer.accept(node.toStringAST(), node.toStringAST());
         }
         evaluate(node, value -> operandConsumer.accept(node.toStringAST(), value));
@@ -86,7 +88,7 @@ final class NameOperands {
     return node instanceof OpPlus
         || (node instanceof MethodReference method
             && TEXT_METHODS.contains(method.getName())
-            // Objects.toString(value, default) handles null.
+            // Exclude Objects.toString(value, default), whose operand may safely be null.
             && !(method.getName().equals("toString") && node.getChildCount() > 1));
   }
 
@@ -97,7 +99,8 @@ final class NameOperands {
     try {
       action.accept(node.getValue(state));
     } catch (EvaluationException notEvaluable) {
-      // The whole expression evaluated without error, so it never used this operand.
+      // Skip this operand. The expression as a whole evaluated without error, so it cannot have
+      // used an operand that fails.
     }
   }
 

@@ -81,7 +81,10 @@ final class NameValueValidator {
     }
   }
 
-  /** Checks one of the operands of a concatenation, where SpEL joins the elements of an array. */
+  /**
+   * Checks one operand of a concatenation. An array is checked as a list, because SpEL concatenates
+   * its elements.
+   */
   void checkOperand(@Nullable Object value, Collection<?> allParts) {
     checkPart(
         ObjectUtils.isArray(value) ? Arrays.asList(ObjectUtils.toObjectArray(value)) : value,
@@ -89,7 +92,10 @@ final class NameValueValidator {
         "is ");
   }
 
-  /** A name with a missing part can still identify a lock if another part has a value. */
+  /**
+   * Checks one part of a name. An empty part is only ambiguous if another part has a value, because
+   * the name can still identify a lock. If all parts are empty, it is invalid.
+   */
   private void checkPart(@Nullable Object part, Collection<?> allParts, String messagePrefix) {
     if (isEmpty(part) && !allParts.stream().allMatch(NameValueValidator::isEmpty)) {
       onAmbiguous.accept(
@@ -126,7 +132,8 @@ final class NameValueValidator {
         || value instanceof SortedMap
         || value instanceof EnumSet
         || value instanceof EnumMap)) {
-      // Set.of and Map.of shuffle their elements in each JVM.
+      // Set.of and Map.of iterate in a different order in each JVM, so they are always invalid.
+      // Other unsorted collections work if all callers build them alike.
       boolean shuffled = value.getClass().getName().startsWith("java.util.ImmutableCollections");
       (shuffled ? onInvalid : onAmbiguous)
           .accept(messagePrefix + "an unsorted set or map" + UNSTABLE_TEXT_MESSAGE + "sort it");

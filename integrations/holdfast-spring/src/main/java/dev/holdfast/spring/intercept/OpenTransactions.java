@@ -90,7 +90,9 @@ final class OpenTransactions {
   /** Whether a synchronous call's locks are to be held until the thread's transaction ends. */
   static boolean keepsLocks(LockedCall call, Release defaultRelease) {
     LockedMethod method = call.method();
-    // In a completion callback, a fenced method commits its own writes, so it need not keep locks.
+    // Without an open transaction, locks are kept only in a completion callback, whose writes
+    // Spring commits later. A fenced method is exempt even there, because it commits its own writes
+    // before it returns.
     if (!isOpen() && (method.fenced() != null || completing() == null)) {
       return false;
     }
@@ -108,7 +110,8 @@ final class OpenTransactions {
       return;
     }
     if (call.keepsLocks()) {
-      // Holders of permits write concurrently anyway, so an old snapshot is no new risk.
+      // Skip the snapshot warning for permits: their holders run concurrently anyway, so even a
+      // fresh snapshot could miss another holder's writes.
       if (!method.usesPermits()) {
         checkSnapshot(method.methodName());
       }
@@ -165,7 +168,8 @@ final class OpenTransactions {
   /** Warns if the open transaction may not see what the lock's previous holder has written. */
   void checkSnapshot(String caller) {
     Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
-    // Asking the connection for its isolation level can take a round trip, so it is asked once.
+    // If the transaction declares no isolation level, the connection must be asked for it. That can
+    // take a round trip, so it is done only once per caller.
     boolean mayKeepSnapshot =
         declared == null
             ? SPRING_JDBC_PRESENT && !seen.contains(Map.entry(Topic.ISOLATION_QUERIED, caller))

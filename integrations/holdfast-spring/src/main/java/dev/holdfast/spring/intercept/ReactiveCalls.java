@@ -20,8 +20,8 @@ import reactor.util.context.ContextView;
 
 /**
  * Runs {@code @Locked} methods that return a publisher. Every subscription acquires the lock
- * without blocking a thread, and holds it until the subscription terminates or is cancelled, and
- * its {@linkplain LockedWork writes have ended}.
+ * without blocking a thread. The lock is released when the subscription has terminated or been
+ * cancelled, and its {@linkplain LockedWork writes have ended}.
  */
 final class ReactiveCalls {
 
@@ -53,8 +53,8 @@ final class ReactiveCalls {
   private ReactiveCalls() {}
 
   /**
-   * A pending acquisition. It exists before the lease does, so that a cancellation cannot miss a
-   * concurrent grant.
+   * A pending acquisition. Reactor manages this object as the resource, rather than the lease, so
+   * that a subscription that is cancelled just as the lock is granted still releases it.
    */
   private static final class LeaseRequest {
 

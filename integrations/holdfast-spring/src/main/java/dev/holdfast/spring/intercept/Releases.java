@@ -88,8 +88,8 @@ final class Releases {
       LockedCall call, RuntimeException releaseFailure, @Nullable Throwable failure) {
     boolean lost = releaseFailure instanceof LockLostException;
     if (releaseFailure instanceof LockLostException loss && call.method().fenced() != null) {
-      // A fenced method's commits were each checked against the fencing token, so they are valid.
-      // An exception could make the caller repeat them.
+      // Only log the loss. Each commit of a fenced method was checked against the fencing token and
+      // is valid, and an exception could make the caller repeat that work.
       LOGGER.log(
           Level.WARNING,
           "{0} lost lock ''{1}'' ({2}). Its database commits were fenced; other effects were not",
@@ -98,8 +98,8 @@ final class Releases {
           loss.reason());
     } else if (releaseFailure instanceof ReleaseUnknownException
         || (lost && call.method().onLost() == OnLost.LOG)) {
-      // If the release's outcome is unknown, the lock was still held until the work ended, so the
-      // call has not failed.
+      // Only log in these two cases. onLost = LOG asks for that. And if the release's outcome is
+      // unknown, the lock was still held until the work ended, so the call has not failed.
       LOGGER.log(Level.WARNING, releaseFailure.getMessage());
     } else if (lost && failure != null) {
       failure.addSuppressed(releaseFailure);
@@ -109,8 +109,8 @@ final class Releases {
   }
 
   /**
-   * Releases the lock without its minimum hold time. Shutdown or cancellation kept the method from
-   * starting, so another instance may run it.
+   * Releases the lock without its minimum hold time. Used when shutdown or cancellation kept the
+   * method from starting, so that another instance can run it at once.
    */
   private static void cancelMinimumHold(LockedCall call, Lease lease) {
     closeQuietly(lease);

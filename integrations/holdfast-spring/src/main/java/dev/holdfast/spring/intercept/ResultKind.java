@@ -58,7 +58,7 @@ enum ResultKind {
           case VALUE -> declared;
           case STAGE, MONO -> declared.getGeneric(0);
           case SUSPEND -> Coroutines.resultType(method, targetClass);
-          // The elements of these streams are consumed while the lock is held.
+          // A stream's elements need no check, because they are consumed while the lock is held.
           case FLUX, FLOW -> ResolvableType.NONE;
         };
     Class<?> content = DeferredWork.unwrap(delivered);

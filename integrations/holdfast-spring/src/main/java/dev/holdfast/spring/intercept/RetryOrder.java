@@ -18,9 +18,10 @@ import org.springframework.core.Ordered;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Moves Spring Retry's advice outside the lock advice, so that each attempt acquires the lock. This
- * edits the proxy, because no order value lies between the default orders of the retry advice and
- * the transaction advice.
+ * Moves Spring Retry's advice outside the lock advice, so that each attempt acquires the lock. It
+ * reorders the advisors of each proxy, because order values cannot achieve this: the lock advice
+ * must run between the retry advice and the transaction advice, and their default orders are
+ * consecutive integers.
  */
 public final class RetryOrder implements SmartInstantiationAwareBeanPostProcessor, Ordered {
 
@@ -32,12 +33,18 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
   /** A method that is both locked and retryable. */
   private record RetryableMethod(Method method, Locked locked, RetryPolicy policy) {
 
-    /** A placeholder counts as a minimum hold time, whatever its value. */
+    /**
+     * Whether {@code atLeast} is set and not zero. Placeholders are not resolved here, so any
+     * placeholder counts as non-zero.
+     */
     boolean hasMinimumHold() {
       return !locked.atLeast().matches("(0[a-z]*)?");
     }
 
-    /** The lock advice throws these exceptions after the method's writes have taken effect. */
+    /**
+     * Whether the policy retries, without listing it explicitly, an exception that the lock advice
+     * throws after the method's writes have taken effect.
+     */
     boolean couldRepeatCommittedWork() {
       return locked.fenced()
           ? policy.retriesImplicitly(PartialCommitException.class)
@@ -57,7 +64,10 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
     return Ordered.LOWEST_PRECEDENCE;
   }
 
-  /** A bean in a circular reference gets its proxy early. */
+  /**
+   * Also reorders the advice of a bean in a circular reference, whose proxy is created before the
+   * bean is initialized.
+   */
   @Override
   public Object getEarlyBeanReference(Object bean, String beanName) {
     return postProcessAfterInitialization(bean, beanName);

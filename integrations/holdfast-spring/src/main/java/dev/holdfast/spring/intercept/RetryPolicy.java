@@ -47,7 +47,7 @@ record RetryPolicy(List<Class<?>> retryFor, List<Class<?>> noRetryFor) {
 
   /** Whether the exception is retried although it is not listed itself. */
   boolean retriesImplicitly(Class<? extends Exception> failure) {
-    // Spring Retry follows the nearest listed superclass.
+    // As in Spring Retry, the nearest superclass that is in either list decides.
     for (Class<?> type = failure; type != null; type = type.getSuperclass()) {
       if (noRetryFor.contains(type)) {
         return false;

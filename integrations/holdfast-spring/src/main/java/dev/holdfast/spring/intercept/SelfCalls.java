@@ -55,7 +55,8 @@ final class SelfCalls {
     if (type != null && type != Object.class && types.add(type)) {
       addHierarchy(type.getSuperclass(), types);
       for (Class<?> implemented : type.getInterfaces()) {
-        // Consumer.andThen and similar library defaults would flag every implementation.
+        // Skip library interfaces. Their default methods, such as Consumer.andThen, call the
+        // abstract method, and would be reported as a self-invocation in every implementation.
         if (!implemented.getName().matches("(java|jakarta|org\\.springframework)\\..*")) {
           addHierarchy(implemented, types);
         }
@@ -127,15 +128,16 @@ final class SelfCalls {
         @Nullable String signature,
         String @Nullable [] exceptions) {
       if (!canReachBeanInstance || (access & (Opcodes.ACC_BRIDGE | Opcodes.ACC_STATIC)) != 0) {
-        // A bridge method only forwards to the overriding method. Static methods and static nested
-        // classes have no reference to the bean.
+        // Skip bridge methods, which only forward to the overriding method. Also skip static
+        // methods and static nested classes, which have no reference to the bean.
         return null;
       }
       return new MethodVisitor(SpringAsmInfo.ASM_VERSION) {
         @Override
         public void visitMethodInsn(
             int opcode, String callOwner, String name, String callDescriptor, boolean isInterface) {
-          // An override that calls super has already passed the proxy.
+          // A super call from an override of the same method is not a self-invocation, because the
+          // call to the override has already passed through the proxy.
           boolean onSelf =
               opcode == Opcodes.INVOKESPECIAL
                   ? scannedClassName.equals(typeName)

@@ -170,8 +170,8 @@ final class Semaphores {
   }
 
   /**
-   * Polls while another instance changes the total. Blocking instead would occupy a pool thread
-   * that all semaphores share.
+   * Tries again after a pause, because another instance is changing the total. Waiting for that
+   * instance in a blocking call would occupy a pool thread that all semaphores share.
    */
   private void retryLater(Wait wait, CompletableFuture<Lease> result) {
     Duration remaining = wait.remaining();
@@ -210,14 +210,16 @@ final class Semaphores {
   }
 
   /**
-   * Sets the declared total. Returns false if the stored total is still higher, because another
-   * caller has been changing it for the whole wait.
+   * Sets the declared total. Returns false if the semaphore cannot be used yet: another caller held
+   * the lock for changing the total throughout the wait, and the stored total is still above the
+   * declared one.
    */
   private boolean setTotal(LockedCall call, Duration wait) throws InterruptedException {
     DistributedSemaphore semaphore = semaphore(call);
     int declared = call.method().permits();
     if (!semaphore.trySetPermits(declared) && total(semaphore) != declared) {
-      // The store can only add to a total, so two instances must not both add the difference.
+      // Change the total under a lock. The store can only add a difference to a total, so two
+      // instances that did this at the same time would apply the difference twice.
       Optional<Lease> resizeLease = call.client().lock(call.name() + ":permits").tryAcquire(wait);
       if (resizeLease.isEmpty()) {
         return total(semaphore) <= declared;

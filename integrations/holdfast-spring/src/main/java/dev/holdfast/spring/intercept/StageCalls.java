@@ -93,7 +93,10 @@ final class StageCalls {
     return result;
   }
 
-  /** Runs on the thread that completed the work, which may be one that must not block. */
+  /**
+   * Releases the lock and then completes {@code result}. The release is asynchronous, because this
+   * runs on the thread that completed the work, and that thread may not be allowed to block.
+   */
   private static void releaseAndComplete(
       LockedInterceptor interceptor,
       LockedCall call,

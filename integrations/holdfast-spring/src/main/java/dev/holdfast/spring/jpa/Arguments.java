@@ -8,8 +8,9 @@ import org.hibernate.Hibernate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects passed to a {@code @Locked} method, compared by identity. The method can modify an
- * entity or collection argument directly, without loading it again under the lock.
+ * The objects passed to a {@code @Locked} method, compared by identity. The refresh of JPA entities
+ * treats them specially, because the method can modify an entity or collection argument directly,
+ * without loading it again under the lock.
  */
 final class Arguments {
 

@@ -86,7 +86,8 @@ final class CollectionMerge {
     removed = Elements.minus(loaded, current);
     boolean unchanged = added.isEmpty() && removed.isEmpty();
     if (Elements.same(loaded, stored)) {
-      // @OrderBy sorts by attributes that may have changed.
+      // The database has the same elements as the snapshot. Reload only if their order has changed,
+      // which happens if @OrderBy sorts by an attribute that another writer has updated.
       stale =
           unchanged
               && (persister.hasOrdering() || persister.hasManyToManyOrdering())
@@ -101,7 +102,7 @@ final class CollectionMerge {
     refillInPlace =
         stale
             && !persister.isArray()
-            // The row ids of an identifier bag can be set only by loading it.
+            // An identifier bag cannot be refilled, because only loading it sets its row ids.
             && !(instance instanceof PersistentIdentifierBag)
             && arguments.contains(instance);
   }
@@ -153,7 +154,8 @@ final class CollectionMerge {
 
   private boolean isMergeable(List<Element> loaded) {
     if (persister.hasIndex() && !(instance instanceof Map)) {
-      // List positions cannot be merged once other elements have moved.
+      // An indexed list cannot be merged: the other writer's changes may have shifted the positions
+      // that the caller's changes refer to.
       return false;
     }
     if (persister.hasIndex()) {
@@ -187,7 +189,7 @@ final class CollectionMerge {
         reapplyChanges(target);
       }
     } else if (!instance.wasInitialized() && !instance.isDirty()) {
-      // Clears the size that the uninitialized collection may have cached.
+      // Called only to clear the size that an uninitialized collection may have cached.
       instance.postAction();
     }
   }
@@ -237,7 +239,7 @@ final class CollectionMerge {
     }
   }
 
-  // The elements come from a collection of the same mapping.
+  // The casts are safe, because the elements come from a collection with the same mapping.
   @SuppressWarnings("unchecked")
   private static void add(Object target, @Nullable Object index, @Nullable Object value) {
     if (target instanceof Map) {

@@ -65,8 +65,8 @@ final class DetachedArguments {
   }
 
   private static boolean contains(EntityManager context, Object entity) {
-    // Passing another persistence unit's entity to contains() could mark the transaction
-    // rollback-only.
+    // Check the metamodel first. Calling contains() with an entity of another persistence unit
+    // could mark the transaction rollback-only.
     return context.getMetamodel().getEntities().stream()
             .anyMatch(type -> type.getJavaType() == entity.getClass())
         && context.contains(entity);

@@ -66,14 +66,14 @@ final class Elements {
         add(elements, index, Array.get(snapshot, index));
       }
     } else {
-      // An immutable or read-only collection has no snapshot.
+      // An immutable or read-only collection has no snapshot, so use its current elements.
       return of(collection.instance());
     }
     return elements;
   }
 
   private void add(List<Element> elements, @Nullable Object index, @Nullable Object value) {
-    // Hibernate stores no null elements.
+    // Skip null elements, because Hibernate stores no row for them.
     if (value != null) {
       boolean indexed = persister.hasIndex();
       List<@Nullable Object> comparisonKey =

@@ -40,7 +40,8 @@ final class EntityMerge {
     persister = entity.persister;
     types = persister.getPropertyTypes();
     current = persister.getValues(entity.instance);
-    // A read-only entity has no loaded state, and no changes that would be written.
+    // A read-only entity has no loaded state. Treat it as unchanged by the caller, because
+    // Hibernate would never write its changes.
     loaded = entity.entry.getLoadedState() == null ? current : entity.entry.getLoadedState();
     storedEntry = state.entry(entity);
     stored = storedEntry == null ? loaded : state.attributes(entity, storedEntry, loaded);
@@ -69,8 +70,8 @@ final class EntityMerge {
       throw entity.conflict("has unflushed changes, but its row has been deleted");
     }
     if (arguments.contains(entity.instance)) {
-      // A deleted entity is detached, so the method's changes to this argument would be dropped
-      // without an error.
+      // The merge would detach this entity because its row is gone. Fail instead, or the method's
+      // changes to the argument would be dropped without an error.
       throw entity.conflict("is an argument, but its row has been deleted");
     }
   }
@@ -140,8 +141,9 @@ final class EntityMerge {
           checkMergeable(name, types[i], loaded[i], current[i], stored[i]);
         }
       } else if (Values.isReference(types[i])) {
-        // A flush does not update the loaded value of these attributes, so it cannot reveal
-        // unflushed changes.
+        // This is a non-updatable association, such as the inverse side of a one-to-one. A flush
+        // does not update its loaded value, so comparing loaded with current cannot reveal an
+        // unflushed change. Report a conflict only if the caller has assigned an unsaved entity.
         if (differs
             && values.isUnsaved(current[i])
             && !values.same(types[i], current[i], stored[i])) {
@@ -242,7 +244,8 @@ final class EntityMerge {
       return values.toCallerValue(type, stored, current, owner);
     }
     if (current == null || !(type instanceof ComponentType embeddable)) {
-      // The stored value differs only by rounding.
+      // All three values differ, but checkMergeable has found that the stored value differs from
+      // the loaded one only by rounding. Keep the caller's change.
       return current;
     }
     Object copy = values.copy(type, current);
@@ -269,7 +272,8 @@ final class EntityMerge {
   void notifyListeners() {
     if (isStale()
         && !staleWithUnflushedChanges
-        // For these lock modes, the event would check or increment the version once more.
+        // Skip the event for the following lock modes, because Hibernate's listener would check or
+        // increment the version a second time.
         && !checksVersionAtCommit()
         && entity.entry.getLockMode() != LockMode.PESSIMISTIC_FORCE_INCREMENT) {
       entity.firePostLoad();

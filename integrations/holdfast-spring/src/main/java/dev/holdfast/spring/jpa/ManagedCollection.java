@@ -54,8 +54,8 @@ record ManagedCollection(
     return persister.getRole().substring(entityName.length() + 1);
   }
 
-  // Deprecated since Hibernate 6.0 but still present in 7; its newer mapping model has no
-  // equivalent of Type.
+  // getCollectionType is deprecated since Hibernate 6.0 but still present in 7. It is used because
+  // the newer mapping model has no equivalent of Type.
   @SuppressWarnings("removal")
   CollectionType type() {
     return persister.getCollectionType();

@@ -42,8 +42,8 @@ final class ReadTransaction implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     try {
-      // Depending on its configuration, the session may already have released the connection after
-      // loading an entity.
+      // The connection may be closed by now: depending on its configuration, the session releases
+      // it after loading an entity.
       if (ownsTransaction && !connection.isClosed()) {
         connection.rollback();
         if (restoreAutoCommit) {
@@ -52,7 +52,8 @@ final class ReadTransaction implements AutoCloseable {
       }
     } finally {
       if (!session.isTransactionInProgress()) {
-        // As after any query: releases the connection, if that is how the session is configured.
+        // Do what Hibernate does after any query outside a transaction: release the connection if
+        // the session is configured to.
         session.getJdbcCoordinator().afterTransaction();
       }
     }

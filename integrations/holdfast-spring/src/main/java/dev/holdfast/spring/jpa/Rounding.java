@@ -35,7 +35,8 @@ final class Rounding {
       return padded.stripTrailing().equals(text);
     }
     if (written instanceof Blob || written instanceof Clob) {
-      // LOB locators are never equal, so comparing them cannot reveal a change.
+      // Treat the LOB as unchanged unless it is now null. Two LOB locators are never equal, so
+      // every comparison would otherwise report a change.
       return stored != null;
     }
     Instant exact = toInstant(written);

@@ -21,8 +21,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * their state in memory and their state in the database. A {@code providerSession} parameter is the
  * JPA provider's session behind an {@code EntityManager}.
  *
- * <p>Hibernate's own refresh would cost a query for each entity, discard unflushed changes, and
- * cascade to children that are changed or not yet inserted.
+ * <p>Hibernate's own refresh is not used, because it would cost a query for each entity, discard
+ * unflushed changes, and cascade to children that are changed or not yet inserted.
  */
 final class SessionRefresh {
 

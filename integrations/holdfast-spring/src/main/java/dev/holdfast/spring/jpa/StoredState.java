@@ -73,8 +73,9 @@ final class StoredState implements AutoCloseable {
   void read(List<ManagedEntity> entities) {
     temporarySession.setCacheMode(CacheMode.IGNORE);
     temporarySession.setFetchBatchSize(FETCH_BATCH_SIZE);
-    // Load the copies as writable: only then does Hibernate keep their state from before any
-    // @PostLoad method changed it.
+    // Load the copies as writable, because Hibernate keeps no loaded state for read-only entities.
+    // The merge needs that state: it has the column values before any @PostLoad method changed
+    // them.
     temporarySession.setDefaultReadOnly(false);
     boolean filtered = copyFilters();
     readEntities(entities);
@@ -92,7 +93,8 @@ final class StoredState implements AutoCloseable {
   @Nullable EntityEntry entry(ManagedEntity entity) {
     Object copy = findEntityCopy(entity.entry.getEntityKey());
     EntityEntry entry = copy == null ? null : context.getEntry(copy);
-    // The id may have been reused for another class of the hierarchy.
+    // If the copy has a different class, the row was deleted and its id was reused for another
+    // class of the same hierarchy. Treat the entity as deleted.
     return entry != null && entry.getPersister() == entity.persister ? entry : null;
   }
 
@@ -121,7 +123,8 @@ final class StoredState implements AutoCloseable {
   PersistentCollection<?> collection(ManagedCollection collection) {
     PersistentCollection<?> copy = findCollectionCopy(collection);
     if (copy == null) {
-      // Bytecode enhancement creates a lazy collection at the first access.
+      // A bytecode-enhanced entity creates a lazy collection only at its first access, so create
+      // the copy explicitly.
       Object owner = context.getEntity(collection.owner().entry.getEntityKey());
       collection.type().getCollection(collection.key(), temporarySession, owner, false);
       copy = context.getCollection(new CollectionKey(collection.persister(), collection.key()));

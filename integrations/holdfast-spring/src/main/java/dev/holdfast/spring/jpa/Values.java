@@ -56,7 +56,8 @@ final class Values {
   /** Returns a key that is equal for two values if they would be stored identically. */
   @Nullable Object comparisonKey(Type type, @Nullable Object value) {
     if (type instanceof ComponentType embeddable) {
-      // An embeddable whose columns are all null is loaded as null.
+      // An embeddable whose parts are all null gets the same key as null, because Hibernate loads
+      // such an embeddable as null.
       List<@Nullable Object> parts = new ArrayList<>();
       Object[] values = parts(embeddable, value);
       Type[] types = embeddable.getSubtypes();
@@ -198,7 +199,8 @@ final class Values {
       if (!(other instanceof BasicValueKey that)) {
         return false;
       }
-      // Classes that are converted, or stored as JSON, often lack equals.
+      // For mutable types, also compare the serialized forms, because classes that are converted or
+      // stored as JSON often do not implement equals.
       return type.isEqual(value, that.value)
           || (type.isMutable() && Objects.deepEquals(serialized(), that.serialized()));
     }
