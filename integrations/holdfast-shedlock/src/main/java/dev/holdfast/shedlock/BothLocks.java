@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * one thread at a time.
  *
  * <p>Holdfast's lock is acquired first. If the old lock then turns out to be busy, Holdfast's lock
- * can be released at once, despite its {@code lockAtLeastFor}; the old lock could not be.
+ * can be released at once, despite its {@code lockAtLeastFor}; the old lock would stay held for
+ * that time.
  *
  * <p>This class does not extend {@code AbstractSimpleLock}, which forbids {@code unlock} after a
  * refused extension. Here, one of the two locks may still be held then, and must be unlocked.

@@ -175,7 +175,7 @@ final class RedisStore implements LockStore {
   /** Returns advice to append to the error for an unsupported read lock, semaphore or latch. */
   @Override
   public String elsewhere() {
-    return "a client without layout=redisson has them, but does not share them with Redisson";
+    return "a client without layout=redisson supports that, but cannot share it with Redisson";
   }
 
   /**

@@ -99,7 +99,7 @@ final class ZooKeeperStore implements LockStore {
   /** Returns the advice to show when shared locks, semaphores or latches are unsupported. */
   @Override
   public String elsewhere() {
-    return paths.curatorLayout() ? "an address without layout=curator has them" : "";
+    return paths.curatorLayout() ? "a client without layout=curator supports that" : "";
   }
 
   @Override

@@ -160,8 +160,8 @@ final class LockRowCheck implements CommitCheck {
     return inspect(call, dialect, connection);
   }
 
-  private static boolean showsAllGrants(
-      FencedCall call, SqlDialect dialect, Connection connection) throws SQLException {
+  private static boolean showsAllGrants(FencedCall call, SqlDialect dialect, Connection connection)
+      throws SQLException {
     for (LockRow row : call.lockRows()) {
       if (!dialect.findTables(connection, List.of(row.table())).exists(row.table())
           || !row.isVisible(connection)) {

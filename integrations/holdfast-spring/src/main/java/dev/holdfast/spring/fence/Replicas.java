@@ -132,7 +132,7 @@ final class Replicas {
     if (call.recordedRow == null) {
       throw call.rejectAsUnfenceable(
           "it reads from a database where it cannot write the guard table, and no transaction"
-              + " manager leads to one where it can. Grant INSERT and UPDATE on the table, or make"
+              + " manager's data source can write it either. Grant INSERT and UPDATE on the table, or make"
               + " the primary the default target of the router",
           null);
     }

@@ -7,8 +7,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * A line of a row that belongs to a session: a holder, a waiter, a latch subscription or a
- * revocation. Times are microseconds of the server's clock.
+ * One session's holder, waiter, latch subscription or revocation. It is stored as one line of text
+ * in the {@code state} column of the resource's row. Times are microseconds of the server's clock.
  *
  * @param fields the stored line, from which the other components are parsed
  * @param units permits, or shares of a lock

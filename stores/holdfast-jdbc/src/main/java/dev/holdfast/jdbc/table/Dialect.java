@@ -83,11 +83,11 @@ public enum Dialect {
   }
 
   /**
-   * Returns the SQL expression that replaces the middle of the {@code state} column and keeps its
-   * head and tail: see {@link RowWrite}.
+   * Returns the SQL expression that replaces the changed bytes of the {@code state} column and
+   * keeps its prefix and suffix: see {@link RowWrite}.
    */
-  String splice(String headLength, String middle, String tailStart) {
-    return spliceFormat.formatted(headLength, middle, tailStart);
+  String splice(String prefixLength, String changedBytes, String suffixStart) {
+    return spliceFormat.formatted(prefixLength, changedBytes, suffixStart);
   }
 
   /**

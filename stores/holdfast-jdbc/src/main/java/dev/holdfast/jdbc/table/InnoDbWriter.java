@@ -78,7 +78,9 @@ final class InnoDbWriter extends RowWriter {
             + (" AND " + conditionSql(condition)),
         byName(writes, write -> List.of(write.after().version())),
         byName(writes, write -> List.of(write.after().fence())),
-        byName(writes, write -> List.of(write.headLength(), write.middle(), write.tailStart())),
+        byName(
+            writes,
+            write -> List.of(write.prefixLength(), write.changedBytes(), write.suffixStart())),
         keys,
         byName(writes, write -> List.of(write.before().version())),
         parameters(condition));

@@ -6,7 +6,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** Writes rows on PostgreSQL, where one statement inserts and updates, and reports each row. */
+/**
+ * Writes rows on PostgreSQL, where one statement inserts and updates, and returns which rows were
+ * written.
+ */
 final class PostgresWriter extends RowWriter {
 
   // Returns positions instead of names. The server commits after it has sent the result, so a
@@ -15,14 +18,15 @@ final class PostgresWriter extends RowWriter {
       """
       WITH w AS (
         SELECT * FROM unnest(?::bytea[], ?::int8[], ?::int8[], ?::int8[], ?::int8[], ?::bytea[],
-          ?::int8[]) WITH ORDINALITY AS w (name, expected, version, fence, head, middle, tail, n)
+          ?::int8[]) WITH ORDINALITY
+          AS w (name, expected, version, fence, prefix_length, changed, suffix_start, n)
         WHERE %2$s),
       updated AS (
         UPDATE %1$s r SET version = w.version, fence = w.fence, state = %3$s
         FROM w WHERE r.name = w.name AND r.version = w.expected RETURNING w.n),
       inserted AS (
         INSERT INTO %1$s (name, version, fence, state)
-        SELECT name, version, fence, middle FROM w WHERE expected = 0
+        SELECT name, version, fence, changed FROM w WHERE expected = 0
         ON CONFLICT DO NOTHING RETURNING name)
       SELECT n FROM updated UNION ALL SELECT n FROM w JOIN inserted USING (name)
       """;
@@ -55,7 +59,7 @@ final class PostgresWriter extends RowWriter {
             write.name(),
             write.after().version(),
             write.after().fence(),
-            write.middle(),
+            write.changedBytes(),
             parameters(condition)));
   }
 
@@ -65,15 +69,15 @@ final class PostgresWriter extends RowWriter {
             WRITE_MANY.formatted(
                 names.resource(),
                 conditionSql(condition),
-                dialect.splice("w.head::int", "w.middle", "w.tail::int")),
+                dialect.splice("w.prefix_length::int", "w.changed", "w.suffix_start::int")),
             row -> row.getInt(1),
             writes.stream().map(RowWrite::name).toArray(byte[][]::new),
             column(writes, write -> write.before().version()),
             column(writes, write -> write.after().version()),
             column(writes, write -> write.after().fence()),
-            column(writes, RowWrite::headLength),
-            writes.stream().map(RowWrite::middle).toArray(byte[][]::new),
-            column(writes, RowWrite::tailStart),
+            column(writes, RowWrite::prefixLength),
+            writes.stream().map(RowWrite::changedBytes).toArray(byte[][]::new),
+            column(writes, RowWrite::suffixStart),
             parameters(condition));
     List<Outcome> outcomes = new ArrayList<>(Collections.nCopies(writes.size(), Outcome.CONFLICT));
     written.forEach(position -> outcomes.set(position - 1, Outcome.WRITTEN));

@@ -4,16 +4,16 @@ import dev.holdfast.jdbc.state.Row;
 import java.util.Arrays;
 
 /**
- * The replacement of one version of a row by the next. Only the middle of the state is sent: the
- * part between the head and the tail that both versions share. Joining or leaving a long queue then
- * sends one entry.
+ * The replacement of one version of a row by the next. Only the changed bytes of the state are
+ * sent: those between the prefix and the suffix that both versions share. Joining or leaving a long
+ * queue then sends one entry.
  */
 public final class RowWrite {
 
   private final Row before;
   private final Row after;
-  private final int headLength;
-  private final int tailLength;
+  private final int prefixLength;
+  private final int suffixLength;
 
   public RowWrite(Row before, Row after) {
     this.before = before;
@@ -21,13 +21,14 @@ public final class RowWrite {
     byte[] from = before.state();
     byte[] to = after.state();
     int mismatch = Arrays.mismatch(from, to);
-    headLength = mismatch < 0 ? from.length : mismatch;
-    int tailLengthMax = Math.min(from.length, to.length) - headLength;
-    int tail = 0;
-    while (tail < tailLengthMax && from[from.length - 1 - tail] == to[to.length - 1 - tail]) {
-      tail++;
+    prefixLength = mismatch < 0 ? from.length : mismatch;
+    int suffixLengthMax = Math.min(from.length, to.length) - prefixLength;
+    int suffix = 0;
+    while (suffix < suffixLengthMax
+        && from[from.length - 1 - suffix] == to[to.length - 1 - suffix]) {
+      suffix++;
     }
-    tailLength = tail;
+    suffixLength = suffix;
   }
 
   public Row before() {
@@ -40,23 +41,23 @@ public final class RowWrite {
 
   /** The number of state bytes that are sent. */
   public int size() {
-    return after.state().length - headLength - tailLength;
+    return after.state().length - prefixLength - suffixLength;
   }
 
   byte[] name() {
     return after.key().bytes();
   }
 
-  int headLength() {
-    return headLength;
+  int prefixLength() {
+    return prefixLength;
   }
 
-  byte[] middle() {
-    return Arrays.copyOfRange(after.state(), headLength, headLength + size());
+  byte[] changedBytes() {
+    return Arrays.copyOfRange(after.state(), prefixLength, prefixLength + size());
   }
 
-  /** The position of the tail in the old state, counted from 1. */
-  int tailStart() {
-    return before.state().length - tailLength + 1;
+  /** The position of the suffix in the old state, counted from 1. */
+  int suffixStart() {
+    return before.state().length - suffixLength + 1;
   }
 }

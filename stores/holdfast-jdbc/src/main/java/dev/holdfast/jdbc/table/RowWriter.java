@@ -108,9 +108,9 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
                 + (" WHERE name = ? AND version = ? AND " + conditionSql(condition)),
             write.after().version(),
             write.after().fence(),
-            write.headLength(),
-            write.middle(),
-            write.tailStart(),
+            write.prefixLength(),
+            write.changedBytes(),
+            write.suffixStart(),
             write.name(),
             write.before().version(),
             parameters(condition)));
