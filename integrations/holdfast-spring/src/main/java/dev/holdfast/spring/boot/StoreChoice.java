@@ -148,7 +148,7 @@ final class StoreChoice {
       return true;
     }
     // Spring Data Redis supplies localhost even if nothing is configured, so check that no property
-    // names a host. Docker Compose and Testcontainers set no property either; they are told apart
+    // names a host. Docker Compose and Testcontainers set no property either; they are recognized
     // by their different host or port.
     return details.getIfAvailable() == null
         && !hasText(properties.url())

@@ -114,7 +114,7 @@ record LockedCall(
   /** Invokes the method when enclosing calls or transactions hold all of its names. */
   @Nullable Object proceedReentrant() throws Throwable {
     // Reload the cached JPA entities in two cases. (1) A lock is held only by a transaction, not by
-    // a running call: whoever acquired it may not have reloaded them. (2) This method is fenced
+    // a running call: the acquiring code may not have reloaded them. (2) This method is fenced
     // (its commits check the fencing token) and the outer call is not: an earlier holder can still
     // commit until this call records its token in the database.
     boolean refresh =

@@ -44,7 +44,7 @@ public final class EtcdEntryStore implements EntryStore {
   private final KeySlots slots;
   private final QueueWatches watches;
   private final SharedReads<ResourceId, QueueSnapshot> reads = new SharedReads<>();
-  // The holders that will be told of a new waiter, until that notification is sent.
+  // The holders whose notification of a new waiter has not been sent yet.
   private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
 
   /**

@@ -50,7 +50,7 @@ final class FaultySession implements StoreSession {
   private final Map<RequestId, ResourceId> possiblyStoredRequests = new LinkedHashMap<>();
 
   /**
-   * Held requests that were removed by a simulated data loss. The client has not been told yet.
+   * Held requests that were removed by a simulated data loss. The client has not been notified.
    * Guarded by the mutex.
    */
   private final Set<RequestId> unreportedLosses = new HashSet<>();

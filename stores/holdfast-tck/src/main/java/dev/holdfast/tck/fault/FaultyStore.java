@@ -237,7 +237,7 @@ public final class FaultyStore implements LockStore {
 
   /**
    * Simulates a reconnect to a server that has lost some of this client's requests. Those requests
-   * are released in the real store. After the reconnect, the client is told which of its held
+   * are released in the real store. After the reconnect, the client learns which of its held
    * requests are missing.
    *
    * @param fraction the probability that each request is lost, from 0 to 1

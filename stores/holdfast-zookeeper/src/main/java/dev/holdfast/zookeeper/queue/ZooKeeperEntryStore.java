@@ -39,7 +39,7 @@ public final class ZooKeeperEntryStore implements EntryStore {
   // Requests whose release sends a ReleaseSignal, which saves the next waiter a listing. A request
   // is removed if it is granted immediately or its node is updated. This is only an optimization.
   private final Set<RequestId> signalOnRelease = ConcurrentHashMap.newKeySet();
-  // The holders that will be told of a new waiter, until that notification is sent.
+  // The holders whose notification of a new waiter has not been sent yet.
   private final Set<RequestId> pendingNotifications = ConcurrentHashMap.newKeySet();
 
   /** Creates the entry store of a session. */
