@@ -102,8 +102,9 @@ class LateRenewalTest {
       network.delay(Direction.TO_SERVER, Duration.ofHours(1));
       if (!arrivesWhilePending) {
         network.heal();
-        // Usually enough for the response to arrive. The result is the same if it is not.
-        Thread.sleep(200);
+        await("the late response")
+            .atMost(WAIT)
+            .until(() -> session.renewedFrom(time.nanos()) - beforeSendNanos >= 0);
       }
       CompletionStage<RenewAnswer> next = session.renew();
       network.heal();

@@ -40,6 +40,17 @@ final class TrackedConnection implements LockedWork.OpenConnection {
   /** How long {@link #drain} waits for a close before it sends the validation query instead. */
   private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
+  /** Cached, because every statement and every result gets a proxy. */
+  private static final ClassValue<Class<?>[]> PUBLIC_INTERFACES =
+      new ClassValue<>() {
+        @Override
+        protected Class<?>[] computeValue(Class<?> type) {
+          return ClassUtils.getAllInterfacesForClassAsSet(type).stream()
+              .filter(it -> Modifier.isPublic(it.getModifiers()))
+              .toArray(Class<?>[]::new);
+        }
+      };
+
   private final Connection target;
   private final LockedWork work;
   private final Duration timeout;
@@ -170,13 +181,9 @@ final class TrackedConnection implements LockedWork.OpenConnection {
   }
 
   private Object proxy(Object object) {
-    Class<?>[] interfaces =
-        ClassUtils.getAllInterfacesAsSet(object).stream()
-            .filter(it -> Modifier.isPublic(it.getModifiers()))
-            .toArray(Class<?>[]::new);
     return Proxy.newProxyInstance(
         object.getClass().getClassLoader(),
-        interfaces,
+        PUBLIC_INTERFACES.get(object.getClass()),
         (proxy, method, arguments) -> invoke(proxy, object, method, arguments));
   }
 
