@@ -47,8 +47,6 @@ class LinkageTest {
           References.missingFrom(
               Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI())));
     }
-    // R2DBC is optional and absent here. Every Spring Boot 3 line has version 1.0 of its SPI.
-    missing.removeIf(reference -> reference.matches(".*: .*\\bio[./]r2dbc[./].*"));
 
     assertThat(missing).isSubsetOf(GUARDED);
     // Shows that the search finds something where something is missing.

@@ -189,7 +189,7 @@ class FencingStartupTest {
   }
 
   @Test
-  void applicationWithoutFencedMethods_isUntouched() {
+  void applicationWithoutFencedMethods_getsNoFencing() {
     runner(jdbc, Transactions.class, Unfenced.class)
         .withBean(DataSource.class, jdbc::getDataSource)
         .run(
@@ -201,7 +201,9 @@ class FencingStartupTest {
                       context
                           .getBean(DataSourceTransactionManager.class)
                           .getTransactionExecutionListeners())
-                  .noneMatch(it -> it.getClass().getPackageName().endsWith(".fence"));
+                  .as("only the listener for locks in commit callbacks")
+                  .extracting(it -> it.getClass().getNestHost().getSimpleName())
+                  .containsExactly("CompletingTransaction");
             });
     assertThat(tables(jdbc)).isEmpty();
     runner(Unfenced.class)
