@@ -10,6 +10,7 @@ import dev.holdfast.spring.intercept.LockedInterceptor;
 import dev.holdfast.spring.intercept.LockedMethods;
 import dev.holdfast.spring.intercept.RetryOrder;
 import dev.holdfast.spring.intercept.TransactionManagerPostProcessor;
+import dev.holdfast.spring.intercept.Warning;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -32,6 +33,7 @@ public class LockedConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static LockedMethods holdfastLockedMethods(ConfigurableListableBeanFactory factory) {
+    Warning.forgetAll();
     return new LockedMethods(factory);
   }
 

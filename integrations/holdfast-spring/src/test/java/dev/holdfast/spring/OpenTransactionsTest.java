@@ -2,11 +2,13 @@ package dev.holdfast.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
@@ -67,6 +69,9 @@ class OpenTransactionsTest {
     @Transactional(propagation = Propagation.REQUIRES_NEW)
     public void requiresNew() {}
 
+    @Locked(name = "kept", release = Locked.Release.AFTER_TRANSACTION)
+    public void kept() {}
+
     @Locked("alone")
     @Transactional
     public void withoutOuterTransaction() {}
@@ -84,6 +89,82 @@ class OpenTransactionsTest {
           .singleElement()
           .asString()
           .startsWith("Inner.joins() is called within");
+    }
+  }
+
+  @Test
+  void eachContextOfTheJvm_logsItsOwnWarning() {
+    lockInsideTheCallersTransaction_logsOneWarning();
+    lockInsideTheCallersTransaction_logsOneWarning();
+  }
+
+  /** Turns off the warnings about proxies. */
+  static class Quiet {
+    @Bean
+    static LockedSettings settings() {
+      return new LockedSettings(
+          "", Duration.ZERO, LockedSettings.DEFAULT_ORDER, false, Duration.ZERO);
+    }
+  }
+
+  static class RepeatableRead {
+    private final Inner inner;
+
+    RepeatableRead(Inner inner) {
+      this.inner = inner;
+    }
+
+    @Transactional(isolation = Isolation.REPEATABLE_READ)
+    public void callInner() {
+      inner.kept();
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @EnableTransactionManagement(order = 0)
+  static class TransactionsFirst {}
+
+  static class SelfCaller {
+    @Locked("self")
+    public void callee() {}
+
+    public void caller() {
+      callee();
+    }
+  }
+
+  @Test
+  void warningsAboutProxiesTurnedOff_lostUpdatesAreStillReported() {
+    try (Warnings warnings = new Warnings("intercept");
+        var context =
+            TestApplication.start(
+                "memory://OpenTransactions",
+                Transactions.class,
+                Quiet.class,
+                Outer.class,
+                RepeatableRead.class,
+                Inner.class,
+                SelfCaller.class)) {
+      context.getBean(Outer.class).callInner();
+      context.getBean(RepeatableRead.class).callInner();
+      assertThat(warnings.texts())
+          .satisfiesExactly(
+              it -> assertThat(it).startsWith("Inner.joins() is called within"),
+              it -> assertThat(it).startsWith("Inner.kept() acquires a lock inside"));
+    }
+  }
+
+  @Test
+  void warningsAboutProxiesTurnedOff_wrongAdviceOrderIsStillReported() {
+    try (Warnings warnings = new Warnings("intercept")) {
+      TestApplication.start(
+              "memory://OpenTransactions",
+              TransactionsFirst.class,
+              NoOpTransactionManager.class,
+              Quiet.class,
+              Inner.class)
+          .close();
+      assertThat(warnings.texts()).singleElement().asString().contains("begin before their locks");
     }
   }
 }

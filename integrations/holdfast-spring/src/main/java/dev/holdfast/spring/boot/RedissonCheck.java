@@ -4,6 +4,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.boot.HoldfastProperties.Layout;
 import dev.holdfast.spring.boot.StoreChoice.Store;
+import dev.holdfast.spring.intercept.Warning;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -84,10 +85,7 @@ final class RedissonCheck implements SmartInitializingSingleton {
         location.optionsKnown()
             ? "set holdfast.redis.layout=redisson"
             : "add layout=redisson to the address of your LockClient";
-    LOGGER.log(
-        Level.WARNING,
-        "Holdfast and the RedissonClient ''{0}'' can hold the same lock at once: {1}. If no process"
-            + " locks through Redisson, set holdfast.redis.layout=native to end this warning.",
+    Warning.REDISSON_NOT_EXCLUDED.log(
         bean,
         location.usesServer(server)
             ? "Holdfast uses its native layout. To share locks, " + layoutAdvice

@@ -3,6 +3,7 @@ package dev.holdfast.spring.boot;
 import dev.holdfast.LockClient;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.boot.StoreChoice.Store;
+import dev.holdfast.spring.intercept.Warning;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -36,12 +37,7 @@ final class StoreReport {
   }
 
   static void defaultedToLocalhost(Store store) {
-    LOGGER.log(
-        Level.WARNING,
-        "No host is configured for the lock store, so Holdfast uses localhost ({0}), which"
-            + " instances on other hosts do not share. Name the host in holdfast.url or"
-            + " spring.data.redis.host; spring.redis.* and Redisson''s settings do not apply.",
-        StoreChoice.parse(store.url()));
+    Warning.STORE_ON_LOCALHOST.log(StoreChoice.parse(store.url()));
   }
 
   static void disabled() {

@@ -1,7 +1,6 @@
 package dev.holdfast.spring.boot;
 
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
+import dev.holdfast.spring.intercept.Warning;
 import java.util.List;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
@@ -13,7 +12,6 @@ import org.springframework.core.env.Environment;
  */
 final class SuspectValues {
 
-  private static final Logger LOGGER = System.getLogger(SuspectValues.class.getName());
   private static final List<String> DURATIONS =
       List.of(
           "holdfast.default-wait",
@@ -48,21 +46,13 @@ final class SuspectValues {
 
   private static void checkUnit(String name, String value) {
     if (value.matches("\\+?0*[1-9]\\d*")) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0}={1} has no unit and means {1} milliseconds. Write {1}s for seconds, or {1}ms.",
-          name,
-          value);
+      Warning.DURATION_WITHOUT_UNIT.log(name, value);
     }
   }
 
   private static void checkSwitch(String name, String value) {
     if (!value.equalsIgnoreCase("false") && value.strip().matches("(?i)false|no|off|0")) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} is ''{1}'', which counts as true. To turn it off, write false without spaces.",
-          name,
-          value);
+      Warning.SWITCH_STAYS_ON.log(name, value);
     }
   }
 
@@ -79,10 +69,6 @@ final class SuspectValues {
     } else {
       return;
     }
-    LOGGER.log(
-        Level.WARNING,
-        "holdfast.key-prefix {0}. That is part of every lock name. Instances with different"
-            + " prefixes do not exclude each other, so stop all of them before you change it.",
-        problem);
+    Warning.SUSPECT_KEY_PREFIX.log(problem);
   }
 }

@@ -4,8 +4,7 @@ import static dev.holdfast.spring.boot.PropertyNames.PREFIX;
 import static dev.holdfast.spring.boot.PropertyNames.normalize;
 
 import dev.holdfast.spring.boot.PropertyNames.Match;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
+import dev.holdfast.spring.intercept.Warning;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +25,6 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  */
 final class UnknownProperties {
 
-  private static final Logger LOGGER = System.getLogger(UnknownProperties.class.getName());
   private static final String LAYOUT = "redis.layout";
   private static final ConfigurationPropertyName GROUPS = nameOf("metrics.groups");
   private static final List<String> SECRETS = List.of("password", "url", "jdbc.listen-url");
@@ -76,10 +74,7 @@ final class UnknownProperties {
     }
     Optional<String> secret = secretWithoutSeparator(actual, property);
     if (secret.isPresent()) {
-      LOGGER.log(
-          Level.WARNING,
-          "The property {0}*** is unknown and ignored. If you meant {0}, put ''='' after the name.",
-          PREFIX + secret.get());
+      Warning.SECRET_IN_PROPERTY_NAME.log(PREFIX + secret.get());
       return;
     }
     String unknown =
@@ -92,9 +87,7 @@ final class UnknownProperties {
           unknown + ", so Holdfast and Redisson could hold the same lock at once.",
           "Replace it with\n\n    holdfast.redis.layout=redisson");
     }
-    LOGGER.log(
-        Level.WARNING,
-        "{0} and ignored. The nearest valid name is {1}.{2}",
+    Warning.UNKNOWN_PROPERTY.log(
         unknown,
         PREFIX + match.name(),
         match.name().matches(".*prefix")

@@ -1,10 +1,7 @@
 package dev.holdfast.spring.intercept;
 
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.util.Arrays;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ReactiveAdapterRegistry;
@@ -15,8 +12,6 @@ import org.springframework.core.ResolvableType;
  * the answer does not depend on which adapter libraries are on the class path.
  */
 final class DeferredWork {
-
-  private static final Logger LOGGER = System.getLogger(DeferredWork.class.getName());
 
   /** These types and their subtypes represent unfinished work. */
   private static final Set<String> ASYNCHRONOUS =
@@ -84,9 +79,6 @@ final class DeferredWork {
         }
       };
 
-  /** The methods that have been warned about. Bounded by the number of annotated methods. */
-  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
-
   private DeferredWork() {}
 
   /** Strips wrappers such as {@code Optional} and {@code ResponseEntity} from a type. */
@@ -103,12 +95,7 @@ final class DeferredWork {
 
   static void warnIfPossiblyLazy(Class<?> type, String methodName) {
     if (POSSIBLY_LAZY.contains(type.getName())) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} returns a {1}. If that is lazy, its work runs after the lock is released; return"
-              + " a finished result, such as a List",
-          methodName,
-          type.getName());
+      Warning.LAZY_RESULT.log(methodName, type.getName());
     }
   }
 
@@ -117,13 +104,8 @@ final class DeferredWork {
    * {@code Object}.
    */
   static void warnIfAsynchronous(@Nullable Object result, String methodName) {
-    if (result != null && IS_ASYNCHRONOUS.get(result.getClass()) && WARNED.add(methodName)) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} has returned a {1}, whose work runs after the lock is released; declare a"
-              + " CompletableFuture, Mono, Flux or Flow as its return type",
-          methodName,
-          result.getClass().getName());
+    if (result != null && IS_ASYNCHRONOUS.get(result.getClass())) {
+      Warning.ASYNCHRONOUS_RESULT.logOnce(methodName, methodName, result.getClass().getName());
     }
   }
 

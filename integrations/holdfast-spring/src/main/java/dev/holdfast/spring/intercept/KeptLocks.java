@@ -176,7 +176,7 @@ final class KeptLocks {
       }
       end.run();
       if (completing == null && !registeredBeforeCompletion) {
-        OpenTransactions.SHARED.checkReleaseInCallback();
+        OpenTransactions.checkReleaseInCallback();
       }
     }
   }

@@ -1,8 +1,6 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.spring.LockedDeclarationException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -10,7 +8,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -36,7 +33,6 @@ import org.springframework.util.ObjectUtils;
 /** A lock name template of literal text and SpEL expressions, validated when it is parsed. */
 final class LockName {
 
-  private static final Logger LOGGER = System.getLogger(LockName.class.getName());
   private static final ParameterNameDiscoverer PARAMETER_NAMES =
       new DefaultParameterNameDiscoverer();
   private static final SpelExpressionParser PARSER = new SpelExpressionParser();
@@ -50,8 +46,6 @@ final class LockName {
   private final BeanFactory beans;
   private final List<Expression> parts;
   private final Use use;
-  private final AtomicBoolean warned = new AtomicBoolean();
-  private final AtomicBoolean warnedOfCollection = new AtomicBoolean();
 
   /**
    * Where the template is declared. This determines how collections and ambiguous values are
@@ -289,17 +283,11 @@ final class LockName {
       }
       return;
     }
-    String problem =
-        messagePrefix(part)
-            + operandPrefix
-            + "is a collection, which forms one name, so calls with overlapping collections do not"
-            + " exclude each other. To lock each element, write names = \"product:#{#ids}\"";
+    String subject = messagePrefix(part) + operandPrefix;
     if (use == Use.ONE_OF_SEVERAL) {
-      throw new IllegalArgumentException(problem);
+      throw new IllegalArgumentException(Warning.COLLECTION_IN_NAME.format(subject));
     }
-    if (!warnedOfCollection.getAndSet(true)) {
-      LOGGER.log(Level.WARNING, problem);
-    }
+    Warning.COLLECTION_IN_NAME.logOnce(methodName, subject);
   }
 
   private NameValueValidator validator(Expression part, String operandPrefix) {
@@ -310,11 +298,9 @@ final class LockName {
     // For an ambiguous value in a single name, only warn. Normalizing the value would change the
     // lock's name, so old and new instances would use different locks during a rolling deploy.
     Consumer<String> warn =
-        problem -> {
-          if (!warned.getAndSet(true)) {
-            LOGGER.log(Level.WARNING, messagePrefix(part) + operandPrefix + problem);
-          }
-        };
+        problem ->
+            Warning.AMBIGUOUS_NAME.logOnce(
+                methodName, messagePrefix(part) + operandPrefix, problem);
     return new NameValueValidator(reject, use == Use.SINGLE ? warn : reject);
   }
 

@@ -46,7 +46,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
    *
    * @param beans the bean factory
    * @param methods parses annotations
-   * @param warn whether to warn
+   * @param warn whether to warn about calls that bypass the proxy
    */
   public LockedChecks(
       ConfigurableListableBeanFactory beans, LockedMethods methods, BooleanSupplier warn) {
@@ -157,12 +157,12 @@ public final class LockedChecks implements SmartInitializingSingleton {
    * Reports a way to bypass the lock: fails startup for a fenced method, and logs a warning for
    * others.
    */
-  private void report(boolean fenced, String problem) {
+  private void report(boolean fenced, Warning problem, Object... arguments) {
     if (fenced) {
-      throw FencedMethod.unfenceableError("A method", problem);
+      throw FencedMethod.unfenceableError("A method", problem.format(arguments));
     }
-    if (warn.getAsBoolean()) {
-      LOGGER.log(Level.WARNING, problem);
+    if (problem == Warning.TRANSACTION_OUTSIDE_LOCK || warn.getAsBoolean()) {
+      problem.log(arguments);
     }
   }
 
@@ -171,11 +171,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
       return;
     }
     for (String call : SelfCalls.find(type, signatures)) {
-      report(
-          fenced,
-          ("In %s, %s on an object of the same class: self-invocation bypasses the"
-                  + " proxy and takes no lock. Move the method to another bean")
-              .formatted(type.getName(), call));
+      report(fenced, Warning.SELF_INVOCATION, type.getName(), call);
     }
   }
 
@@ -188,10 +184,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
                 ? "private"
                 : !jdkProxy && Modifier.isFinal(modifiers | type.getModifiers()) ? "final" : "";
     if (!modifier.isEmpty()) {
-      report(
-          fenced,
-          "%s is @Locked and %s, so it cannot be proxied: calls take no lock"
-              .formatted(LockedMethods.describe(method, type), modifier));
+      report(fenced, Warning.UNPROXYABLE_METHOD, LockedMethods.describe(method, type), modifier);
     }
   }
 
@@ -233,12 +226,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
                         || it.fixedDelay() >= 0
                         || !it.fixedRateString().isEmpty()
                         || !it.fixedDelayString().isEmpty())) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} is scheduled with fixedRate or fixedDelay and has no atLeast, so every instance runs"
-              + " it in each period. Set atLeast to slightly less than the period, or to 0 if the"
-              + " lock should only prevent overlapping runs",
-          locked.methodName());
+      Warning.SCHEDULE_WITHOUT_MINIMUM_HOLD.log(locked.methodName());
     }
   }
 
@@ -250,22 +238,12 @@ public final class LockedChecks implements SmartInitializingSingleton {
           locked = true;
         } else if (!locked
             && advisor.getAdvice().getClass().getName().equals(TRANSACTION_INTERCEPTOR)) {
-          report(
-              fenced,
-              type.getName()
-                  + ": its transactions begin before their locks, and are committed after"
-                  + " the release, so the next holder may not see what they wrote. Give the"
-                  + " lock advice a lower order than the transaction advice");
+          report(fenced, Warning.TRANSACTION_OUTSIDE_LOCK, type.getName());
         }
       }
     }
     if (!locked) {
-      report(
-          fenced,
-          ("Bean '%s' of %s has @Locked methods and no proxy: calls take no lock. It"
-                  + " was created too early, as a dependency of a BeanPostProcessor, or it is"
-                  + " final or not a Spring proxy")
-              .formatted(beanName, type.getName()));
+      report(fenced, Warning.UNPROXIED_BEAN, beanName, type.getName());
     }
   }
 }

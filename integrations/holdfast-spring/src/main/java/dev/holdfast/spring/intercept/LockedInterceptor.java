@@ -34,7 +34,6 @@ public final class LockedInterceptor implements MethodInterceptor {
   private final Supplier<LockedSettings> settings;
   private final Supplier<ReleaseSettings> releaseSettings;
   private final Supplier<LockAcquirer> acquirer;
-  private final OpenTransactions transactions = new OpenTransactions();
   private final Semaphores semaphores = new Semaphores();
 
   /**
@@ -81,7 +80,7 @@ public final class LockedInterceptor implements MethodInterceptor {
     List<String> names = evaluateNames(method, target, invocation.getArguments(), targetClass);
     Duration wait = method.waitFor().orElseGet(() -> settings.get().defaultWait());
     if (method.result() != ResultKind.VALUE) {
-      transactions.checkAsynchronous(method, releaseSettings.get().defaultRelease());
+      OpenTransactions.checkAsynchronous(method, releaseSettings.get().defaultRelease());
     }
     return method
         .result()
@@ -193,8 +192,8 @@ public final class LockedInterceptor implements MethodInterceptor {
     FencedMethod fenced = call.method().fenced();
     if (fenced != null) {
       fenced.checkCallersTransaction(call.keepsLocks());
-    } else if (settings.get().warn()) {
-      transactions.check(call);
+    } else {
+      OpenTransactions.check(call);
     }
     try {
       return call.method().usesPermits()

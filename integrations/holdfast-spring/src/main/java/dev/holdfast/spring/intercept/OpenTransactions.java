@@ -2,14 +2,9 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.fence.Snapshots;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -26,40 +21,25 @@ import org.springframework.util.ClassUtils;
  * transaction ends, and warns once per method if they do not protect it. Thread-safe. This class
  * loads without spring-tx.
  */
-final class OpenTransactions {
+public final class OpenTransactions {
 
-  private static final Logger LOGGER = System.getLogger(OpenTransactions.class.getName());
   private static final boolean SPRING_TX_PRESENT =
       isPresent("org.springframework.transaction.support.TransactionSynchronizationManager");
   static final boolean SPRING_JDBC_PRESENT =
       isPresent("org.springframework.jdbc.datasource.ConnectionHolder");
 
-  /** Limits {@link #seen}, because an application can use any number of transaction names. */
-  private static final int MAX_REMEMBERED = 10_000;
-
-  /** For warnings that are not tied to a {@code @Locked} method. */
-  static final OpenTransactions SHARED = new OpenTransactions();
-
   private static final String CALLBACK_ADVICE =
       "This transaction manager cannot keep a lock that a completion callback acquires. If the"
           + " locked method writes, give it @Transactional(propagation = REQUIRES_NEW)";
 
-  private enum Topic {
-    RELEASE_IN_CALLBACK,
-    EARLY_RELEASE,
-    DEFAULT_RELEASE_IGNORED,
-    ISOLATION_QUERIED,
-    STALE_SNAPSHOT
-  }
-
-  private final Set<Map.Entry<Topic, String>> seen = ConcurrentHashMap.newKeySet();
+  private OpenTransactions() {}
 
   private static boolean isPresent(String className) {
     return ClassUtils.isPresent(className, OpenTransactions.class.getClassLoader());
   }
 
   /** Whether the thread is in a transaction that still accepts synchronizations. */
-  static boolean isOpen() {
+  public static boolean isOpen() {
     return SPRING_TX_PRESENT
         && TransactionSynchronizationManager.isActualTransactionActive()
         && TransactionSynchronizationManager.isSynchronizationActive();
@@ -104,7 +84,7 @@ final class OpenTransactions {
   }
 
   /** Checks the thread's transaction before an unfenced call acquires its lock. */
-  void check(LockedCall call) {
+  static void check(LockedCall call) {
     LockedMethod method = call.method();
     if (!SPRING_TX_PRESENT || method.suspendsTransaction()) {
       return;
@@ -117,14 +97,9 @@ final class OpenTransactions {
       }
     } else if (method.release() != Release.AFTER_METHOD
         && (TransactionSynchronizationManager.isActualTransactionActive() || completing() != null)
-        && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-        && isFirstOccurrence(Topic.EARLY_RELEASE, method.methodName())) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} is called within a transaction, and its lock is released before that is committed:"
-              + " the next holder may not see what was written. {1}",
-          method.methodName(),
-          adviceOnEarlyRelease(method));
+        && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+      Warning.EARLY_RELEASE.logOnce(
+          method.methodName(), method.methodName(), adviceOnEarlyRelease(method));
     }
   }
 
@@ -139,61 +114,34 @@ final class OpenTransactions {
   }
 
   /** Warns if a commit callback's lock has been released while its writes may be uncommitted. */
-  void checkReleaseInCallback() {
-    if (SPRING_JDBC_PRESENT
-        && Snapshots.isAutoCommitOff()
-        && isFirstOccurrence(Topic.RELEASE_IN_CALLBACK, currentName())) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} has a commit callback whose lock is released before its writes are committed. {1}",
-          currentName(),
-          CALLBACK_ADVICE);
+  static void checkReleaseInCallback() {
+    if (SPRING_JDBC_PRESENT && Snapshots.isAutoCommitOff()) {
+      Warning.RELEASE_IN_CALLBACK.logOnce(currentName(), currentName(), CALLBACK_ADVICE);
     }
   }
 
   /** Checks a method whose work continues after it has returned. */
-  void checkAsynchronous(LockedMethod method, Release defaultRelease) {
-    if (defaultRelease == Release.AFTER_TRANSACTION
-        && method.release() == Release.DEFAULT
-        && isFirstOccurrence(Topic.DEFAULT_RELEASE_IGNORED, method.methodName())) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} is asynchronous, so its lock is released when its work ends, and not after its"
-              + " caller''s transaction as holdfast.default-release says. Acquire the lock outside"
-              + " any such transaction, and declare release = AFTER_METHOD to confirm",
-          method.methodName());
+  static void checkAsynchronous(LockedMethod method, Release defaultRelease) {
+    if (defaultRelease == Release.AFTER_TRANSACTION && method.release() == Release.DEFAULT) {
+      Warning.DEFAULT_RELEASE_IGNORED.logOnce(method.methodName(), method.methodName());
     }
   }
 
   /** Warns if the open transaction may not see what the lock's previous holder has written. */
-  void checkSnapshot(String caller) {
+  static void checkSnapshot(String caller) {
     Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
-    // If the transaction declares no isolation level, the connection must be asked for it. That can
-    // take a round trip, so it is done only once per caller.
-    boolean mayKeepSnapshot =
-        declared == null
-            ? SPRING_JDBC_PRESENT && !seen.contains(Map.entry(Topic.ISOLATION_QUERIED, caller))
-            : declared > TransactionDefinition.ISOLATION_READ_COMMITTED;
-    if (!mayKeepSnapshot || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())) {
+    if ((declared == null
+            ? !SPRING_JDBC_PRESENT
+            : declared <= TransactionDefinition.ISOLATION_READ_COMMITTED)
+        || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())) {
       return;
     }
-    boolean keepsSnapshot =
-        declared != null
-            || (isFirstOccurrence(Topic.ISOLATION_QUERIED, caller)
-                && Snapshots.isolationKeepsSnapshot());
-    if (keepsSnapshot && isFirstOccurrence(Topic.STALE_SNAPSHOT, caller)) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that"
-              + " has read before, it keeps its older snapshot, and can overwrite what the previous"
-              + " holder wrote. {1}",
-          caller,
-          Snapshots.ADVICE);
+    // Asking the connection for its isolation level can take a round trip, so do it only once.
+    if (declared != null
+        || (Warning.STALE_SNAPSHOT.isFirst("isolation of " + caller)
+            && Snapshots.isolationKeepsSnapshot())) {
+      Warning.STALE_SNAPSHOT.logOnce(caller, caller, Snapshots.ADVICE);
     }
-  }
-
-  private boolean isFirstOccurrence(Topic topic, String caller) {
-    return seen.size() < MAX_REMEMBERED && seen.add(Map.entry(topic, caller));
   }
 
   /** Whether the method suspends its caller's transaction. */

@@ -5,8 +5,6 @@ import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.PartialCommitException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +23,6 @@ import org.springframework.util.ReflectionUtils;
  */
 public final class RetryOrder implements SmartInstantiationAwareBeanPostProcessor, Ordered {
 
-  private static final Logger LOGGER = System.getLogger(RetryOrder.class.getName());
   private static final String RETRY_INTERCEPTOR =
       "org.springframework.retry.annotation.AnnotationAwareRetryOperationsInterceptor";
   private static final int DEFAULT_RETRY_ORDER = Ordered.LOWEST_PRECEDENCE - 1;
@@ -127,12 +124,7 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
       return;
     }
     for (RetryableMethod retried : methods) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} is retried inside its lock, so a busy lock is not retried and a lost one is not"
-              + " acquired again. {1}",
-          LockedMethods.describe(retried.method(), type),
-          reason);
+      Warning.RETRY_INSIDE_LOCK.log(LockedMethods.describe(retried.method(), type), reason);
     }
   }
 }

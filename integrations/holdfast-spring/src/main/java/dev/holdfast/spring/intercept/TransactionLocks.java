@@ -30,7 +30,7 @@ public final class TransactionLocks {
       Lease acquired = lock.acquire(wait);
       kept.releaseAtEnd(acquired::close);
       grant = new Grant(acquired, true);
-      OpenTransactions.SHARED.checkSnapshot(OpenTransactions.currentName());
+      OpenTransactions.checkSnapshot(OpenTransactions.currentName());
     }
     if (HeldLocks.canBeKept(key)) {
       kept.keep(key, grant);
@@ -73,7 +73,7 @@ public final class TransactionLocks {
     KeptLocks kept = KeptLocks.ofCurrentTransaction();
     kept.releaseAtEnd(release);
     kept.requireAtCommit(lease);
-    OpenTransactions.SHARED.checkSnapshot(OpenTransactions.currentName());
+    OpenTransactions.checkSnapshot(OpenTransactions.currentName());
   }
 
   private static IllegalStateException noTransaction(String name, String outcome) {

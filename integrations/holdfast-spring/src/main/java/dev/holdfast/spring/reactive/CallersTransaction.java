@@ -1,10 +1,7 @@
 package dev.holdfast.spring.reactive;
 
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
+import dev.holdfast.spring.intercept.Warning;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.util.ClassUtils;
@@ -13,15 +10,10 @@ import reactor.util.context.ContextView;
 /** Warns about a lock that is acquired inside a reactive transaction. Thread-safe. */
 public final class CallersTransaction {
 
-  private static final Logger LOGGER = System.getLogger(CallersTransaction.class.getName());
-
   private static final boolean SPRING_TX_PRESENT =
       ClassUtils.isPresent(
           "org.springframework.transaction.reactive.TransactionContext",
           CallersTransaction.class.getClassLoader());
-
-  private static final int MAX_REMEMBERED = 10_000;
-  private static final Set<String> REPORTED = ConcurrentHashMap.newKeySet();
 
   private CallersTransaction() {}
 
@@ -47,13 +39,6 @@ public final class CallersTransaction {
             : "withLock in "
                 + Objects.requireNonNullElse(
                     transaction.getCurrentTransactionName(), "a coroutine");
-    if (REPORTED.size() < MAX_REMEMBERED && REPORTED.add(subject)) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} is called within a transaction, and its lock is released before that is committed:"
-              + " the next holder may not see what was written. A reactive transaction cannot keep"
-              + " a lock, so acquire the lock around the transaction",
-          subject);
-    }
+    Warning.EARLY_REACTIVE_RELEASE.logOnce(subject, subject);
   }
 }

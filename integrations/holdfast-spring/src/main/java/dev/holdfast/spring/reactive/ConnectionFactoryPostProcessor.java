@@ -1,9 +1,8 @@
 package dev.holdfast.spring.reactive;
 
 import dev.holdfast.spring.fence.ClassProxies;
+import dev.holdfast.spring.intercept.Warning;
 import io.r2dbc.spi.ConnectionFactory;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -23,9 +22,6 @@ import reactor.core.publisher.Operators;
  * {@linkplain TrackedConnection tracked}. Other connections are returned unwrapped. Thread-safe.
  */
 public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
-
-  private static final Logger LOGGER =
-      System.getLogger(ConnectionFactoryPostProcessor.class.getName());
 
   /** Makes transactions treat the proxy and the original as one resource. */
   public interface FactoryProxy extends InfrastructureProxy, RawTargetAccess {
@@ -59,13 +55,7 @@ public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
       return bean;
     }
     if (!ClassProxies.canReplace(bean)) {
-      LOGGER.log(
-          Level.WARNING,
-          "The R2DBC connection factory ''{0}'' ({1}) cannot be proxied, so a lock is released"
-              + " without waiting for its cancelled statements. Wrap it in a ConnectionPool, and"
-              + " use only that",
-          name,
-          bean.getClass().getName());
+      Warning.UNPROXIED_CONNECTION_FACTORY.log(name, bean.getClass().getName());
       return bean;
     }
     ProxyFactory factory = new ProxyFactory(bean);

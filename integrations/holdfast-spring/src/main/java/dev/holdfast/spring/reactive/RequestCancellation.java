@@ -1,8 +1,7 @@
 package dev.holdfast.spring.reactive;
 
 import dev.holdfast.spi.DurationText;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
+import dev.holdfast.spring.intercept.Warning;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -16,8 +15,6 @@ import reactor.core.publisher.Mono;
  * thread.
  */
 final class RequestCancellation {
-
-  private static final Logger LOGGER = System.getLogger(RequestCancellation.class.getName());
 
   private enum State {
     CONNECTED,
@@ -88,12 +85,7 @@ final class RequestCancellation {
 
   private void onTimeout() {
     if (tryCancel(true)) {
-      LOGGER.log(
-          Level.WARNING,
-          "Cancelled a request that still held a lock {0} after its client had disconnected. A"
-              + " write in flight may take effect after the release; see"
-              + " holdfast.cancellation-timeout",
-          DurationText.of(timeout));
+      Warning.REQUEST_CANCELLED_UNDER_LOCK.log(DurationText.of(timeout));
     }
   }
 

@@ -1,13 +1,12 @@
 package dev.holdfast.spring.reactive;
 
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.spring.intercept.Warning;
 import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.ValidationDepth;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
@@ -34,8 +33,6 @@ import reactor.core.publisher.Operators;
  * cancelled one has ended. That query is sent only after a cancellation. Thread-safe.
  */
 final class TrackedConnection implements LockedWork.OpenConnection {
-
-  private static final Logger LOGGER = System.getLogger(TrackedConnection.class.getName());
 
   /** How long {@link #drain} waits for a close before it sends the validation query instead. */
   private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
@@ -163,17 +160,11 @@ final class TrackedConnection implements LockedWork.OpenConnection {
     return Mono.fromFuture(this::queued, true)
         .then(Mono.defer(() -> Mono.from(target.validate(ValidationDepth.REMOTE))))
         .timeout(timeout)
-        .doOnError(TimeoutException.class, unused -> warnOfTimeout())
+        .doOnError(
+            TimeoutException.class,
+            unused -> Warning.STATEMENT_OUTLASTS_LOCK.log(DurationText.of(timeout)))
         .onErrorComplete()
         .then();
-  }
-
-  private void warnOfTimeout() {
-    LOGGER.log(
-        Level.WARNING,
-        "A cancelled R2DBC statement has not ended after {0}. Its lock is released, and the"
-            + " statement may still take effect; see holdfast.cancellation-timeout",
-        DurationText.of(timeout));
   }
 
   private synchronized CompletableFuture<?> queued() {

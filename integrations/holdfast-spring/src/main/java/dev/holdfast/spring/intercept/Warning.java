@@ -1,0 +1,185 @@
+package dev.holdfast.spring.intercept;
+
+import java.lang.System.Logger.Level;
+import java.text.MessageFormat;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The warnings about an application's code or setup. Each has a logger, named within {@code
+ * dev.holdfast.spring}, and a {@link MessageFormat} template. Thread-safe.
+ *
+ * <p>Only {@link #SELF_INVOCATION}, {@link #UNPROXYABLE_METHOD} and {@link #UNPROXIED_BEAN} can be
+ * turned off, with {@code holdfast.spring.warn-on-unproxied}.
+ */
+public enum Warning {
+
+  // Declarations.
+
+  SELF_INVOCATION(
+      "intercept.LockedChecks",
+      "In {0}, {1} on an object of the same class: self-invocation bypasses the proxy and takes no"
+          + " lock. Move the method to another bean"),
+  UNPROXYABLE_METHOD(
+      "intercept.LockedChecks",
+      "{0} is @Locked and {1}, so it cannot be proxied: calls take no lock"),
+  UNPROXIED_BEAN(
+      "intercept.LockedChecks",
+      "Bean ''{0}'' of {1} has @Locked methods and no proxy: calls take no lock. It was created too"
+          + " early, as a dependency of a BeanPostProcessor, or it is final or not a Spring proxy"),
+  TRANSACTION_OUTSIDE_LOCK(
+      "intercept.LockedChecks",
+      "{0}: its transactions begin before their locks, and are committed after the release, so the"
+          + " next holder may not see what they wrote. Give the lock advice a lower order than the"
+          + " transaction advice"),
+  SCHEDULE_WITHOUT_MINIMUM_HOLD(
+      "intercept.LockedChecks",
+      "{0} is scheduled with fixedRate or fixedDelay and has no atLeast, so every instance runs it"
+          + " in each period. Set atLeast to slightly less than the period, or to 0 if the lock"
+          + " should only prevent overlapping runs"),
+  RETRY_INSIDE_LOCK(
+      "intercept.RetryOrder",
+      "{0} is retried inside its lock, so a busy lock is not retried and a lost one is not acquired"
+          + " again. {1}"),
+  LAZY_RESULT(
+      "intercept.DeferredWork",
+      "{0} returns a {1}. If that is lazy, its work runs after the lock is released; return a"
+          + " finished result, such as a List"),
+  ASYNCHRONOUS_RESULT(
+      "intercept.DeferredWork",
+      "{0} has returned a {1}, whose work runs after the lock is released; declare a"
+          + " CompletableFuture, Mono, Flux or Flow as its return type"),
+  COLLECTION_IN_NAME(
+      "intercept.LockName",
+      "{0}is a collection, which forms one name, so calls with overlapping collections do not"
+          + " exclude each other. To lock each element, write names = \"product:#'{'#ids'}'\""),
+  AMBIGUOUS_NAME("intercept.LockName", "{0}{1}"),
+
+  // Transactions.
+
+  EARLY_RELEASE(
+      "intercept.OpenTransactions",
+      "{0} is called within a transaction, and its lock is released before that is committed: the"
+          + " next holder may not see what was written. {1}"),
+  RELEASE_IN_CALLBACK(
+      "intercept.OpenTransactions",
+      "{0} has a commit callback whose lock is released before its writes are committed. {1}"),
+  DEFAULT_RELEASE_IGNORED(
+      "intercept.OpenTransactions",
+      "{0} is asynchronous, so its lock is released when its work ends, and not after its"
+          + " caller''s transaction as holdfast.default-release says. Acquire the lock outside any"
+          + " such transaction, and declare release = AFTER_METHOD to confirm"),
+  STALE_SNAPSHOT(
+      "intercept.OpenTransactions",
+      "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that has"
+          + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
+          + " wrote. {1}"),
+
+  // Fencing.
+
+  // Reactive calls.
+
+  EARLY_REACTIVE_RELEASE(
+      "reactive.CallersTransaction",
+      "{0} is called within a transaction, and its lock is released before that is committed: the"
+          + " next holder may not see what was written. A reactive transaction cannot keep a lock,"
+          + " so acquire the lock around the transaction"),
+  UNPROXIED_CONNECTION_FACTORY(
+      "reactive.ConnectionFactoryPostProcessor",
+      "The R2DBC connection factory ''{0}'' ({1}) cannot be proxied, so a lock is released without"
+          + " waiting for its cancelled statements. Wrap it in a ConnectionPool, and use only that"),
+  STATEMENT_OUTLASTS_LOCK(
+      "reactive.TrackedConnection",
+      "A cancelled R2DBC statement has not ended after {0}. Its lock is released, and the statement"
+          + " may still take effect; see holdfast.cancellation-timeout"),
+  REQUEST_CANCELLED_UNDER_LOCK(
+      "reactive.RequestCancellation",
+      "Cancelled a request that still held a lock {0} after its client had disconnected. A write in"
+          + " flight may take effect after the release; see holdfast.cancellation-timeout"),
+
+  // JPA.
+
+  // Properties.
+
+  UNKNOWN_PROPERTY("boot.UnknownProperties", "{0} and ignored. The nearest valid name is {1}.{2}"),
+  SECRET_IN_PROPERTY_NAME(
+      "boot.UnknownProperties",
+      "The property {0}*** is unknown and ignored. If you meant {0}, put ''='' after the name."),
+  DURATION_WITHOUT_UNIT(
+      "boot.SuspectValues",
+      "{0}={1} has no unit and means {1} milliseconds. Write {1}s for seconds, or {1}ms."),
+  SWITCH_STAYS_ON(
+      "boot.SuspectValues",
+      "{0} is ''{1}'', which counts as true. To turn it off, write false without spaces."),
+  SUSPECT_KEY_PREFIX(
+      "boot.SuspectValues",
+      "holdfast.key-prefix {0}. That is part of every lock name. Instances with different prefixes"
+          + " do not exclude each other, so stop all of them before you change it."),
+  STORE_ON_LOCALHOST(
+      "boot.StoreReport",
+      "No host is configured for the lock store, so Holdfast uses localhost ({0}), which instances"
+          + " on other hosts do not share. Name the host in holdfast.url or spring.data.redis.host;"
+          + " spring.redis.* and Redisson''s settings do not apply."),
+  REDISSON_NOT_EXCLUDED(
+      "boot.RedissonCheck",
+      "Holdfast and the RedissonClient ''{0}'' can hold the same lock at once: {1}. If no process"
+          + " locks through Redisson, set holdfast.redis.layout=native to end this warning.");
+
+  /** Keys can be transaction names, of which an application may have any number. */
+  static final int MAX_KEYS = 10_000;
+
+  private static final Map<Warning, Set<String>> SEEN =
+      Arrays.stream(values())
+          .collect(Collectors.toUnmodifiableMap(it -> it, it -> ConcurrentHashMap.newKeySet()));
+
+  private final String logger;
+  private final String template;
+
+  Warning(String logger, String template) {
+    this.logger = "dev.holdfast.spring." + logger;
+    this.template = template;
+  }
+
+  /** The message, for example for an exception. */
+  public String format(@Nullable Object... arguments) {
+    return MessageFormat.format(template, arguments);
+  }
+
+  /** Logs the warning every time. */
+  public void log(@Nullable Object... arguments) {
+    System.getLogger(logger).log(Level.WARNING, format(arguments));
+  }
+
+  /**
+   * Logs the warning if {@link #isFirst} allows it.
+   *
+   * @param key the warning's subject, such as a method; it is not one of the arguments
+   */
+  public void logOnce(String key, @Nullable Object... arguments) {
+    if (isFirst(key)) {
+      log(arguments);
+    }
+  }
+
+  /**
+   * Records the key, and returns whether it is new to this warning since an application context
+   * last started. False for all further keys once the warning has {@link #MAX_KEYS}. Call this
+   * directly to run a costly check only once.
+   */
+  public boolean isFirst(String key) {
+    Set<String> seen = SEEN.getOrDefault(this, Set.of());
+    return seen.size() < MAX_KEYS && seen.add(key);
+  }
+
+  /**
+   * Called when an application context starts, so that earlier contexts of the JVM do not hide its
+   * warnings. A context that is still running may repeat its own.
+   */
+  public static void forgetAll() {
+    SEEN.values().forEach(Set::clear);
+  }
+}
