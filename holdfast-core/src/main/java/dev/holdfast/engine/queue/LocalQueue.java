@@ -123,6 +123,13 @@ public final class LocalQueue {
     return lockState().outage();
   }
 
+  /** Drops the outage's last failure, unless a caller may still receive it. Needs the mutex. */
+  void discardFailureIfUnused() {
+    if (!lockState().hasLeasesOrWaiters()) {
+      outage().discardFailure();
+    }
+  }
+
   /** Called under the mutex. */
   void onRequestStarted() {
     if (openRequests == 0) {

@@ -245,6 +245,11 @@ final class StoreRequest extends RequestDriver {
       sendNext(effects);
     } else if (call == Call.CANCEL && alwaysRefused()) {
       finish(ReleaseOutcome.RELEASED, effects);
+    } else if (call == Call.CANCEL && !(failure instanceof StoreRefusedException)) {
+      // An outage can leave thousands of these requests. No caller will see their exceptions, whose
+      // stack traces are several times the size of a request.
+      queue.discardFailureIfUnused();
+      retry();
     } else if (call == Call.SHRINK || call == Call.RELEASE || call == Call.CANCEL) {
       releaseState().onFailure(failure, effects);
       retry();

@@ -42,6 +42,11 @@ public final class OutageTracker {
     lastFailure = null;
   }
 
+  /** Drops the last failure to free its memory. The outage continues. */
+  public void discardFailure() {
+    lastFailure = null;
+  }
+
   /** Whether nothing has failed since the last {@link #reset}. */
   public boolean isAvailable() {
     return state == State.SERVING;

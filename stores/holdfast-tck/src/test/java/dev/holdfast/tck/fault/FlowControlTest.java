@@ -12,13 +12,18 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.tck.time.VirtualTime;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -334,6 +339,41 @@ class FlowControlTest {
 
     assertThat(faults.count(CallType.RELEASE)).isEqualTo(1_000);
     assertThat(awaitResult(client.lock("k").acquireAsync(Duration.ZERO)).isHeld()).isTrue();
+  }
+
+  @Test
+  void unresolvedRequests_retainNoExceptions() throws JMException {
+    LockClient client = client(100_000);
+    network.store().disconnect();
+    time.runDueTasks();
+    long before = liveInstances(StoreUnavailableException.class);
+
+    for (int i = 0; i < 1_000; i++) {
+      assertThat(awaitFailure(client.lock("k" + i).acquireAsync(Duration.ZERO)))
+          .hasMessageContaining("is unreachable");
+    }
+    time.advance(SHORT);
+
+    // The shard keeps its latest failure.
+    assertThat(liveInstances(StoreUnavailableException.class) - before).isLessThan(10);
+    network.store().reconnect();
+    time.advance(SHORT);
+    assertThat(faults.count(CallType.RELEASE)).isEqualTo(1_000);
+  }
+
+  /** Counts the instances that survive a full collection. */
+  private static long liveInstances(Class<?> type) throws JMException {
+    Object histogram =
+        ManagementFactory.getPlatformMBeanServer()
+            .invoke(
+                new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                "gcClassHistogram",
+                new Object[] {new String[0]},
+                new String[] {String[].class.getName()});
+    Matcher row =
+        Pattern.compile(": +(\\d+) +\\d+ +" + Pattern.quote(type.getName()) + "\\s")
+            .matcher(histogram.toString());
+    return row.find() ? Long.parseLong(row.group(1)) : 0;
   }
 
   @Test

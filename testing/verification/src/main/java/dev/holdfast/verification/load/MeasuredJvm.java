@@ -13,6 +13,9 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.SimpleFormatter;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.management.JMException;
@@ -107,6 +110,8 @@ public final class MeasuredJvm implements AutoCloseable {
     // the first measurement, or they would later look like a leak. A log call would not load them:
     // the CLI's logger, which is on this class path, does not format suppressed messages.
     System.err.println(MessageFormat.format("Ready as process {0}", ProcessHandle.current().pid()));
+    // Likewise, a driver's first message to java.util.logging loads all time zones.
+    String unused = new SimpleFormatter().format(new LogRecord(Level.INFO, ""));
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {

@@ -85,6 +85,11 @@ enum Scenario {
       fixture.awaitBystanderValidity(Duration.ofSeconds(27));
       fixture.applyToProxies(TcpProxy::refuse);
       fixture.applyToProxies(TcpProxy::cut);
+      // The client must keep the requests that it sends before it notices the outage, with two
+      // strings and map entries each. On a Cluster that can be a whole wave, so the first one is
+      // small enough for the leak tolerance.
+      fixture.send(Command.TRY, size / 4);
+      fixture.awaitOutcomes();
       for (int wave = 1; wave <= 8; wave++) {
         fixture.send(Command.TRY, size);
         fixture.awaitOutcomes();
