@@ -169,8 +169,10 @@ public interface Lease extends AutoCloseable {
   }
 
   /**
-   * Releases the lease. Returns once the store has confirmed the release, or immediately after a
-   * local handoff.
+   * Releases the lease. Returns once the store has confirmed the release, or immediately if the
+   * lock is handed off locally or {@linkplain DistributedLock#cached cached}. With {@linkplain
+   * LockClientBuilder#asyncRelease asynchronous release}, it returns once the release has started,
+   * and a later failure goes to the client's listeners.
    *
    * <p>Waits uninterruptibly for at most 3 seconds, or the remaining validity if shorter. The
    * interrupt status is preserved. Once the lease is closed, later calls return immediately and
@@ -194,7 +196,9 @@ public interface Lease extends AutoCloseable {
    * it does not cancel the release. The default implementation, which this library's leases do not
    * use, calls {@code close()} on a new thread.
    *
-   * @return completes when {@code close()} would return, or fails with what it would throw
+   * @return completes when a synchronous {@code close()} would return, or fails with what it would
+   *     throw. It awaits the store even with {@linkplain LockClientBuilder#asyncRelease
+   *     asynchronous release}
    */
   default CompletableFuture<Void> closeAsync() {
     return BackgroundClose.start(this::close);

@@ -120,7 +120,9 @@ public interface Permits extends AutoCloseable {
    * it does not cancel the release. The default implementation, which this library's permits do not
    * use, calls {@code close()} on a new thread.
    *
-   * @return completes when {@code close()} would return, or fails with what it would throw
+   * @return completes when a synchronous {@code close()} would return, or fails with what it would
+   *     throw. It awaits the store even with {@linkplain LockClientBuilder#asyncRelease
+   *     asynchronous release}
    */
   default CompletableFuture<Void> closeAsync() {
     return BackgroundClose.start(this::close);

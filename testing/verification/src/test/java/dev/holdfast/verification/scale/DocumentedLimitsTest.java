@@ -66,6 +66,27 @@ class DocumentedLimitsTest {
     assertOptionLimit(scheme, "prefix", "p".repeat(64), "p".repeat(65));
   }
 
+  @Test
+  void sqlPrefix() throws IOException {
+    assertOptionLimit("postgresql", "prefix", "p".repeat(40), "p".repeat(41));
+    assertOptionLimit("postgresql", "prefix", "s".repeat(63) + ".p", "s".repeat(64) + ".p");
+  }
+
+  @Test
+  void lockCache_holds4096Locks_forAtMostAnHour() throws InterruptedException {
+    String uri = MEMORY + "-cache";
+    try (LockClient caching = LockClient.connect(uri + "?lockCache=1h&ttl=1h");
+        LockClient other = LockClient.connect(uri)) {
+      for (int i = 1; i <= 4_097; i++) {
+        caching.lock("k" + i).acquire(Duration.ZERO).close();
+      }
+      assertThat(other.lock("k4096").isLocked()).isTrue();
+      assertThat(other.lock("k4097").isLocked()).isFalse();
+    }
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> LockClient.connect(uri + "?lockCache=3601s"));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "redis, minReplicas, 99, 100",
