@@ -393,6 +393,41 @@
                   <version>3.1.0</version>
                 </artifactItem>
                 <artifactItem>
+                  <groupId>org.hibernate.orm</groupId>
+                  <artifactId>hibernate-core</artifactId>
+                  <version>6.6.53.Final</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.mybatis</groupId>
+                  <artifactId>mybatis</artifactId>
+                  <version>${mybatis.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.mybatis</groupId>
+                  <artifactId>mybatis-spring</artifactId>
+                  <version>${mybatis-spring-boot3.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>com.zaxxer</groupId>
+                  <artifactId>HikariCP</artifactId>
+                  <version>${hikari.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.apache.tomcat</groupId>
+                  <artifactId>tomcat-jdbc</artifactId>
+                  <version>10.1.55</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.apache.commons</groupId>
+                  <artifactId>commons-dbcp2</artifactId>
+                  <version>2.13.0</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.r2dbc</groupId>
+                  <artifactId>r2dbc-spi</artifactId>
+                  <version>1.0.0.RELEASE</version>
+                </artifactItem>
+                <artifactItem>
                   <groupId>org.springframework</groupId>
                   <artifactId>spring-test</artifactId>
                   <version>${spring.version}</version>

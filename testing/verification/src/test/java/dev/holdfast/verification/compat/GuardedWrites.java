@@ -16,8 +16,8 @@ import java.util.function.Function;
 
 /**
  * Writes through each kind of fencing-token guard. The guards are final classes, so this interface
- * gives {@link Version} something to proxy. Each method writes its token as the content and returns
- * the previous content, or "0".
+ * gives {@link Version} something to proxy. Each method that returns a string writes its token as
+ * the content and returns the previous content, or "0".
  */
 public interface GuardedWrites {
 
@@ -43,6 +43,14 @@ public interface GuardedWrites {
     guard.check(connection, "report", token);
     connection.commit();
     return Long.toString(previous);
+  }
+
+  default void createTable(Connection connection) throws SQLException {
+    JdbcGuard.create().createTable(connection);
+  }
+
+  default void check(Connection connection, String resource, long token) throws SQLException {
+    JdbcGuard.create().check(connection, resource, token);
   }
 
   default String fencedRow(Connection connection, long token) throws SQLException {

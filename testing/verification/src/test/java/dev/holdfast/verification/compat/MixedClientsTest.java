@@ -17,13 +17,17 @@ import dev.holdfast.RevokeOutcome;
 import dev.holdfast.spi.Token;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.ZooKeeperNode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -55,7 +59,9 @@ class MixedClientsTest {
     ETCD(Version.V0_1),
     CONCURRENCY_LAYOUT(Version.V0_1),
     ZOOKEEPER(Version.V0_2),
-    CURATOR_LAYOUT(Version.V0_2);
+    CURATOR_LAYOUT(Version.V0_2),
+    POSTGRESQL(Version.V0_3),
+    MARIADB(Version.V0_3);
 
     private final Version firstSupportedIn;
 
@@ -78,6 +84,8 @@ class MixedClientsTest {
   private static final String CACHING_OPTIONS = "&release=async&lockCache=10m";
 
   private static final List<RedisServer> REDIS = new ArrayList<>();
+  private static final Map<DatabaseProgram, DatabaseServer> DATABASES =
+      new EnumMap<>(DatabaseProgram.class);
   private static EtcdServer etcd;
   private static ZooKeeperNode zooKeeper;
 
@@ -97,6 +105,7 @@ class MixedClientsTest {
   @AfterAll
   static void stop() {
     REDIS.forEach(RedisServer::close);
+    DATABASES.values().forEach(DatabaseServer::close);
     if (etcd != null) {
       etcd.close();
     }
@@ -115,15 +124,11 @@ class MixedClientsTest {
   }
 
   static Stream<Arguments> storesWithEveryPrimitive() {
-    return pairs(Store.REDIS, Store.ETCD, Store.ZOOKEEPER);
+    return pairs(Store.REDIS, Store.ETCD, Store.ZOOKEEPER, Store.POSTGRESQL, Store.MARIADB);
   }
 
-  /**
-   * Excludes version 0.1 as the holder, because it cannot set a minimum hold ({@code atLeast}). As
-   * a waiter, it must still respect one.
-   */
   static Stream<Arguments> minimumHolds() {
-    return allStores().filter(arguments -> arguments.get()[1] != Version.V0_1);
+    return allStores().filter(MixedClientsTest::checksMinimumHolds);
   }
 
   /**
@@ -131,14 +136,26 @@ class MixedClientsTest {
    * it.
    */
   static Stream<Arguments> storedMinimumHolds() {
-    return storesWithEveryPrimitive().filter(arguments -> arguments.get()[1] != Version.V0_1);
+    return storesWithEveryPrimitive().filter(MixedClientsTest::checksMinimumHolds);
+  }
+
+  /**
+   * Excludes version 0.1 as the holder, because it cannot set a minimum hold ({@code atLeast}). As
+   * a waiter, it must still respect one. These tests take seconds each, so version 0.3 runs only on
+   * the stores that it added; the others have the format of 0.2.
+   */
+  private static boolean checksMinimumHolds(Arguments arguments) {
+    List<Object> values = List.of(arguments.get());
+    Store store = (Store) values.get(0);
+    return values.get(1) != Version.V0_1
+        && (!values.contains(Version.V0_3) || store.firstSupportedIn == Version.V0_3);
   }
 
   /** Each store that can cache locks, with each older version that supports the store. */
   static Stream<Arguments> cachingStores() {
     return storesWithEveryPrimitive()
         .map(Arguments::get)
-        .filter(pair -> pair[1] != Version.CURRENT)
+        .filter(pair -> pair[0] != Store.MARIADB && pair[1] != Version.CURRENT)
         .map(pair -> Arguments.of(pair[0], pair[1]));
   }
 
@@ -430,7 +447,7 @@ class MixedClientsTest {
     current = first == Version.CURRENT ? a : b;
   }
 
-  private static String uri(Store store) {
+  private String uri(Store store) {
     List<String> nodes = REDIS.stream().map(node -> node.host() + ":" + node.port()).toList();
     return switch (store) {
       case REDIS -> "redis://" + nodes.get(0) + OPTIONS;
@@ -442,7 +459,17 @@ class MixedClientsTest {
       case CONCURRENCY_LAYOUT -> uri(Store.ETCD) + "&layout=concurrency";
       case ZOOKEEPER -> "zookeeper://" + zooKeeper().hostAndPort() + OPTIONS;
       case CURATOR_LAYOUT -> uri(Store.ZOOKEEPER) + "&layout=curator&prefix=curator";
+      case POSTGRESQL -> sqlUri(DatabaseProgram.POSTGRESQL);
+      case MARIADB -> sqlUri(DatabaseProgram.MARIADB);
     };
+  }
+
+  /** Each test has its own tables, so that the version that connects first creates them. */
+  private String sqlUri(DatabaseProgram program) {
+    return DATABASES.computeIfAbsent(program, DatabaseServer::start).jdbcUrl()
+        + OPTIONS.replace('?', '&')
+        + "&createTables=true&prefix=t"
+        + name.replace("-", "");
   }
 
   private static EtcdServer etcd() {

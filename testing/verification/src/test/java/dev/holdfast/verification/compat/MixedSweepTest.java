@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class MixedSweepTest {
 
   @ParameterizedTest
-  @CsvSource({"V0_1, CURRENT", "V0_2, CURRENT", "CURRENT, V0_2"})
+  @CsvSource({"V0_1, CURRENT", "V0_2, CURRENT", "CURRENT, V0_2", "V0_3, CURRENT", "CURRENT, V0_3"})
   void sweep_keepsTheLockOfAnotherVersion(Version holding, Version sweeping) throws Exception {
     SteppableClock.assumeAvailable();
     try (RedisServer server = RedisServer.builder().steppableClock().start();

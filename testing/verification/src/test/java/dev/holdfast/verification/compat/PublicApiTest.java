@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Programs written against each released version still link and compile against the current API,
- * according to japicmp.
+ * according to japicmp. {@code KotlinApiTest} in {@code holdfast-kotlin} checks the Kotlin API.
  */
 @Tag("slow")
 class PublicApiTest {
@@ -44,6 +44,7 @@ class PublicApiTest {
           "dev.holdfast.guard.jdbc",
           "dev.holdfast.guard.redis",
           "dev.holdfast.guard.spring",
+          "dev.holdfast.jdbc",
           "dev.holdfast.micrometer",
           "dev.holdfast.shedlock",
           "dev.holdfast.spi",
@@ -65,8 +66,15 @@ class PublicApiTest {
     assertThat(api)
         .filteredOn(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
         .extracting(PublicApiTest::packageOf)
-        .containsAll(PACKAGES);
+        .containsAll(packagesOf(release));
     assertThat(incompatibilities(api)).isEmpty();
+  }
+
+  private static List<String> packagesOf(Release release) {
+    boolean hasSqlStore = release.compareTo(Release.V0_3) >= 0;
+    return PACKAGES.stream()
+        .filter(name -> hasSqlStore || !name.equals("dev.holdfast.jdbc"))
+        .toList();
   }
 
   @ParameterizedTest

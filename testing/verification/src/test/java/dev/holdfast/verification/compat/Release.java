@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
@@ -31,32 +30,42 @@ import javax.tools.ToolProvider;
  */
 enum Release {
   V0_1("dfd9a7705b277ab1ec478b0661cb453a5c96c7d5"),
-  V0_2("7b93e17bb7c485799d485cc9024f03fe32da02dd", "holdfast-zookeeper/src/main");
+  V0_2("7b93e17bb7c485799d485cc9024f03fe32da02dd", "zookeeper"),
+  V0_3("cb0efd20a5a06491388f417b1f1d836334fe7825", "zookeeper", "jdbc");
 
-  /** The sources that every release has, at the paths that they had then. */
-  private static final List<String> SOURCES =
+  /** The modules that every release has, without their prefix {@code holdfast-}. */
+  private static final List<String> MODULES =
       List.of(
-          "holdfast-core/src/main",
-          "holdfast-etcd/src/main",
-          "holdfast-guard/src/main",
-          "holdfast-micrometer/src/main",
-          "holdfast-redis/src/main",
-          "holdfast-shedlock/src/main",
-          "holdfast-spring/src/main",
-          "holdfast-spring-boot-starter-test/src/main",
-          "holdfast-spring-integration/src/main",
-          ":(glob)holdfast-tck/src/main/java/dev/holdfast/tck/*.java");
+          "core",
+          "etcd",
+          "guard",
+          "micrometer",
+          "redis",
+          "shedlock",
+          "spring",
+          "spring-boot-starter-test",
+          "spring-integration");
+
+  private static final String TCK_API = "holdfast-tck/src/main/java/dev/holdfast/tck/*.java";
 
   private static final Path CACHE = Path.of("target/compat").toAbsolutePath();
 
   private final String commit;
 
   @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
-  private final List<String> additionalSources;
+  private final List<String> additionalModules;
 
-  Release(String commit, String... additionalSources) {
+  Release(String commit, String... additionalModules) {
     this.commit = commit;
-    this.additionalSources = List.of(additionalSources);
+    this.additionalModules = List.of(additionalModules);
+  }
+
+  /** Git pathspecs of the sources. They match in any folder, because the modules have moved. */
+  private List<String> pathspecs() {
+    Stream<String> modules =
+        Stream.concat(MODULES.stream(), additionalModules.stream())
+            .map(module -> "holdfast-" + module + "/src/main/**");
+    return Stream.concat(modules, Stream.of(TCK_API)).map(path -> ":(glob)**/" + path).toList();
   }
 
   /**
@@ -71,8 +80,7 @@ enum Release {
   }
 
   private Path buildIfAbsent() throws IOException, InterruptedException {
-    Path classes =
-        CACHE.resolve(commit + "-" + Integer.toHexString(Objects.hash(SOURCES, additionalSources)));
+    Path classes = CACHE.resolve(commit + "-" + Integer.toHexString(pathspecs().hashCode()));
     Files.createDirectories(CACHE);
     // Lock the cache, because test classes run in several JVMs at once.
     try (FileChannel channel = FileChannel.open(CACHE.resolve("lock"), CREATE, WRITE);
@@ -98,8 +106,7 @@ enum Release {
   private void build(Path classes) throws IOException, InterruptedException {
     Path archive = CACHE.resolve("sources.zip");
     List<String> command = new ArrayList<>(List.of("archive", "-o", archive.toString(), commit));
-    command.addAll(SOURCES);
-    command.addAll(additionalSources);
+    command.addAll(pathspecs());
     assertThat(git(command)).as(Files.readString(CACHE.resolve("git.log"))).isTrue();
     try (FileSystem zip = FileSystems.newFileSystem(archive);
         Stream<Path> files = Files.walk(zip.getPath("/"))) {

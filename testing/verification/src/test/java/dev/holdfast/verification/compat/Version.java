@@ -8,18 +8,23 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
 import java.io.IOException;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
+import java.sql.Driver;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
@@ -31,6 +36,7 @@ import java.util.stream.Stream;
 enum Version {
   V0_1,
   V0_2,
+  V0_3,
   CURRENT;
 
   private static final List<Class<?>> PROXIED_TYPES =
@@ -42,6 +48,7 @@ enum Version {
           Lease.class,
           LockClient.class,
           Permits.class,
+          Depositor.class,
           GuardedWrites.class);
 
   // Guarded by Version.class.
@@ -60,13 +67,26 @@ enum Version {
   }
 
   LockClient connect(String uri) throws Exception {
-    Class<?> api = load(LockClient.class);
+    Method connect = load(LockClient.class).getMethod("connect", String.class);
+    return (LockClient) call(() -> connect.invoke(null, uri));
+  }
+
+  /** Creates a depositor that is linked against this version. */
+  Depositor depositor(Class<? extends Depositor> type, String databaseUrl, String storeUri)
+      throws Exception {
+    Constructor<?> constructor = load(type).getConstructor(String.class, String.class);
+    return (Depositor) call(() -> constructor.newInstance(databaseUrl, storeUri));
+  }
+
+  /** Makes a reflective call into this version, and proxies its result. */
+  private Object call(Callable<Object> invocation) throws Exception {
     Thread thread = Thread.currentThread();
     ClassLoader originalLoader = thread.getContextClassLoader();
-    // The Redis driver loads classes through the context class loader, which its threads inherit.
-    thread.setContextClassLoader(api.getClassLoader());
+    // Spring and the Redis driver load classes through the context class loader, which the driver's
+    // threads inherit.
+    thread.setContextClassLoader(load(LockClient.class).getClassLoader());
     try {
-      return (LockClient) proxyIfNeeded(api.getMethod("connect", String.class).invoke(null, uri));
+      return proxyIfNeeded(invocation.call());
     } finally {
       thread.setContextClassLoader(originalLoader);
     }
@@ -95,10 +115,12 @@ enum Version {
       for (Path entry : entries) {
         urls.add(entry.toUri().toURL());
       }
-      LOADERS.put(
-          release,
+      ClassLoader loader =
           new URLClassLoader(
-              release.name(), urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()));
+              release.name(), urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+      // DriverManager offers a class only the drivers of its own loader. Loading registers them.
+      ServiceLoader.load(Driver.class, loader).forEach(driver -> {});
+      LOADERS.put(release, loader);
     }
     return LOADERS.get(release);
   }
@@ -128,10 +150,8 @@ enum Version {
     return (proxy, method, arguments) -> {
       Class<?> owner = method.getDeclaringClass() == Object.class ? Object.class : type;
       try {
-        return proxyIfNeeded(
-            owner
-                .getMethod(method.getName(), method.getParameterTypes())
-                .invoke(target, arguments));
+        Method counterpart = owner.getMethod(method.getName(), method.getParameterTypes());
+        return call(() -> counterpart.invoke(target, arguments));
       } catch (InvocationTargetException failure) {
         throw failure.getCause();
       }
