@@ -4,12 +4,12 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -21,6 +21,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -33,7 +34,6 @@ import org.springframework.util.ReflectionUtils;
  */
 public final class LockedChecks implements SmartInitializingSingleton {
 
-  private static final Logger LOGGER = System.getLogger(LockedChecks.class.getName());
   private static final String TRANSACTION_INTERCEPTOR =
       "org.springframework.transaction.interceptor.TransactionInterceptor";
 
@@ -69,9 +69,11 @@ public final class LockedChecks implements SmartInitializingSingleton {
    * Finds a {@code @Locked(fenced = true)} method without relying on any Holdfast bean.
    *
    * @param beans all beans
-   * @return the method, for a message; empty if there is none
+   * @return the method, or else a bean that cannot be inspected, for a message; empty only if no
+   *     bean has such a method
    */
   public static Optional<String> findFenced(ConfigurableListableBeanFactory beans) {
+    String uninspectable = null;
     for (String name : beans.getBeanDefinitionNames()) {
       try {
         // Avoid instantiating factory beans, which could need the data source that is being
@@ -88,11 +90,13 @@ public final class LockedChecks implements SmartInitializingSingleton {
             }
           }
         }
-      } catch (RuntimeException failure) {
-        LOGGER.log(Level.DEBUG, "Cannot inspect bean " + name, failure);
+      } catch (RuntimeException | LinkageError failure) {
+        uninspectable =
+            "The bean '%s', which cannot be inspected (%s) and so may have a fenced method,"
+                .formatted(name, NestedExceptionUtils.getMostSpecificCause(failure));
       }
     }
-    return Optional.empty();
+    return Optional.ofNullable(uninspectable);
   }
 
   private void check(String beanName, Class<?> type) {
@@ -170,9 +174,11 @@ public final class LockedChecks implements SmartInitializingSingleton {
     if (signatures.isEmpty()) {
       return;
     }
-    for (String call : SelfCalls.find(type, signatures)) {
-      report(fenced, Warning.SELF_INVOCATION, type.getName(), call);
-    }
+    List<String> calls = new ArrayList<>();
+    List<String> unreadable = new ArrayList<>();
+    SelfCalls.find(type, signatures, calls, unreadable);
+    calls.forEach(call -> report(fenced, Warning.SELF_INVOCATION, type.getName(), call));
+    unreadable.forEach(file -> report(fenced, Warning.UNREADABLE_CLASS, type.getName(), file));
   }
 
   private void checkModifiers(Method method, Class<?> type, boolean jdkProxy, boolean fenced) {

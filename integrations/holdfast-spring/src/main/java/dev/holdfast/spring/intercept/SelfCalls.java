@@ -3,6 +3,7 @@ package dev.holdfast.spring.intercept;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -29,10 +30,11 @@ final class SelfCalls {
    * Scans the class files of the class, its supertypes and their inner classes.
    *
    * @param signatures the annotated methods, as name and descriptor
-   * @return a description of each self-invocation; empty if there is none, or the files cannot be
-   *     read
+   * @param found receives a description of each self-invocation
+   * @param unreadable receives the name of each class that could not be scanned, and the reason
    */
-  static List<String> find(Class<?> type, Set<String> signatures) {
+  static void find(
+      Class<?> type, Set<String> signatures, List<String> found, List<String> unreadable) {
     Set<String> targets = new HashSet<>(signatures);
     // Also match bridge methods, because code in a generic supertype calls the erased signature.
     for (Method method : ReflectionUtils.getAllDeclaredMethods(type)) {
@@ -42,9 +44,18 @@ final class SelfCalls {
     }
     Set<Class<?>> types = new LinkedHashSet<>();
     addHierarchy(type, types);
-    List<String> found = new ArrayList<>();
-    types.forEach(next -> new CallScanner(next, Type.getInternalName(next), targets, found).scan());
-    return found;
+    for (Class<?> next : types) {
+      if (!isGenerated(next)) {
+        new CallScanner(next, Type.getInternalName(next), targets, found, unreadable).scan();
+      }
+    }
+  }
+
+  /** Lambdas, proxies and mocks have no class file, and only forward their calls. */
+  private static boolean isGenerated(Class<?> type) {
+    return type.isHidden()
+        || Proxy.isProxyClass(type)
+        || type.getName().matches(".*\\$(\\$|MockitoMock|ByteBuddy).*");
   }
 
   static String signature(Method method) {
@@ -72,17 +83,23 @@ final class SelfCalls {
     private final String scannedClassName;
     private final Set<String> signatures;
     private final List<String> found;
+    private final List<String> unreadable;
     private final List<String> nestedClassNames = new ArrayList<>();
     private boolean canReachBeanInstance;
 
     CallScanner(
-        Class<?> type, String scannedClassName, Set<String> signatures, List<String> found) {
+        Class<?> type,
+        String scannedClassName,
+        Set<String> signatures,
+        List<String> found,
+        List<String> unreadable) {
       super(SpringAsmInfo.ASM_VERSION);
       this.type = type;
       this.typeName = Type.getInternalName(type);
       this.scannedClassName = scannedClassName;
       this.signatures = signatures;
       this.found = found;
+      this.unreadable = unreadable;
       this.canReachBeanInstance = scannedClassName.equals(typeName);
     }
 
@@ -90,14 +107,16 @@ final class SelfCalls {
       try (InputStream bytes = type.getResourceAsStream("/" + scannedClassName + ".class")) {
         if (bytes != null) {
           new ClassReader(bytes).accept(this, ClassReader.SKIP_FRAMES);
+        } else if (scannedClassName.equals(typeName)) {
+          // A nested class that is missing beside its outer class cannot be loaded either.
+          unreadable.add(type.getName() + " (its class loader does not provide the file)");
         }
-      } catch (IOException | RuntimeException unreadable) {
-        // The class file cannot be read or parsed, for example because it is newer than Spring's
-        // ASM supports. Skip the check.
-        return;
+      } catch (IOException | RuntimeException failure) {
+        unreadable.add(scannedClassName.replace('/', '.') + " (" + failure + ")");
       }
       if (canReachBeanInstance) {
-        nestedClassNames.forEach(name -> new CallScanner(type, name, signatures, found).scan());
+        nestedClassNames.forEach(
+            name -> new CallScanner(type, name, signatures, found, unreadable).scan());
       }
     }
 

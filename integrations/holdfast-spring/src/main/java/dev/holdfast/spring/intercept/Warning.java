@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The warnings about an application's code or setup. Each has a logger, named within {@code
  * dev.holdfast.spring}, and a {@link MessageFormat} template. Thread-safe.
  *
- * <p>Only {@link #SELF_INVOCATION}, {@link #UNPROXYABLE_METHOD} and {@link #UNPROXIED_BEAN} can be
- * turned off, with {@code holdfast.spring.warn-on-unproxied}.
+ * <p>Only {@link #SELF_INVOCATION}, {@link #UNREADABLE_CLASS}, {@link #UNPROXYABLE_METHOD} and
+ * {@link #UNPROXIED_BEAN} can be turned off, with {@code holdfast.spring.warn-on-unproxied}.
  */
 public enum Warning {
 
@@ -24,6 +24,10 @@ public enum Warning {
       "intercept.LockedChecks",
       "In {0}, {1} on an object of the same class: self-invocation bypasses the proxy and takes no"
           + " lock. Move the method to another bean"),
+  UNREADABLE_CLASS(
+      "intercept.LockedChecks",
+      "{0} cannot be checked for self-invocation, which would take no lock. Make this class file"
+          + " readable as a resource: {1}"),
   UNPROXYABLE_METHOD(
       "intercept.LockedChecks",
       "{0} is @Locked and {1}, so it cannot be proxied: calls take no lock"),
