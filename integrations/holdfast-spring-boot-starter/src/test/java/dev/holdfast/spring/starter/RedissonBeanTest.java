@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
 import dev.holdfast.testing.server.RedisServer;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +25,7 @@ import org.redisson.config.Config;
 import org.redisson.config.ReadMode;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Startup warns exactly when Holdfast and a Redisson bean can really hold one lock at once. */
 class RedissonBeanTest {
@@ -103,6 +107,24 @@ class RedissonBeanTest {
         .isTrue();
     assertThat(bothAcquire(withUrl("memory://RedissonBeanTest"))).isTrue();
     assertThat(log.lines()).isEmpty();
+  }
+
+  @Test
+  @Tag("slow")
+  void sqlStore_isMentioned_withoutAWarningOrRedisAdvice() {
+    try (DatabaseServer database = DatabaseServer.start(DatabaseProgram.POSTGRESQL)) {
+      ApplicationContextRunner runner =
+          RUNNER
+              .withPropertyValues("holdfast.store=jdbc")
+              .withBean(DataSource.class, () -> new DriverManagerDataSource(database.jdbcUrl()));
+      assertThat(bothAcquire(runner)).isTrue();
+    }
+    assertThat(log.lines())
+        .singleElement()
+        .asString()
+        .startsWith("INFO")
+        .contains("the application's database", "'redisson'")
+        .doesNotContain("holdfast.redis");
   }
 
   @Test

@@ -81,6 +81,16 @@ final class RedissonCheck implements SmartInitializingSingleton {
     }
     LockLocation location =
         locations.stream().filter(it -> it.usesServer(server)).findAny().orElse(locations.get(0));
+    if (locations.stream().noneMatch(it -> it.store().supportsRedissonLayout())) {
+      // The application has chosen a store that Redisson cannot share, so no setting is wrong.
+      LOGGER.log(
+          Level.INFO,
+          "Holdfast keeps its locks in {0}, so they do not exclude those of the RedissonClient"
+              + " ''{1}''. Move all users of a lock name to Holdfast at once",
+          location.describe(),
+          bean);
+      return;
+    }
     String layoutAdvice =
         location.optionsKnown()
             ? "set holdfast.redis.layout=redisson"
