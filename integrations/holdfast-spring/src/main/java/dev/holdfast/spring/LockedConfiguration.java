@@ -59,22 +59,28 @@ public class LockedConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static LockedAdvisor holdfastLockedAdvisor(
+  static LockedInterceptor holdfastLockedInterceptor(
       ConfigurableListableBeanFactory factory,
       LockedMethods methods,
       GuardedCalls calls,
       ObjectProvider<LockedSettings> settings,
       ObjectProvider<ReleaseSettings> releaseSettings,
       ObjectProvider<LockAcquirer> acquirer) {
+    return new LockedInterceptor(
+        factory,
+        methods,
+        calls,
+        SingletonSupplier.of(() -> settings.getIfAvailable(LockedSettings::defaults)),
+        SingletonSupplier.of(() -> releaseSettings.getIfAvailable(ReleaseSettings::defaults)),
+        SingletonSupplier.of(() -> acquirer.getIfAvailable(() -> LockAcquirer.UNDECORATED)));
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static LockedAdvisor holdfastLockedAdvisor(
+      LockedInterceptor interceptor, ObjectProvider<LockedSettings> settings) {
     return new LockedAdvisor(
-        new LockedInterceptor(
-            factory,
-            methods,
-            calls,
-            () -> settings.getIfAvailable(LockedSettings::defaults),
-            SingletonSupplier.of(() -> releaseSettings.getIfAvailable(ReleaseSettings::defaults)),
-            () -> acquirer.getIfAvailable(() -> LockAcquirer.UNDECORATED)),
-        () -> settings.getIfAvailable(LockedSettings::defaults).order());
+        interceptor, () -> settings.getIfAvailable(LockedSettings::defaults).order());
   }
 
   @Bean

@@ -1,9 +1,7 @@
 package dev.holdfast.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.holdfast.ClientClosedException;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -71,12 +69,11 @@ class JobsTest {
   }
 
   @Test
-  void jobPreventedByShutdown_leavesNoMinimumHold() {
+  void jobThatGetsItsLockDuringShutdown_runs_andKeepsItsMinimumHold() {
     try (LockClient other = LockClient.connect(store);
         var context = TestApplication.start(store, Jobs.class, StopsAfterAcquiring.class)) {
-      assertThatThrownBy(context.getBean(Jobs.class)::plain)
-          .isInstanceOf(ClientClosedException.class);
-      assertThat(other.lock("plain").isLocked()).isFalse();
+      context.getBean(Jobs.class).plain();
+      assertThat(other.lock("plain").isLocked()).isTrue();
     }
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.ClientClosedException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
@@ -275,22 +276,19 @@ class LockedTest {
   }
 
   @Test
-  void shutdown_waitsForCallsInFlight_andRejectsNewOnes() throws Exception {
+  void shutdown_waitsForCallsInFlight_andRejectsNewOnesOnlyAfterwards() throws Exception {
     CompletableFuture<String> work = new CompletableFuture<>();
     CompletableFuture<String> result = service.future("i", work);
     Thread closing = new Thread(context::close);
     closing.start();
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> service.token("j", null))
-                    .hasMessageContaining("the application is shutting down"));
+    await().atMost(TIMEOUT).until(() -> closing.getState() == Thread.State.TIMED_WAITING);
+    assertThat(service.token("j", null)).isPositive();
     assertThat(isFree("i")).isFalse();
     work.complete("finished");
     assertThat(result.get()).isEqualTo("finished");
     closing.join(TIMEOUT.toMillis());
     assertThat(closing.isAlive()).isFalse();
     assertThat(isFree("i")).isTrue();
+    assertThatThrownBy(() -> service.token("j", null)).isInstanceOf(ClientClosedException.class);
   }
 }

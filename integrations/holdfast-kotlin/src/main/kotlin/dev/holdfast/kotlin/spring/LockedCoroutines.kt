@@ -24,7 +24,7 @@ internal class LockedCoroutines : CoroutineSupport {
 
     override fun lockedFlow(call: CoroutineCall): Flow<Any?> = flow {
         val enclosing = Holds.of(currentCoroutineContext())
-        val request = LockedRequest(call, enclosing.isNotEmpty(), null)
+        val request = LockedRequest(call, null)
         val section = Section(request, enclosing, isStream = true)
         try {
             section.execute {

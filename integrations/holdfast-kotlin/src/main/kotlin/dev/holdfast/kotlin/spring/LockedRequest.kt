@@ -18,14 +18,10 @@ import java.util.concurrent.CompletableFuture
 /**
  * The [Request] of a `@Locked` call.
  *
- * @param nested whether the caller already holds a lock; such a call is allowed during shutdown
  * @param observation the caller's Micrometer observation, under which the lock wait is recorded
  */
-internal class LockedRequest(
-    private val call: CoroutineCall,
-    private val nested: Boolean,
-    private val observation: Any?,
-) : Request {
+internal class LockedRequest(private val call: CoroutineCall, private val observation: Any?) :
+    Request {
     override val claims = call.names().map { name ->
         val units =
             when {
@@ -42,7 +38,7 @@ internal class LockedRequest(
 
     override fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*> {
         val held = reentered.associate { it.claim.resource.name to checkNotNull(it.lease) }
-        val narrowed = call.narrow(held, nested)
+        val narrowed = call.narrow(held)
         return object : LeaseAcquisition(narrowed.acquire(observation)) {
             override fun leaseOf(claim: Claim): Lease? = when {
                 call.usesPermits() -> null

@@ -30,9 +30,8 @@ internal fun lockedMono(call: CoroutineCall): Any {
     val enclosing = Holds.of(caller)
     return mono(caller.minusKey(Job)) {
         val reactor = caller[ReactorContext]?.context ?: Context.empty()
-        val nested = enclosing.isNotEmpty() || reactor.hasKey(CoroutineCall.UNDER_LOCK_KEY)
         val observation = reactor.getOrDefault<Any>(CoroutineCall.OBSERVATION_KEY, null)
-        val section = Section(LockedRequest(call, nested, observation), enclosing)
+        val section = Section(LockedRequest(call, observation), enclosing)
         try {
             section.execute { proceed(call, section) }
         } catch (busy: LockNotAcquiredException) {

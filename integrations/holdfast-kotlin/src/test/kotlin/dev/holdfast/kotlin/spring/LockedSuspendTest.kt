@@ -1,6 +1,5 @@
 package dev.holdfast.kotlin.spring
 
-import dev.holdfast.ClientClosedException
 import dev.holdfast.LockLostException
 import dev.holdfast.LockNotAcquiredException
 import dev.holdfast.ReentrantWaitException
@@ -197,7 +196,7 @@ class LockedSuspendTest : SpringFixture() {
     }
 
     @Test
-    fun `shutdown awaits a running function, and admits only its nested calls`() = test {
+    fun `shutdown awaits a running function, and admits other calls meanwhile`() = test {
         val context = start(client, Service::class.java)
         val stopping = context.getBean(Service::class.java)
         val calls = context.getBean(GuardedCalls::class.java)
@@ -213,7 +212,7 @@ class LockedSuspendTest : SpringFixture() {
         started.await()
         val heldAfterClose = async(Dispatchers.IO) { context.close().let { holders() } }
         until { !calls.isRunning }
-        failureOf<ClientClosedException> { stopping.impatient("$name:5") }
+        stopping.impatient("$name:5")
         finish.complete(Unit)
         assertThat(running.await()).isEqualTo(listOf(1, "$name:4"))
         assertThat(heldAfterClose.await()).isZero()

@@ -1,16 +1,41 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockListener;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+import org.springframework.aop.framework.Advised;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.DestructionAwareBeanPostProcessor;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.scheduling.TaskScheduler;
+import org.springframework.util.ClassUtils;
 
 /**
  * Shuts a {@link LockClient} bean down gracefully just before Spring closes it, because closing
- * alone would release locks that are still in use. This runs after dependent beans are destroyed,
- * so their destroy methods can still acquire and release locks.
+ * alone would release locks that are still in use. Also orders the destruction of beans, so that
+ * this happens after the work that Spring waits for, and before the database is closed.
  */
-public final class ClientShutdown implements DestructionAwareBeanPostProcessor {
+public final class ClientShutdown
+    implements DestructionAwareBeanPostProcessor, ApplicationListener<ContextClosedEvent> {
+
+  /** The types of the beans that a client or its last holders use. Some are optional. */
+  private static final List<String> NEEDED_BY_CLIENTS =
+      List.of(
+          "javax.sql.DataSource",
+          "jakarta.persistence.EntityManagerFactory",
+          CredentialsSupplier.class.getName(),
+          LockListener.class.getName());
 
   private final ConfigurableListableBeanFactory factory;
   private final GuardedCalls calls;
@@ -24,6 +49,69 @@ public final class ClientShutdown implements DestructionAwareBeanPostProcessor {
   public ClientShutdown(ConfigurableListableBeanFactory factory, GuardedCalls calls) {
     this.factory = factory;
     this.calls = calls;
+  }
+
+  /**
+   * Adds the dependencies that Spring cannot see: neither a {@code @Locked} bean nor the executor
+   * that runs it has the client injected. In a conflict, the earlier of these rules wins.
+   */
+  @Override
+  public void onApplicationEvent(ContextClosedEvent event) {
+    if (event.getApplicationContext().getAutowireCapableBeanFactory() != factory) {
+      return;
+    }
+    List<String> newestFirst = Arrays.asList(factory.getSingletonNames());
+    Collections.reverse(newestFirst);
+    for (String client : namesOf(LockClient.class)) {
+      newestFirst.stream().filter(this::runsTasks).forEach(it -> destroyInOrder(it, client));
+      for (String type : NEEDED_BY_CLIENTS) {
+        if (ClassUtils.isPresent(type, factory.getBeanClassLoader())) {
+          namesOf(ClassUtils.resolveClassName(type, factory.getBeanClassLoader()))
+              .forEach(it -> destroyInOrder(client, it));
+        }
+      }
+      newestFirst.stream().filter(this::mayLockLate).forEach(it -> destroyInOrder(it, client));
+    }
+  }
+
+  private List<String> namesOf(Class<?> type) {
+    return List.of(factory.getBeanNamesForType(type, false, false));
+  }
+
+  /**
+   * Executors, and other sources of work such as Quartz, can wait for it when they are destroyed.
+   */
+  private boolean runsTasks(String name) {
+    Object bean = factory.getSingleton(name);
+    return bean instanceof Executor
+        || bean instanceof TaskScheduler
+        || (bean instanceof SmartLifecycle source && source.getPhase() > GuardedCalls.PHASE);
+  }
+
+  /**
+   * Whether the bean has {@code @Locked} or {@code @PreDestroy} methods. Spring destroys the beans
+   * that depend on it even earlier, which covers their destroy methods too.
+   */
+  private boolean mayLockLate(String name) {
+    return (factory.getSingleton(name) instanceof Advised proxy
+            && Stream.of(proxy.getAdvisors()).anyMatch(LockedAdvisor.class::isInstance))
+        || (factory.containsBeanDefinition(name)
+            && factory.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition
+            && !definition.getExternallyManagedDestroyMethods().isEmpty());
+  }
+
+  /** Does nothing if the second bean depends on the first, directly or not. */
+  private void destroyInOrder(String first, String second) {
+    if (!dependsOn(second, first, new HashSet<>())) {
+      factory.registerDependentBean(second, first);
+    }
+  }
+
+  private boolean dependsOn(String bean, String other, Set<String> seen) {
+    return bean.equals(other)
+        || (seen.add(bean)
+            && Stream.of(factory.getDependenciesForBean(bean))
+                .anyMatch(next -> dependsOn(next, other, seen)));
   }
 
   @Override

@@ -22,9 +22,6 @@ public final class CoroutineCall {
   /** The Reactor context key of Micrometer's current observation. */
   public static final String OBSERVATION_KEY = ReactiveCalls.OBSERVATION_KEY;
 
-  /** The Reactor context key that marks the work of a {@code @Locked} publisher. */
-  public static final String UNDER_LOCK_KEY = ReactiveCalls.UNDER_LOCK_KEY;
-
   private final LockedInterceptor interceptor;
   private final LockedCall call;
 
@@ -79,11 +76,9 @@ public final class CoroutineCall {
    * Returns a copy of this call that acquires only the locks that the coroutine does not hold yet.
    *
    * @param held the leases that the coroutine already holds, by lock name
-   * @param nested whether the coroutine holds any lock; such a call is still allowed during
-   *     shutdown
    */
-  public CoroutineCall narrow(Map<String, Lease> held, boolean nested) {
-    return new CoroutineCall(interceptor, (nested ? call.asNested() : call).reentering(held));
+  public CoroutineCall narrow(Map<String, Lease> held) {
+    return new CoroutineCall(interceptor, call.reentering(held));
   }
 
   /**
@@ -92,7 +87,6 @@ public final class CoroutineCall {
    * @param observation the parent of the wait's observation
    */
   public CompletableFuture<Lease> acquire(@Nullable Object observation) {
-    interceptor.refuseIfStopping(call);
     CompletableFuture<Lease> request = interceptor.acquireAsync(call);
     var unused = interceptor.acquirer().observe(call.client(), call.name(), request, observation);
     return request;

@@ -98,22 +98,19 @@ final class Coroutines {
   }
 
   /**
-   * Marks a non-suspending call as nested if it comes from a coroutine that holds a lock. A nested
-   * call is still allowed during shutdown.
+   * Refuses a blocking call for a lock that the calling coroutine holds.
    *
    * <p>The call does not reenter the coroutine's locks. Sibling coroutines may share those locks,
    * and a non-suspending call cannot suspend to wait for its turn among them.
    *
-   * @param blocks whether the call waits for its lock on the calling thread
    * @throws ReentrantWaitException if the call would block on a lock that its own coroutine holds
    */
-  static LockedCall adaptToCallingCoroutine(LockedCall call, boolean blocks) {
+  static void refuseIfHeldByCoroutine(LockedCall call) {
     if (SUPPORT == null || !SUPPORT.isAnyHeld()) {
-      return call;
+      return;
     }
     for (String name : call.names()) {
-      if (blocks
-          && !call.method().usesPermits()
+      if (!call.method().usesPermits()
           && SUPPORT.conflicts(call.client(), name, call.method().exclusive())) {
         throw new ReentrantWaitException(
             "%s: the calling coroutine holds '%s' and would wait for itself; make this a suspend"
@@ -124,6 +121,5 @@ final class Coroutines {
             null);
       }
     }
-    return call.asNested();
   }
 }

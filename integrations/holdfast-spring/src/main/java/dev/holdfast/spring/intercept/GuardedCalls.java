@@ -1,6 +1,5 @@
 package dev.holdfast.spring.intercept;
 
-import dev.holdfast.ClientClosedException;
 import dev.holdfast.Lease;
 import dev.holdfast.spi.DurationText;
 import java.lang.System.Logger;
@@ -16,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Tracks the {@code @Locked} calls in flight and waits for them when the application stops. Spring
- * stops this bean after the sources of such calls (the web server, schedulers and executors) and
- * before it closes connections. It does not wait for calls that have not yet acquired their lock.
+ * Tracks the {@code @Locked} calls in flight, and waits for them before Spring closes connections.
+ * New calls are still accepted: they may come from work that Spring waits for only later, such as
+ * an executor's last tasks or a destroy method. {@link ClientShutdown} ends that.
  */
 public final class GuardedCalls implements SmartLifecycle {
 
@@ -56,8 +55,6 @@ public final class GuardedCalls implements SmartLifecycle {
   private final IdentityHashMap<Lease, RunningCall> inFlight = new IdentityHashMap<>();
   // Guarded by mutex.
   private boolean started;
-  // Guarded by mutex.
-  private boolean stopping;
   // Written by stop(), and read when the beans are destroyed. Stays zero after a failed startup,
   // because Spring does not call stop() then.
   private volatile Duration timeoutLeft = Duration.ZERO;
@@ -72,39 +69,13 @@ public final class GuardedCalls implements SmartLifecycle {
   }
 
   /**
-   * Rejects a new call during shutdown.
-   *
-   * @throws ClientClosedException if the application is stopping
-   */
-  void refuseIfStopping(String lockName, String store) {
-    mutex.lock();
-    try {
-      if (stopping) {
-        throw new ClientClosedException(
-            "Cannot acquire lock '" + lockName + "': the application is shutting down",
-            lockName,
-            store,
-            null);
-      }
-    } finally {
-      mutex.unlock();
-    }
-  }
-
-  /**
    * Registers a method that starts running under a lease.
    *
-   * @param nested whether it is called by another {@code @Locked} method. Such a call is allowed
-   *     during shutdown, so that the outer method can finish
    * @param synchronous whether its work ends when the method returns
-   * @throws ClientClosedException if the application is stopping and the call is not nested
    */
-  void begin(Lease lease, String store, boolean nested, boolean synchronous) {
+  void begin(Lease lease, boolean synchronous) {
     mutex.lock();
     try {
-      if (!nested) {
-        refuseIfStopping(lease.name(), store);
-      }
       Thread thread = synchronous ? Thread.currentThread() : null;
       inFlight.put(lease, new RunningCall(System.nanoTime(), thread));
     } finally {
@@ -143,7 +114,6 @@ public final class GuardedCalls implements SmartLifecycle {
     mutex.lock();
     try {
       started = running;
-      stopping = !running;
     } finally {
       mutex.unlock();
     }
@@ -155,8 +125,11 @@ public final class GuardedCalls implements SmartLifecycle {
     mutex.lock();
     try {
       long nanos = shutdownTimeout.get().toNanos();
-      while (nanos > 0 && inFlight.values().stream().anyMatch(RunningCall::canFinish)) {
+      // Do not wait for later calls, since a steady stream of them would use up the timeout.
+      var awaited = new IdentityHashMap<>(inFlight);
+      while (nanos > 0 && awaited.values().stream().anyMatch(RunningCall::canFinish)) {
         nanos = changed.awaitNanos(nanos);
+        awaited.keySet().removeIf(lease -> !inFlight.containsKey(lease));
       }
       timeoutLeft = Duration.ofNanos(Math.max(0, nanos));
       if (nanos <= 0 && !inFlight.isEmpty()) {

@@ -34,8 +34,6 @@ import org.springframework.aop.ProxyMethodInvocation;
  * @param names the lock names, sorted and distinct; not empty
  * @param reentered the leases that enclosing calls already hold for some of these names
  * @param waitFor the longest wait for the lock
- * @param nested whether this call's publisher was subscribed to from within the publisher of
- *     another {@code @Locked} method
  * @param keepsLocks whether the locks are held until the caller's transaction ends
  */
 record LockedCall(
@@ -46,27 +44,18 @@ record LockedCall(
     List<String> names,
     Map<String, Lease> reentered,
     Duration waitFor,
-    boolean nested,
     boolean keepsLocks) {
 
-  LockedCall asNested() {
-    return new LockedCall(
-        invocation, target, method, client, names, reentered, waitFor, true, keepsLocks);
-  }
-
   LockedCall reentering(Map<String, Lease> held) {
-    return new LockedCall(
-        invocation, target, method, client, names, held, waitFor, nested, keepsLocks);
+    return new LockedCall(invocation, target, method, client, names, held, waitFor, keepsLocks);
   }
 
   LockedCall withInvocation(MethodInvocation copy) {
-    return new LockedCall(
-        copy, target, method, client, names, reentered, waitFor, nested, keepsLocks);
+    return new LockedCall(copy, target, method, client, names, reentered, waitFor, keepsLocks);
   }
 
   LockedCall keepingLocks() {
-    return new LockedCall(
-        invocation, target, method, client, names, reentered, waitFor, nested, true);
+    return new LockedCall(invocation, target, method, client, names, reentered, waitFor, true);
   }
 
   LockId lockId(String lockName) {

@@ -17,23 +17,28 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.ContextClosedEvent;
 
 /** Runs annotated methods under their locks. */
-public final class LockedInterceptor implements MethodInterceptor {
+public final class LockedInterceptor
+    implements MethodInterceptor, ApplicationListener<ContextClosedEvent> {
 
-  private final BeanFactory beans;
+  private final ConfigurableListableBeanFactory beans;
   private final LockedMethods methods;
   private final GuardedCalls calls;
   private final Supplier<LockedSettings> settings;
   private final Supplier<ReleaseSettings> releaseSettings;
   private final Supplier<LockAcquirer> acquirer;
+  private final Map<String, LockClient> clients = new ConcurrentHashMap<>();
   private final Semaphores semaphores = new Semaphores();
 
   /**
@@ -47,7 +52,7 @@ public final class LockedInterceptor implements MethodInterceptor {
    * @param acquirer waits for locks
    */
   public LockedInterceptor(
-      BeanFactory beans,
+      ConfigurableListableBeanFactory beans,
       LockedMethods methods,
       GuardedCalls calls,
       Supplier<LockedSettings> settings,
@@ -73,10 +78,7 @@ public final class LockedInterceptor implements MethodInterceptor {
       return invocation.proceed();
     }
     LockedMethod method = found.get();
-    LockClient client =
-        method.client().isEmpty()
-            ? beans.getBean(LockClient.class)
-            : beans.getBean(method.client(), LockClient.class);
+    LockClient client = client(method.client());
     List<String> names = evaluateNames(method, target, invocation.getArguments(), targetClass);
     Duration wait = method.waitFor().orElseGet(() -> settings.get().defaultWait());
     if (method.result() != ResultKind.VALUE) {
@@ -85,9 +87,34 @@ public final class LockedInterceptor implements MethodInterceptor {
     return method
         .result()
         .invoke(
-            this,
-            new LockedCall(
-                invocation, target, method, client, names, Map.of(), wait, false, false));
+            this, new LockedCall(invocation, target, method, client, names, Map.of(), wait, false));
+  }
+
+  private LockClient client(String name) {
+    LockClient client = clients.get(name);
+    if (client == null) {
+      client =
+          name.isEmpty() ? beans.getBean(LockClient.class) : beans.getBean(name, LockClient.class);
+    }
+    return client;
+  }
+
+  /**
+   * Looks up the beans that calls need during shutdown. Spring 6.1 no longer provides a bean while
+   * it destroys those that depend on it. Lazy clients are not created.
+   */
+  @Override
+  public void onApplicationEvent(ContextClosedEvent event) {
+    var unused = List.of(settings.get(), releaseSettings.get(), acquirer.get());
+    String[] names = beans.getBeanNamesForType(LockClient.class, false, false);
+    for (String name : names) {
+      if (beans.containsSingleton(name)) {
+        clients.put(name, beans.getBean(name, LockClient.class));
+      }
+    }
+    if (clients.size() == names.length) {
+      beans.getBeanProvider(LockClient.class).ifUnique(client -> clients.put("", client));
+    }
   }
 
   private List<String> evaluateNames(
@@ -188,7 +215,6 @@ public final class LockedInterceptor implements MethodInterceptor {
 
   /** Waits for the lock; returns empty if it stayed busy. */
   Optional<Lease> acquire(LockedCall call) throws InterruptedException {
-    refuseIfStopping(call);
     FencedMethod fenced = call.method().fenced();
     if (fenced != null) {
       fenced.checkCallersTransaction(call.keepsLocks());
@@ -224,20 +250,9 @@ public final class LockedInterceptor implements MethodInterceptor {
     return acquirer.get();
   }
 
-  /** Rejects new calls during shutdown, except those nested in a call that is in flight. */
-  void refuseIfStopping(LockedCall call) {
-    if (!call.nested() && !HeldLocks.isAnyHeld()) {
-      calls.refuseIfStopping(call.name(), call.client().store());
-    }
-  }
-
   /** Registers the call as in flight, until {@link #release}. */
   void begin(LockedCall call, Lease lease) {
-    calls.begin(
-        lease,
-        call.client().store(),
-        call.nested() || HeldLocks.isAnyHeld(),
-        call.method().result() == ResultKind.VALUE);
+    calls.begin(lease, call.method().result() == ResultKind.VALUE);
   }
 
   static @Nullable Object handleBusy(LockedCall call) throws Throwable {

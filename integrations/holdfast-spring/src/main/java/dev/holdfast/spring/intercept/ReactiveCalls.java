@@ -29,12 +29,6 @@ final class ReactiveCalls {
   static final String OBSERVATION_KEY = "micrometer.observation";
 
   /**
-   * A Reactor context key that marks work running under a lock. Nested {@code @Locked} calls from
-   * such work are still allowed during shutdown.
-   */
-  static final String UNDER_LOCK_KEY = "holdfast.locked";
-
-  /**
    * Distinguishes a busy lock from a {@link LockNotAcquiredException} that the method itself
    * raises.
    */
@@ -107,20 +101,18 @@ final class ReactiveCalls {
   }
 
   static Mono<?> mono(LockedInterceptor interceptor, LockedCall call) {
-    return Mono.deferContextual(
-        context -> lockedMono(interceptor, inContext(call, context), new LockedWork(context)));
+    return Mono.deferContextual(context -> lockedMono(interceptor, call, newWork(call, context)));
   }
 
   static Flux<?> flux(LockedInterceptor interceptor, LockedCall call) {
-    return Flux.deferContextual(
-        context -> lockedFlux(interceptor, inContext(call, context), new LockedWork(context)));
+    return Flux.deferContextual(context -> lockedFlux(interceptor, call, newWork(call, context)));
   }
 
-  private static LockedCall inContext(LockedCall call, ContextView context) {
+  private static LockedWork newWork(LockedCall call, ContextView context) {
     if (call.method().expectsCommitBeforeRelease()) {
       CallersTransaction.check(context, call.method().methodName());
     }
-    return context.hasKey(UNDER_LOCK_KEY) ? call.asNested() : call;
+    return new LockedWork(context);
   }
 
   private static Mono<Object> lockedMono(
@@ -138,7 +130,7 @@ final class ReactiveCalls {
             request -> request.end(true, release),
             (request, failure) -> request.end(false, release),
             request -> request.end(false, release))
-        .contextWrite(context -> work.addTo(context).put(UNDER_LOCK_KEY, true))
+        .contextWrite(work::addTo)
         .onErrorResume(LockBusyException.class, busy -> Mono.from(handleBusy(call, busy)));
   }
 
@@ -155,7 +147,7 @@ final class ReactiveCalls {
             request -> request.end(true, release),
             (request, failure) -> request.end(false, release),
             request -> request.end(false, release))
-        .contextWrite(context -> work.addTo(context).put(UNDER_LOCK_KEY, true))
+        .contextWrite(work::addTo)
         .onErrorResume(LockBusyException.class, busy -> handleBusy(call, busy));
   }
 
@@ -165,11 +157,7 @@ final class ReactiveCalls {
    */
   private static Mono<LeaseRequest> requestLease(
       LockedInterceptor interceptor, LockedCall call, LockedWork work) {
-    return Mono.fromCallable(
-        () -> {
-          interceptor.refuseIfStopping(call);
-          return new LeaseRequest(interceptor.acquireAsync(call), work);
-        });
+    return Mono.fromCallable(() -> new LeaseRequest(interceptor.acquireAsync(call), work));
   }
 
   @SuppressWarnings("unchecked")

@@ -109,8 +109,8 @@ final class Releases {
   }
 
   /**
-   * Releases the lock without its minimum hold time. Used when shutdown or cancellation kept the
-   * method from starting, so that another instance can run it at once.
+   * Releases the lock without its minimum hold time. Used when cancellation kept the method from
+   * starting, so that another instance can run it at once.
    */
   private static void cancelMinimumHold(LockedCall call, Lease lease) {
     closeQuietly(lease);

@@ -27,15 +27,18 @@ enum ResultKind {
 
   /** Runs a call of a method of this kind under its lock. */
   @Nullable Object invoke(LockedInterceptor interceptor, LockedCall call) throws Throwable {
+    if (this == VALUE || this == STAGE) {
+      Coroutines.refuseIfHeldByCoroutine(call);
+    }
     return switch (this) {
       case VALUE -> {
-        Object result = interceptor.invokeSync(Coroutines.adaptToCallingCoroutine(call, true));
+        Object result = interceptor.invokeSync(call);
         DeferredWork.warnIfAsynchronous(result, call.method().methodName());
         yield result;
       }
-      case STAGE -> StageCalls.invoke(interceptor, Coroutines.adaptToCallingCoroutine(call, true));
-      case MONO -> ReactiveCalls.mono(interceptor, Coroutines.adaptToCallingCoroutine(call, false));
-      case FLUX -> ReactiveCalls.flux(interceptor, Coroutines.adaptToCallingCoroutine(call, false));
+      case STAGE -> StageCalls.invoke(interceptor, call);
+      case MONO -> ReactiveCalls.mono(interceptor, call);
+      case FLUX -> ReactiveCalls.flux(interceptor, call);
       case SUSPEND -> {
         StageCalls.refuseIfHeldByThread(call);
         yield Coroutines.support().invokeSuspending(new CoroutineCall(interceptor, call));
