@@ -107,6 +107,31 @@ public enum Warning {
 
   // JPA.
 
+  UNSUPPORTED_JPA_PROVIDER(
+      "jpa.PersistenceContexts",
+      "{0} is called with an open persistence context of {1}, which cannot be refreshed: that needs"
+          + " Hibernate 6.3 to 7. Entities loaded before the lock may be stale, and updates may be"
+          + " lost. Set spring.jpa.open-in-view=false and acquire the lock outside the transaction,"
+          + " or declare refreshEntities = false and call EntityManager.refresh in the method"),
+  LOCKED_IN_ENTITY_LISTENER(
+      "jpa.PersistenceContexts",
+      "{0} is called from an entity listener, where entities cannot be refreshed. Those loaded"
+          + " before the lock may be stale, and updates may be lost. Acquire the lock first"),
+  ENTITY_NOT_REREAD(
+      "jpa.PersistenceContexts",
+      "A {0} that was loaded before a lock is left as it is and may be stale: a native query"
+          + " computed it, or its row is not visible. If it is changed under the lock, load it"
+          + " there; if it is never changed, declare it @Immutable"),
+  MANY_ENTITIES_REREAD(
+      "jpa.PersistenceContexts",
+      "A query under a lock rereads {1} entities, such as {0}, that were loaded before the lock. In"
+          + " a loop, pass the entity, find it by id, or load only ids beforehand"),
+  DETACHED_ARGUMENT(
+      "jpa.PersistenceContexts",
+      "{0} receives a {1} that is not managed and has no @Version. If it was loaded before the"
+          + " lock, saving it overwrites what other holders have written since. Pass its id, and"
+          + " load it in the method"),
+
   // Properties.
 
   UNKNOWN_PROPERTY("boot.UnknownProperties", "{0} and ignored. The nearest valid name is {1}.{2}"),

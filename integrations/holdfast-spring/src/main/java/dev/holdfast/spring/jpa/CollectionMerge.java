@@ -1,246 +1,267 @@
 package dev.holdfast.spring.jpa;
 
-import dev.holdfast.spring.jpa.Elements.Element;
+import java.lang.reflect.Array;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.hibernate.Hibernate;
+import org.hibernate.cache.spi.access.CollectionDataAccess;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.collection.spi.PersistentIdentifierBag;
+import org.hibernate.engine.spi.CollectionEntry;
+import org.hibernate.engine.spi.CollectionKey;
 import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.EntityKey;
+import org.hibernate.engine.spi.PersistenceContext;
+import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.engine.spi.Status;
 import org.hibernate.persister.collection.CollectionPersister;
+import org.hibernate.type.EntityType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges a Hibernate collection with its database rows after a lock is acquired: reloads it if the
- * rows have changed, then reapplies the caller's unflushed additions and removals. It compares
- * three versions: {@code loaded} (the session's snapshot), {@code current} (in memory) and {@code
- * stored} (in the database).
- *
- * <p>The owning entity gets a new collection object, as it does from {@code EntityManager.refresh},
- * because the caller may be iterating over the old one. Only a collection that is an argument of
- * the {@code @Locked} method is refilled in place.
+ * Reloads a collection whose rows have changed, and reapplies the caller's unflushed additions and
+ * removals. The owner gets a new collection object, because the caller may be iterating over the
+ * old one. Only an argument of the method is refilled in place.
  */
+@SuppressWarnings("removal") // The successors of the Type getters, still in 7, offer no Type.
 final class CollectionMerge {
 
-  private final ManagedCollection collection;
+  /** One row. Its index is a position or a map key, and null in sets and bags. */
+  private record Element(@Nullable Object index, Object value, Key key) {}
+
+  /** Equal for rows with the same stored values. */
+  private record Key(@Nullable Object index, @Nullable Object value) {}
+
+  final EntityMerge owner;
+  final CollectionKey key;
   private final PersistentCollection<?> instance;
+  private final CollectionEntry entry;
   private final CollectionPersister persister;
   private final Values values;
-  private final Elements elements;
+  private final PersistenceContext context;
 
   private List<Element> stored = List.of();
   private List<Element> added = List.of();
   private List<Element> removed = List.of();
   private boolean stale;
+  private boolean skipped;
   private boolean refillInPlace;
 
-  CollectionMerge(ManagedCollection collection, Values values) {
-    this.collection = collection;
-    this.values = values;
-    instance = collection.instance();
-    persister = collection.persister();
-    elements = new Elements(collection, values);
+  CollectionMerge(EntityMerge owner, PersistentCollection<?> instance, CollectionEntry entry) {
+    this.owner = owner;
+    this.instance = instance;
+    this.entry = entry;
+    persister = Objects.requireNonNull(entry.getLoadedPersister());
+    key = new CollectionKey(persister, Objects.requireNonNull(entry.getLoadedKey()));
+    values = owner.values;
+    context = values.session.getPersistenceContextInternal();
   }
 
-  boolean isChangedByCaller() {
+  /** The attribute's path, including the embeddables that contain it. */
+  String path() {
+    String entityName = persister.getOwnerEntityPersister().getEntityName();
+    return persister.getRole().substring(entityName.length() + 1);
+  }
+
+  boolean isChanged() {
     return isReplaced()
         || instance.hasQueuedOperations()
         || (instance.wasInitialized()
-            && !Elements.same(elements.ofSnapshot(), elements.of(instance)));
+            && (instance.isDirty()
+                || instance.isDirectlyAccessible()
+                || persister.getElementType().isMutable())
+            && !same(snapshot(), elements(instance)));
   }
 
   boolean incrementsVersion() {
-    return collection.isVersioned() && isChangedByCaller();
+    return persister.isVersioned() && !persister.isInverse() && isChanged();
   }
 
   boolean isStale() {
     return stale;
   }
 
+  /** Whether the collection is loaded, but was not compared with its rows. */
+  boolean isSkipped() {
+    return skipped;
+  }
+
+  boolean needsCopy() {
+    return instance.wasInitialized()
+        && (owner.withLargeCollections
+            || Values.flatten(instance).limit(SessionRefresh.BUDGET).count() < SessionRefresh.BUDGET
+            || isChanged());
+  }
+
   /** Whether the caller has assigned another collection, so that a flush deletes all the rows. */
   private boolean isReplaced() {
-    ManagedEntity owner = collection.owner();
-    Object value = instance.getValue();
-    // A bytecode-enhanced entity does not reference a lazy collection before the first access, so a
-    // missing reference alone does not mean that it was replaced.
-    return (instance.wasInitialized() || owner.referencedWhenLoaded(value))
-        && !owner.references(value);
+    // A bytecode-enhanced entity does not reference a lazy collection before the first access.
+    return !owner.references(instance.getValue(), false)
+        && (instance.wasInitialized() || owner.references(instance.getValue(), true));
   }
 
   /** Plans the merge without modifying anything. */
-  void plan(StoredState state, Arguments arguments) throws MergeConflictException {
-    if (!instance.wasInitialized()) {
+  void plan(StoredState state, Set<Object> arguments) throws SQLException {
+    if (!needsCopy()) {
+      skipped = instance.wasInitialized();
       return;
     }
-    stored = elements.of(state.collection(collection));
-    List<Element> current = elements.of(instance);
-    List<Element> loaded = elements.ofSnapshot();
-    if (persister.isInverse() && instance.isDirty()) {
-      loaded = withoutQueuedChanges(loaded);
+    stored = elements(state.collection(this));
+    List<Element> loaded = snapshot();
+    skipped = stored.isEmpty() && !loaded.isEmpty() && state.mayHideRows(tables());
+    if (skipped) {
+      return;
     }
-    added = Elements.minus(current, loaded);
-    removed = Elements.minus(loaded, current);
+    if (persister.isInverse() && instance.isDirty()) {
+      // The snapshot includes changes that were queued before the collection was initialized.
+      List<Element> queuedRemovals = minus(stored, loaded).stream().filter(this::moves).toList();
+      loaded = minus(loaded, minus(loaded, stored).stream().filter(this::moves).toList());
+      loaded.addAll(queuedRemovals);
+    }
+    List<Element> current = elements(instance);
+    added = minus(current, loaded);
+    removed = minus(loaded, current);
     boolean unchanged = added.isEmpty() && removed.isEmpty();
-    if (Elements.same(loaded, stored)) {
-      // The database has the same elements as the snapshot. Reload only if their order has changed,
-      // which happens if @OrderBy sorts by an attribute that another writer has updated.
+    if (same(loaded, stored)) {
+      // @OrderBy may sort by an attribute that another writer has updated.
       stale =
           unchanged
               && (persister.hasOrdering() || persister.hasManyToManyOrdering())
               && !instance.isDirty()
-              && !Elements.sameOrder(current, stored)
+              && !keys(current).equals(keys(stored))
               && !isReplaced();
     } else if (isReplaced() || !(unchanged || isMergeable(loaded))) {
-      throw collection.owner().changedByBoth(collection.path());
+      throw owner.changedByBoth(path());
     } else {
       stale = true;
     }
-    refillInPlace =
-        stale
-            && !persister.isArray()
-            // An identifier bag cannot be refilled, because only loading it sets its row ids.
-            && !(instance instanceof PersistentIdentifierBag)
-            && arguments.contains(instance);
+    // Only loading an identifier bag sets its row ids.
+    refillInPlace = arguments.contains(instance) && !(instance instanceof PersistentIdentifierBag);
   }
 
-  /**
-   * Returns the snapshot without the changes that Hibernate queued before an inverse collection was
-   * initialized. The snapshot includes those changes, although they are not in the database.
-   */
-  private List<Element> withoutQueuedChanges(List<Element> snapshot) {
-    List<Element> loaded = new ArrayList<>(snapshot);
-    for (Element element : Elements.minus(snapshot, stored)) {
-      if (hasUnflushedMembershipChange(element.value())) {
-        loaded.remove(position(loaded, element));
-      }
-    }
-    for (Element element : Elements.minus(stored, snapshot)) {
-      if (hasUnflushedMembershipChange(values.managed(element.value()))) {
-        loaded.add(element);
-      }
-    }
-    return loaded;
+  private Stream<String> tables() {
+    Stream<String> own =
+        Stream.of(persister.getAttributeMapping().getKeyDescriptor().getKeyTable());
+    return persister.getElementType() instanceof EntityType type
+        ? Stream.concat(
+            own, StoredState.tables(type.getAssociatedEntityPersister(values.session.getFactory())))
+        : own;
   }
 
   /** Whether the next flush inserts an element, deletes it, or moves it to another owner. */
-  private boolean hasUnflushedMembershipChange(@Nullable Object element) {
-    if (values.isUnsaved(element)) {
+  private boolean moves(Element element) {
+    EntityKey id = values.key(element.value());
+    if (id == null || values.isUnsaved(element.value())) {
       return true;
     }
-    Object entity = values.managed(element);
-    if (entity == null) {
-      return false;
+    Object entity = context.getEntity(id);
+    EntityEntry child = entity == null ? null : context.getEntry(entity);
+    if (child == null || child.getStatus() == Status.DELETED) {
+      return child != null;
     }
-    EntityEntry entry = collection.owner().session.getPersistenceContextInternal().getEntry(entity);
-    if (entry.getStatus() == Status.DELETED) {
-      return true;
-    }
-    int ownerIndex = List.of(entry.getPersister().getPropertyNames()).indexOf(mappedBy());
-    return ownerIndex >= 0
-        && entry.getLoadedState() != null
+    var type = child.getPersister();
+    int i =
+        List.of(type.getPropertyNames()).indexOf(String.valueOf(persister.getMappedByProperty()));
+    return i >= 0
+        && child.getLoadedState() != null
         && !values.same(
-            entry.getPersister().getPropertyTypes()[ownerIndex],
-            entry.getLoadedState()[ownerIndex],
-            entry.getPersister().getValue(entity, ownerIndex));
-  }
-
-  private String mappedBy() {
-    return Objects.requireNonNullElse(persister.getMappedByProperty(), "");
+            type.getPropertyTypes()[i], child.getLoadedState()[i], type.getValue(entity, i));
   }
 
   private boolean isMergeable(List<Element> loaded) {
-    if (persister.hasIndex() && !(instance instanceof Map)) {
-      // An indexed list cannot be merged: the other writer's changes may have shifted the positions
-      // that the caller's changes refer to.
-      return false;
+    if (!persister.hasIndex()) {
+      // If both sides removed the same value, each may have replaced it with an edited one.
+      return persister.getElementType().isEntityType() || minus(removed, stored).isEmpty();
     }
-    if (persister.hasIndex()) {
-      List<Element> storedChanges = Elements.minus(stored, loaded);
-      storedChanges.addAll(Elements.minus(loaded, stored));
-      return storedChanges.stream().noneMatch(it -> hasKey(added, it) || hasKey(removed, it));
-    }
-    // It is a conflict if both the caller and another writer removed the same value, because each
-    // may have replaced it with an edited value.
-    return collection.elementType().isEntityType() || Elements.minus(removed, stored).isEmpty();
-  }
-
-  private static boolean hasKey(List<Element> entries, Element entry) {
-    return entries.stream()
-        .anyMatch(it -> Objects.equals(it.comparisonKey().get(0), entry.comparisonKey().get(0)));
-  }
-
-  private static int position(List<Element> elements, Element element) {
-    for (int i = 0; i < elements.size(); i++) {
-      if (elements.get(i).comparisonKey().equals(element.comparisonKey())) {
-        return i;
-      }
-    }
-    return -1;
+    // In a list, the other writer may have shifted the positions of the caller's changes.
+    var mine = Stream.concat(added.stream(), removed.stream()).map(it -> it.key().index()).toList();
+    return instance instanceof Map
+        && Stream.concat(minus(stored, loaded).stream(), minus(loaded, stored).stream())
+            .noneMatch(it -> mine.contains(it.key().index()));
   }
 
   void apply() {
-    if (stale) {
-      Object reloaded = refillInPlace ? refill() : collection.reload();
-      if (reloaded instanceof PersistentCollection<?> target) {
-        reapplyChanges(target);
+    if (stale && (refillInPlace ? refill() : reload()) instanceof PersistentCollection<?> target) {
+      List<Element> present = elements(target);
+      List<Element> kept = minus(present, removed);
+      for (Element element : minus(present, kept)) {
+        if (target instanceof Map<?, ?> map) {
+          map.remove(element.index());
+        } else {
+          ((Collection<?>) target).remove(element.value());
+        }
       }
+      boolean unique = target instanceof Set || persister.getElementType().isEntityType();
+      (unique ? minus(added, kept) : added).forEach(it -> add(target, it.index(), it.value()));
     } else if (!instance.wasInitialized() && !instance.isDirty()) {
       // Called only to clear the size that an uninitialized collection may have cached.
       instance.postAction();
     }
   }
 
+  Object load(SessionImplementor session, Object entity) {
+    return persister.getCollectionType().getCollection(key.getKey(), session, entity, false);
+  }
+
+  private Object reload() {
+    detach();
+    Object reloaded = load(values.session, owner.instance);
+    owner.replace(instance.getValue(), reloaded);
+    Hibernate.initialize(reloaded);
+    return reloaded;
+  }
+
   private Object refill() {
-    Object owner = collection.owner().instance;
     if (instance instanceof Map<?, ?> map) {
       map.clear();
     } else {
       ((Collection<?>) instance).clear();
     }
-    for (Element element : stored) {
-      Object index =
-          persister.hasIndex()
-              ? values.toCallerValue(collection.indexType(), element.index(), null, owner)
-              : null;
+    for (Element it : stored) {
       add(
           instance,
-          index,
-          values.toCallerValue(collection.elementType(), element.value(), null, owner));
+          it.index() == null
+              ? null
+              : values.toCallerValue(persister.getIndexType(), it.index(), null, owner.instance),
+          values.toCallerValue(persister.getElementType(), it.value(), null, owner.instance));
     }
-    HibernateVersions.postInitialize(collection.entry(), instance, collection.owner().session);
+    HibernateVersions.postInitialize(entry, instance, values.session);
     instance.clearDirty();
-    collection.evictFromSecondLevelCache();
+    evictFromSecondLevelCache();
     return instance;
   }
 
-  private void reapplyChanges(PersistentCollection<?> target) {
-    if (added.isEmpty() && removed.isEmpty()) {
-      return;
+  /** Detaches the collection, so that a flush does not delete its rows. */
+  void detach() {
+    if (persister.isArray()) {
+      context.removeCollectionHolder(instance.getValue());
     }
-    List<Element> present = elements.of(target);
-    for (Element element : removed) {
-      int position = position(present, element);
-      if (position >= 0) {
-        Element found = present.remove(position);
-        if (target instanceof Map<?, ?> map) {
-          map.remove(found.index());
-        } else {
-          ((Collection<?>) target).remove(found.value());
-        }
-      }
-    }
-    boolean unique = target instanceof Set || collection.elementType().isEntityType();
-    for (Element element : unique ? Elements.minus(added, present) : added) {
-      add(target, element.index(), element.value());
+    instance.unsetSession(values.session);
+    context.getBatchFetchQueue().removeBatchLoadableCollection(entry);
+    context.removeCollectionEntry(instance);
+    context.removeCollectionByKey(key);
+    evictFromSecondLevelCache();
+  }
+
+  private void evictFromSecondLevelCache() {
+    if (persister.hasCache()) {
+      SessionImplementor session = values.session;
+      CollectionDataAccess cache = persister.getCacheAccessStrategy();
+      cache.evict(
+          cache.generateCacheKey(
+              key.getKey(), persister, session.getFactory(), session.getTenantIdentifier()));
     }
   }
 
-  // The casts are safe, because the elements come from a collection with the same mapping.
-  @SuppressWarnings("unchecked")
+  @SuppressWarnings("unchecked") // The elements come from a collection with the same mapping.
   private static void add(Object target, @Nullable Object index, @Nullable Object value) {
     if (target instanceof Map) {
       ((Map<@Nullable Object, @Nullable Object>) target).put(index, value);
@@ -251,5 +272,61 @@ final class CollectionMerge {
       collection.add(null);
     }
     collection.add(value);
+  }
+
+  private List<Element> elements(PersistentCollection<?> collection) {
+    List<Element> elements = new ArrayList<>();
+    Iterator<?> rows = collection.entries(persister);
+    for (int i = 0; rows.hasNext(); i++) {
+      Object row = rows.next();
+      Object index = persister.hasIndex() ? collection.getIndex(row, i, persister) : null;
+      addElement(elements, index, collection.getElement(row));
+    }
+    return elements;
+  }
+
+  /** The elements when the collection was last read or written. */
+  private List<Element> snapshot() {
+    Object snapshot =
+        entry.getSnapshot() instanceof List<?> it ? it.toArray() : entry.getSnapshot();
+    List<Element> elements = new ArrayList<>();
+    if (snapshot instanceof Map<?, ?> map) {
+      map.forEach((index, value) -> addElement(elements, index, value));
+    } else if (snapshot != null && snapshot.getClass().isArray()) {
+      for (int index = 0; index < Array.getLength(snapshot); index++) {
+        addElement(elements, index, Array.get(snapshot, index));
+      }
+    } else {
+      // An immutable or read-only collection has no snapshot.
+      return elements(instance);
+    }
+    return elements;
+  }
+
+  private void addElement(List<Element> elements, @Nullable Object index, @Nullable Object value) {
+    // Hibernate stores no row for null.
+    if (value != null) {
+      boolean indexed = persister.hasIndex();
+      Object indexKey = indexed ? values.comparisonKey(persister.getIndexType(), index) : null;
+      Object valueKey = values.comparisonKey(persister.getElementType(), value);
+      elements.add(new Element(indexed ? index : null, value, new Key(indexKey, valueKey)));
+    }
+  }
+
+  /** Multiset difference: duplicates are counted. */
+  private static List<Element> minus(List<Element> elements, List<Element> subtracted) {
+    Map<Key, Integer> counts = new HashMap<>();
+    subtracted.forEach(it -> counts.merge(it.key(), 1, Integer::sum));
+    List<Element> rest = new ArrayList<>(elements);
+    rest.removeIf(it -> counts.merge(it.key(), -1, Integer::sum) >= 0);
+    return rest;
+  }
+
+  private static boolean same(List<Element> one, List<Element> other) {
+    return one.size() == other.size() && minus(one, other).isEmpty();
+  }
+
+  private static List<Key> keys(List<Element> elements) {
+    return elements.stream().map(Element::key).toList();
   }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.jpa;
 
+import dev.holdfast.spring.intercept.Warning;
 import jakarta.persistence.EmbeddedId;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
@@ -42,15 +43,7 @@ final class DetachedArguments {
 
   private DetachedArguments() {}
 
-  static boolean isEntity(Object argument) {
-    return argument.getClass().isAnnotationPresent(Entity.class);
-  }
-
-  /**
-   * Returns the class of an entity argument that has an id, has no {@code @Version}, and is not
-   * managed by any of the entity managers; null if there is none.
-   */
-  static @Nullable Class<?> find(@Nullable Object[] arguments, List<EntityManager> contexts) {
+  static void warn(String methodName, @Nullable Object[] arguments, List<EntityManager> contexts) {
     for (Object argument : arguments) {
       if (argument != null
           && UNVERSIONED_ID
@@ -58,10 +51,10 @@ final class DetachedArguments {
               .map(id -> ReflectionUtils.getField(id, argument))
               .isPresent()
           && contexts.stream().noneMatch(context -> contains(context, argument))) {
-        return argument.getClass();
+        Class<?> type = argument.getClass();
+        Warning.DETACHED_ARGUMENT.logOnce(methodName + type, methodName, type.getSimpleName());
       }
     }
-    return null;
   }
 
   private static boolean contains(EntityManager context, Object entity) {

@@ -1,10 +1,21 @@
 package dev.holdfast.spring.jpa;
 
+import jakarta.persistence.OptimisticLockException;
+import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.hibernate.LockMode;
+import org.hibernate.cache.spi.access.EntityDataAccess;
 import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.engine.spi.Status;
+import org.hibernate.event.spi.EventType;
+import org.hibernate.event.spi.PostLoadEvent;
+import org.hibernate.event.spi.PostLoadEventListener;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.ComponentType;
 import org.hibernate.type.Type;
@@ -17,90 +28,133 @@ import org.jspecify.annotations.Nullable;
  */
 final class EntityMerge {
 
-  private final ManagedEntity entity;
-  private final EntityPersister persister;
-  private final Values values;
+  /** Not Hibernate's own exception, whose translation loads the entity after the rollback. */
+  static final class Conflict extends OptimisticLockException {
+    private static final long serialVersionUID = 1L;
+
+    final transient EntityEntry entry;
+
+    Conflict(EntityEntry entry, String problem) {
+      super(entry.getEntityName() + " with id " + entry.getId() + " " + problem);
+      this.entry = entry;
+    }
+  }
+
+  private interface Merged {
+    @Nullable Object valueFor(Object owner);
+  }
+
+  final Values values;
+  final Object instance;
+  final EntityEntry entry;
+  final EntityPersister persister;
+  final Object[] loaded;
+  final boolean withLargeCollections;
+  final List<CollectionMerge> collections = new ArrayList<>();
+
+  private final SessionImplementor session;
   private final Type[] types;
   private final Object[] current;
-  private final Object[] loaded;
-  private final Object[] stored;
+  private final Map<Integer, Merged> staleAttributes = new TreeMap<>();
+  private Object[] stored;
+  private @Nullable Object storedVersion;
+  private boolean deleted;
+  private boolean changed;
 
-  /** The entity's entry as loaded from the database; null if its row has been deleted. */
-  private final @Nullable EntityEntry storedEntry;
-
-  private final BitSet staleAttributes = new BitSet();
-  private final List<CollectionMerge> collections = new ArrayList<>();
-  private boolean staleWithUnflushedChanges;
-
-  /** Plans the merge without modifying anything. */
-  EntityMerge(ManagedEntity entity, StoredState state, Values values, Arguments arguments)
-      throws MergeConflictException {
-    this.entity = entity;
+  EntityMerge(Values values, Object instance, EntityEntry entry, boolean withLargeCollections) {
     this.values = values;
-    persister = entity.persister;
+    this.instance = instance;
+    this.entry = entry;
+    this.withLargeCollections = withLargeCollections;
+    session = values.session;
+    persister = entry.getPersister();
     types = persister.getPropertyTypes();
-    current = persister.getValues(entity.instance);
-    // A read-only entity has no loaded state. Treat it as unchanged by the caller, because
-    // Hibernate would never write its changes.
-    loaded = entity.entry.getLoadedState() == null ? current : entity.entry.getLoadedState();
-    storedEntry = state.entry(entity);
-    stored = storedEntry == null ? loaded : state.attributes(entity, storedEntry, loaded);
-    for (ManagedCollection collection : entity.collections) {
-      collections.add(new CollectionMerge(collection, values));
-    }
-    if (storedEntry == null) {
-      checkDeletion(arguments);
+    current = persister.getValues(instance);
+    // A read-only entity has no loaded state, and Hibernate would never write its changes.
+    loaded = entry.getLoadedState() == null ? current : entry.getLoadedState();
+    stored = loaded;
+  }
+
+  /** Whether the next flush writes the entity or one of its collections. */
+  boolean isChanged() {
+    return isRemoved()
+        || hasChangedAttributes()
+        || collections.stream().anyMatch(CollectionMerge::isChanged);
+  }
+
+  boolean isRemoved() {
+    return entry.getStatus() == Status.DELETED;
+  }
+
+  /**
+   * Plans the merge without modifying anything.
+   *
+   * @param computed whether the loaded values may never have been those of the row
+   * @param used whether the method has already worked with the loaded values
+   * @throws Conflict if a change would be lost
+   */
+  void plan(StoredState state, Set<Object> arguments, boolean computed, boolean used)
+      throws SQLException {
+    EntityEntry copy = state.entry(this);
+    deleted = copy == null;
+    if (copy == null) {
+      if (isChanged() || checksVersionAtCommit()) {
+        throw new Conflict(entry, "has unflushed changes, but its row has been deleted");
+      }
+      if (arguments.contains(instance)) {
+        // Detaching it would drop the method's changes to it without an error.
+        throw new Conflict(entry, "is an argument, but its row has been deleted");
+      }
       return;
     }
-    checkVersion(storedEntry);
-    if (!entity.isRemoved()) {
-      findStaleAttributes();
-      for (CollectionMerge collection : collections) {
-        collection.plan(state, arguments);
+    changed = hasChangedAttributes();
+    storedVersion = copy.getVersion();
+    checkVersion();
+    if (isRemoved()) {
+      return;
+    }
+    if (!computed || !persister.isVersioned() || versionDiffers()) {
+      stored = state.attributes(copy, loaded);
+      for (int i = 0; i < types.length; i++) {
+        if (takesPartInMerge(i) && !Values.isUnfetched(loaded[i])) {
+          planAttribute(i, state, computed, used);
+        }
       }
-      staleWithUnflushedChanges = isStale() && hasChangedAttributes();
+    }
+    for (CollectionMerge collection : collections) {
+      collection.plan(state, arguments);
     }
   }
 
-  private void checkDeletion(Arguments arguments) throws MergeConflictException {
-    if (entity.isRemoved()
-        || hasChangedAttributes()
-        || checksVersionAtCommit()
-        || collections.stream().anyMatch(CollectionMerge::isChangedByCaller)) {
-      throw entity.conflict("has unflushed changes, but its row has been deleted");
-    }
-    if (arguments.contains(entity.instance)) {
-      // The merge would detach this entity because its row is gone. Fail instead, or the method's
-      // changes to the argument would be dropped without an error.
-      throw entity.conflict("is an argument, but its row has been deleted");
-    }
+  Conflict changedByBoth(String attribute) {
+    return new Conflict(
+        entry,
+        "has an unflushed change to '%s', which has also changed in the database since it was loaded"
+            .formatted(attribute));
   }
 
-  private void checkVersion(EntityEntry storedEntry) throws MergeConflictException {
-    Object version = entity.entry.getVersion();
-    if (versionDiffers(storedEntry)
-        && !Rounding.explainsDifference(version, storedEntry.getVersion())
-        && (entity.isRemoved()
-            || hasChangedAttributes()
+  private void checkVersion() {
+    if (versionDiffers()
+        && !Rounding.explainsDifference(entry.getVersion(), storedVersion)
+        && (isRemoved()
+            || changed
             || checksVersionAtCommit()
             || collections.stream().anyMatch(CollectionMerge::incrementsVersion))) {
-      throw entity.conflict(
+      throw new Conflict(
+          entry,
           (checksVersionAtCommit() ? "is locked optimistically" : "has unflushed changes")
-              + " at version "
-              + version
-              + ", but the database has version "
-              + storedEntry.getVersion());
+              + " at version %s, but the database has version %s"
+                  .formatted(entry.getVersion(), storedVersion));
     }
   }
 
-  private boolean versionDiffers(EntityEntry storedEntry) {
+  private boolean versionDiffers() {
     return persister.isVersioned()
-        && !values.same(
-            persister.getVersionType(), entity.entry.getVersion(), storedEntry.getVersion());
+        && !values.same(persister.getVersionType(), entry.getVersion(), storedVersion);
   }
 
   private boolean checksVersionAtCommit() {
-    LockMode mode = entity.entry.getLockMode();
+    LockMode mode = entry.getLockMode();
     return mode == LockMode.OPTIMISTIC || mode == LockMode.OPTIMISTIC_FORCE_INCREMENT;
   }
 
@@ -129,154 +183,157 @@ final class EntityMerge {
     return persister.getPropertyUpdateability()[i];
   }
 
-  private void findStaleAttributes() throws MergeConflictException {
-    for (int i = 0; i < types.length; i++) {
-      if (!takesPartInMerge(i) || Values.isUnfetched(loaded[i])) {
-        continue;
+  private void planAttribute(int i, StoredState state, boolean computed, boolean used) {
+    String name = persister.getPropertyNames()[i];
+    boolean differs = !values.same(types[i], loaded[i], stored[i]);
+    if (isUpdatable(i) && differs) {
+      staleAttributes.put(i, merge(name, types[i], loaded[i], current[i], stored[i]));
+      if (used && !computed && !Rounding.explainsDifference(loaded[i], stored[i])) {
+        throw new Conflict(entry, "was changed while its '" + name + "' was out of date");
       }
-      String name = persister.getPropertyNames()[i];
-      boolean differs = !values.same(types[i], loaded[i], stored[i]);
-      if (isUpdatable(i)) {
-        if (differs) {
-          checkMergeable(name, types[i], loaded[i], current[i], stored[i]);
-        }
-      } else if (Values.isReference(types[i])) {
-        // This is a non-updatable association, such as the inverse side of a one-to-one. A flush
-        // does not update its loaded value, so comparing loaded with current cannot reveal an
-        // unflushed change. Report a conflict only if the caller has assigned an unsaved entity.
-        if (differs
-            && values.isUnsaved(current[i])
-            && !values.same(types[i], current[i], stored[i])) {
-          throw entity.changedByBoth(name);
-        }
-        differs |= values.isDeleted(current[i]);
+    } else if (!isUpdatable(i) && !(used && computed)) {
+      Object reference = Values.isReference(types[i]) ? current[i] : null;
+      // A flush does not update the loaded value of an inverse one-to-one, so only an unsaved
+      // entity reveals an unflushed change.
+      if (differs && values.isUnsaved(reference) && !values.same(types[i], reference, stored[i])) {
+        throw changedByBoth(name);
       }
-      staleAttributes.set(i, differs);
+      if (differs || (reference != null && state.isDeleted(values.key(reference)))) {
+        staleAttributes.put(i, it -> values.toCallerValue(types[i], stored[i], current[i], it));
+      }
     }
   }
 
   /**
-   * Throws if both the caller and another writer changed the attribute. Identical changes conflict
-   * too: each may have added 1 to the same balance.
+   * Plans the merge of one value. Throws if both sides changed it, even identically: each may have
+   * added 1 to the same balance.
    */
-  private void checkMergeable(
+  private Merged merge(
       String name,
       Type type,
-      @Nullable Object loaded,
-      @Nullable Object current,
-      @Nullable Object stored)
-      throws MergeConflictException {
-    if (values.same(type, loaded, current)
-        || values.same(type, loaded, stored)
-        || Rounding.explainsDifference(loaded, stored)) {
-      return;
+      @Nullable Object old,
+      @Nullable Object mine,
+      @Nullable Object theirs) {
+    if (values.same(type, old, theirs)) {
+      return owner -> mine;
+    } else if (values.same(type, old, mine)) {
+      return owner -> values.toCallerValue(type, theirs, mine, owner);
+    } else if (Rounding.explainsDifference(old, theirs)) {
+      return owner -> mine;
     }
-    if (!(type instanceof ComponentType embeddable) || !sameClass(loaded, current, stored)) {
-      throw entity.changedByBoth(name);
+    if (!(type instanceof ComponentType embeddable)
+        || mine == null
+        || !mine.getClass().isInstance(theirs)
+        || Stream.of(old, theirs).anyMatch(it -> it != null && it.getClass() != mine.getClass())) {
+      throw changedByBoth(name);
     }
-    Object[] loadedParts = Values.parts(embeddable, loaded);
-    Object[] currentParts = Values.parts(embeddable, current);
-    Object[] storedParts = Values.parts(embeddable, stored);
+    Object[] oldParts = Values.parts(embeddable, old);
+    Object[] parts = Values.parts(embeddable, mine);
+    Object[] theirParts = Values.parts(embeddable, theirs);
+    List<Merged> merged = new ArrayList<>();
     for (int i = 0; i < embeddable.getSubtypes().length; i++) {
-      checkMergeable(
-          name + "." + embeddable.getPropertyNames()[i],
-          embeddable.getSubtypes()[i],
-          loadedParts[i],
-          currentParts[i],
-          storedParts[i]);
+      String path = name + "." + embeddable.getPropertyNames()[i];
+      merged.add(merge(path, embeddable.getSubtypes()[i], oldParts[i], parts[i], theirParts[i]));
     }
+    return owner -> {
+      // The application may share the instance, for example as a constant.
+      Object copy = values.copy(type, mine);
+      for (int i = 0; i < merged.size(); i++) {
+        parts[i] = merged.get(i).valueFor(copy);
+      }
+      return embeddable.replacePropertyValues(copy, parts, session);
+    };
   }
 
-  private static boolean sameClass(
-      @Nullable Object loaded, @Nullable Object current, @Nullable Object stored) {
-    return current != null
-        && stored != null
-        && current.getClass() == stored.getClass()
-        && (loaded == null || loaded.getClass() == current.getClass());
+  boolean hasStaleAttributes() {
+    return !staleAttributes.isEmpty();
   }
 
-  private boolean isStale() {
-    return !staleAttributes.isEmpty() || collections.stream().anyMatch(CollectionMerge::isStale);
-  }
-
+  /** {@code EntityManager.detach} would cascade to children whose rows still exist. */
   void detachIfDeleted() {
-    if (storedEntry == null) {
-      entity.detach();
+    if (deleted) {
+      collections.forEach(CollectionMerge::detach);
+      HibernateVersions.removeEntity(session.getPersistenceContextInternal(), entry.getEntityKey());
+      session.getPersistenceContextInternal().removeEntry(instance);
+      evictFromSecondLevelCache();
     }
   }
 
   void applyToAttributes() {
-    if (storedEntry == null || staleAttributes.isEmpty()) {
+    if (staleAttributes.isEmpty()) {
       return;
     }
-    for (int i = staleAttributes.nextSetBit(0); i >= 0; i = staleAttributes.nextSetBit(i + 1)) {
-      Object value =
-          isUpdatable(i)
-              ? merged(types[i], loaded[i], current[i], stored[i], entity.instance)
-              : values.toCallerValue(types[i], stored[i], current[i], entity.instance);
-      entity.set(i, value, values.toCallerValue(types[i], stored[i], loaded[i], entity.instance));
-    }
-    EntityEntry entry = entity.entry;
-    if (versionDiffers(storedEntry) && !staleWithUnflushedChanges) {
+    staleAttributes.forEach(
+        (i, merged) -> {
+          persister.setValue(instance, i, merged.valueFor(instance));
+          loaded[i] = values.toCallerValue(types[i], stored[i], loaded[i], instance);
+        });
+    if (versionDiffers() && !changed) {
       // postUpdate is the only way to set the version. It also records a write lock that the
       // session does not hold, so restore the lock mode.
       LockMode mode = entry.getLockMode();
-      entry.postUpdate(entity.instance, entry.getLoadedState(), storedEntry.getVersion());
+      entry.postUpdate(instance, entry.getLoadedState(), storedVersion);
       entry.setLockMode(mode);
     }
-    entity.evictFromSecondLevelCache();
+    evictFromSecondLevelCache();
   }
 
-  /**
-   * Returns an attribute's merged value. An embeddable is copied rather than modified, because the
-   * application may share the instance, for example as a constant.
-   */
-  private @Nullable Object merged(
-      Type type,
-      @Nullable Object loaded,
-      @Nullable Object current,
-      @Nullable Object stored,
-      Object owner) {
-    if (values.same(type, loaded, stored)) {
-      return current;
-    }
-    if (values.same(type, loaded, current)) {
-      return values.toCallerValue(type, stored, current, owner);
-    }
-    if (current == null || !(type instanceof ComponentType embeddable)) {
-      // All three values differ, but checkMergeable has found that the stored value differs from
-      // the loaded one only by rounding. Keep the caller's change.
-      return current;
-    }
-    Object copy = values.copy(type, current);
-    Object[] loadedParts = Values.parts(embeddable, loaded);
-    Object[] parts = Values.parts(embeddable, current);
-    Object[] storedParts = Values.parts(embeddable, stored);
-    for (int i = 0; i < embeddable.getSubtypes().length; i++) {
-      parts[i] =
-          merged(embeddable.getSubtypes()[i], loadedParts[i], parts[i], storedParts[i], copy);
-    }
-    return embeddable.replacePropertyValues(copy, parts, entity.session);
+  /** Whether an attribute, possibly inside an embeddable, has or had this collection. */
+  boolean references(Object collection, boolean whenLoaded) {
+    return Values.associations(types, whenLoaded ? loaded : current).stream()
+        .anyMatch(it -> it == collection);
   }
 
-  void applyToCollections() {
-    if (storedEntry != null) {
-      collections.forEach(CollectionMerge::apply);
+  /** Replaces one collection with another, without making the entity dirty. */
+  void replace(Object collection, Object replacement) {
+    Object[] attributes = persister.getValues(instance);
+    int i = replace(types, attributes, collection, replacement);
+    if (i >= 0) {
+      persister.setValue(instance, i, attributes[i]);
+    }
+    replace(types, loaded, collection, replacement);
+  }
+
+  private int replace(Type[] types, Object[] parts, Object collection, Object replacement) {
+    for (int i = 0; i < types.length; i++) {
+      if (parts[i] == collection) {
+        parts[i] = replacement;
+        return i;
+      }
+      if (types[i] instanceof ComponentType embeddable && Values.isPresent(parts[i])) {
+        Object[] inner = embeddable.getPropertyValues(parts[i]);
+        if (replace(embeddable.getSubtypes(), inner, collection, replacement) >= 0) {
+          parts[i] = embeddable.replacePropertyValues(parts[i], inner, session);
+          return i;
+        }
+      }
+    }
+    return -1;
+  }
+
+  /** The second-level cache may be the source of the stale state. */
+  private void evictFromSecondLevelCache() {
+    if (persister.canWriteToCache()) {
+      EntityDataAccess cache = persister.getCacheAccessStrategy();
+      cache.evict(
+          cache.generateCacheKey(
+              entry.getId(), persister, session.getFactory(), session.getTenantIdentifier()));
     }
   }
 
-  /**
-   * Fires {@code @PostLoad} so that listeners can recompute derived fields, unless that could undo
-   * unflushed changes.
-   */
-  void notifyListeners() {
-    if (isStale()
-        && !staleWithUnflushedChanges
-        // Skip the event for the following lock modes, because Hibernate's listener would check or
-        // increment the version a second time.
+  /** Lets listeners recompute derived fields, unless that could undo unflushed changes. */
+  void firePostLoad() {
+    if ((hasStaleAttributes() || collections.stream().anyMatch(CollectionMerge::isStale))
+        && !changed
+        // Hibernate's own listener would check or increment the version a second time.
         && !checksVersionAtCommit()
-        && entity.entry.getLockMode() != LockMode.PESSIMISTIC_FORCE_INCREMENT) {
-      entity.firePostLoad();
+        && entry.getLockMode() != LockMode.PESSIMISTIC_FORCE_INCREMENT) {
+      PostLoadEvent event = new PostLoadEvent(session.asEventSource());
+      event.setEntity(instance).setId(entry.getId()).setPersister(persister);
+      var listeners = session.getFactory().getEventEngine().getListenerRegistry();
+      listeners
+          .getEventListenerGroup(EventType.POST_LOAD)
+          .fireEventOnEachListener(event, PostLoadEventListener::onPostLoad);
     }
   }
 }

@@ -1,6 +1,8 @@
 package dev.holdfast.spring.jpa;
 
 import org.jspecify.annotations.Nullable;
+import org.mybatis.spring.SqlSessionHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -25,8 +27,8 @@ public final class PersistenceContexts {
 
   /**
    * Updates the entities in the calling thread's persistence contexts to the current database
-   * state. They stay managed and keep their unflushed changes. Also clears MyBatis's session
-   * caches. Writes nothing.
+   * state, now or when the method uses them. They stay managed and keep their unflushed changes.
+   * Also clears MyBatis's session caches. Writes nothing.
    *
    * @param methodName the locked method, for messages
    * @param arguments the arguments of the call; an entity that a failed call left detached is
@@ -49,5 +51,16 @@ public final class PersistenceContexts {
 
   static boolean isPresent(String className) {
     return ClassUtils.isPresent(className, PersistenceContexts.class.getClassLoader());
+  }
+
+  /** A class of its own, because MyBatis is optional. */
+  private static final class MyBatisSessions {
+    static void clearCaches() {
+      for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+        if (resource instanceof SqlSessionHolder holder) {
+          holder.getSqlSession().clearCache();
+        }
+      }
+    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.jpa;
 
+import static java.time.temporal.ChronoField.INSTANT_SECONDS;
 import static java.time.temporal.ChronoField.NANO_OF_SECOND;
 
 import java.math.BigDecimal;
@@ -12,9 +13,8 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
-import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
+import java.time.temporal.TemporalAccessor;
 import java.util.Date;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +35,7 @@ final class Rounding {
       return padded.stripTrailing().equals(text);
     }
     if (written instanceof Blob || written instanceof Clob) {
-      // Treat the LOB as unchanged unless it is now null. Two LOB locators are never equal, so
-      // every comparison would otherwise report a change.
+      // Two LOB locators are never equal, so only null shows a change.
       return stored != null;
     }
     Instant exact = toInstant(written);
@@ -53,28 +52,21 @@ final class Rounding {
         return true;
       }
     }
-    // Equal instants count as the same value, because the column may not store the time zone
-    // offset.
+    // The column may not store the time zone offset.
     return error.isZero();
   }
 
   // Entities may have attributes of the legacy date types.
   @SuppressWarnings("JavaUtilDate")
   private static @Nullable Instant toInstant(@Nullable Object value) {
-    if (value instanceof Instant instant) {
-      return instant;
+    if (value instanceof TemporalAccessor time && time.isSupported(INSTANT_SECONDS)) {
+      return Instant.from(time);
     }
     if (value instanceof LocalDateTime local) {
       return local.toInstant(ZoneOffset.UTC);
     }
     if (value instanceof LocalTime time) {
       return time.atDate(LocalDate.EPOCH).toInstant(ZoneOffset.UTC);
-    }
-    if (value instanceof OffsetDateTime offset) {
-      return offset.toInstant();
-    }
-    if (value instanceof ZonedDateTime zoned) {
-      return zoned.toInstant();
     }
     if (value instanceof Timestamp timestamp) {
       return timestamp.toInstant();

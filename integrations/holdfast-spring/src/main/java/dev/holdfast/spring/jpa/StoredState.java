@@ -1,110 +1,248 @@
 package dev.holdfast.spring.jpa;
 
 import jakarta.persistence.EntityManager;
-import java.lang.reflect.Method;
+import jakarta.persistence.EntityNotFoundException;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.hibernate.CacheMode;
 import org.hibernate.Filter;
 import org.hibernate.FlushMode;
 import org.hibernate.Hibernate;
+import org.hibernate.HibernateException;
 import org.hibernate.SessionBuilder;
+import org.hibernate.UnresolvableObjectException;
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.collection.spi.PersistentCollection;
-import org.hibernate.engine.spi.CollectionKey;
+import org.hibernate.dialect.PostgreSQLDialect;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.EntityKey;
-import org.hibernate.engine.spi.LoadQueryInfluencers;
 import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ReflectionUtils;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The current database state of the entities in a caller's Hibernate session. The rows are loaded
- * as separate entity instances ("copies") into a temporary session on the caller's connection.
- * Costs one query for each entity type, and one for each collection attribute (a "role" in
- * Hibernate) that the caller has initialized.
+ * The rows of some entities, loaded as copies into a temporary session on the caller's connection.
+ * Costs one query for each entity type and each initialized collection attribute. Reads in the
+ * caller's transaction or in a short one of its own, because PostgreSQL needs one for a LOB.
  */
 final class StoredState implements AutoCloseable {
 
   /** Oracle's limit for an IN list; SQL Server's parameter limit is not much higher. */
   private static final int MAX_PARAMETERS = 1000;
 
-  /**
-   * The batch size for loading the copies' eager collections. Hibernate pads each batch's parameter
-   * list to this length.
-   */
+  /** For the copies' eager associations. Hibernate pads each batch to this length. */
   private static final int FETCH_BATCH_SIZE = 250;
 
-  /**
-   * Hibernate 7's replacement for {@code LoadQueryInfluencers.getFilterParameterValue}; null in
-   * Hibernate 6.
-   */
-  private static final @Nullable Method FILTER_PARAMETER =
-      ReflectionUtils.findMethod(Filter.class, "getParameterValue", String.class);
-
-  private final SessionImplementor callerSession;
-  private final SessionImplementor temporarySession;
+  private final SessionImplementor caller;
+  private final SessionImplementor copies;
   private final PersistenceContext context;
+  private final Connection connection;
+  private final boolean postgres;
+  private final boolean restoreAutoCommit;
+  private final boolean ownsTransaction;
+  private final Set<EntityPersister> unreadable = new HashSet<>();
+  private final Set<EntityKey> deleted = new HashSet<>();
+  private final Map<String, Boolean> hidingTables = new HashMap<>();
 
-  StoredState(SessionImplementor callerSession, Connection connection) {
-    this.callerSession = callerSession;
-    // Share only the connection. Sharing the caller's transaction would keep this session open
-    // until that transaction ends.
-    SessionBuilder builder = callerSession.sessionWithOptions();
-    temporarySession =
+  StoredState(Values values) throws SQLException {
+    caller = values.session;
+    postgres = caller.getJdbcServices().getDialect() instanceof PostgreSQLDialect;
+    connection = caller.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
+    boolean joined = caller.isTransactionInProgress();
+    restoreAutoCommit = !joined && connection.getAutoCommit();
+    ownsTransaction =
+        restoreAutoCommit
+            || !(joined || TransactionSynchronizationManager.isActualTransactionActive());
+    // Share only the connection: a shared transaction would keep this session open until it ends.
+    SessionBuilder builder = caller.sessionWithOptions();
+    copies =
         (SessionImplementor)
             builder
                 .connection(connection)
-                .interceptor(callerSession.getInterceptor())
-                .jdbcTimeZone(callerSession.getJdbcTimeZone())
+                .interceptor(caller.getInterceptor())
+                .jdbcTimeZone(caller.getJdbcTimeZone())
                 .autoJoinTransactions(false)
                 .flushMode(FlushMode.MANUAL)
                 .openSession();
-    context = temporarySession.getPersistenceContextInternal();
+    context = copies.getPersistenceContextInternal();
+    values.copies = context;
   }
 
-  void read(List<ManagedEntity> entities) {
-    temporarySession.setCacheMode(CacheMode.IGNORE);
-    temporarySession.setFetchBatchSize(FETCH_BATCH_SIZE);
-    // Load the copies as writable, because Hibernate keeps no loaded state for read-only entities.
-    // The merge needs that state: it has the column values before any @PostLoad method changed
-    // them.
-    temporarySession.setDefaultReadOnly(false);
-    boolean filtered = copyFilters();
-    readEntities(entities);
-    readCollections(entities);
-    if (filtered) {
-      // Query again without filters, so that a hidden row is not mistaken for a deleted one.
-      disableFilters();
-      readEntities(entities);
-      copyFilters();
-      readCollections(entities);
+  /** Open-in-view would keep a connection that the database has closed, and a retry would fail. */
+  static void dropClosedConnection(SessionImplementor session) {
+    var connection = session.getJdbcCoordinator().getLogicalConnection();
+    try {
+      if (connection.isPhysicallyConnected()
+          && !TransactionSynchronizationManager.isActualTransactionActive()
+          && connection.getPhysicalConnection().isClosed()) {
+        connection.manualDisconnect();
+      }
+    } catch (SQLException | HibernateException ignored) {
+      // Hibernate either releases the connection anyway, or reports the failure on its next use.
     }
   }
 
-  /** Returns the entry of the entity's stored copy, or null if its row has been deleted. */
-  @Nullable EntityEntry entry(ManagedEntity entity) {
-    Object copy = findEntityCopy(entity.entry.getEntityKey());
-    EntityEntry entry = copy == null ? null : context.getEntry(copy);
-    // If the copy has a different class, the row was deleted and its id was reused for another
-    // class of the same hierarchy. Treat the entity as deleted.
+  void read(List<EntityMerge> entities) throws SQLException {
+    if (restoreAutoCommit) {
+      connection.setAutoCommit(false);
+    } else if (ownsTransaction) {
+      // An earlier lazy load may have left a transaction open, with an old snapshot.
+      connection.rollback();
+    }
+    copies.setCacheMode(CacheMode.IGNORE);
+    copies.setFetchBatchSize(FETCH_BATCH_SIZE);
+    // Only a writable entity has a loaded state, with the values before any @PostLoad method.
+    copies.setDefaultReadOnly(false);
+    copyFilters();
+    Map<EntityPersister, List<EntityMerge>> types = new LinkedHashMap<>();
+    entities.forEach(it -> types.computeIfAbsent(it.persister, type -> new ArrayList<>()).add(it));
+    // On PostgreSQL, a failed query would abort the caller's transaction.
+    Savepoint savepoint = postgres && !ownsTransaction ? connection.setSavepoint() : null;
+    while (!readAll(types)) {
+      copies.clear();
+      types.keySet().removeAll(unreadable);
+      if (savepoint != null) {
+        connection.rollback(savepoint);
+      } else if (ownsTransaction) {
+        connection.rollback();
+      }
+    }
+    if (savepoint != null) {
+      connection.releaseSavepoint(savepoint);
+    }
+    for (EntityMerge entity : entities) {
+      if (types.containsKey(entity.persister) && entry(entity) == null && isGone(entity)) {
+        deleted.add(entity.entry.getEntityKey());
+      }
+    }
+  }
+
+  /** Returns false after adding a type to the unreadable ones. */
+  private boolean readAll(Map<EntityPersister, List<EntityMerge>> types) {
+    for (var type : types.entrySet()) {
+      try {
+        read(type.getKey(), type.getValue());
+      } catch (EntityNotFoundException | UnresolvableObjectException hiddenAssociation) {
+        return !unreadable.add(type.getKey());
+      } catch (RuntimeException failure) {
+        // A missing table or privilege, or a policy that fails without the transaction's settings.
+        if (NestedExceptionUtils.getMostSpecificCause(failure) instanceof SQLException cause
+            && String.valueOf(cause.getSQLState()).matches("(42|22|P0)...")) {
+          return !unreadable.add(type.getKey());
+        }
+        throw failure;
+      }
+    }
+    return true;
+  }
+
+  private void read(EntityPersister type, List<EntityMerge> entities) {
+    int batch = MAX_PARAMETERS / type.getIdentifierMapping().getJdbcTypeCount();
+    // The joins of an earlier query may have loaded some of them.
+    List<Object> ids =
+        entities.stream().filter(it -> entry(it) == null).map(it -> it.entry.getId()).toList();
+    if (!ids.isEmpty()) {
+      copies
+          .byMultipleIds(type.getEntityName())
+          .with(CacheMode.IGNORE)
+          .withBatchSize(Math.min(batch, ids.size()))
+          .multiLoad(ids);
+    }
+    Map<String, List<Object>> owners = new LinkedHashMap<>();
+    for (EntityMerge entity : entities) {
+      for (CollectionMerge it : entity.collections) {
+        PersistentCollection<?> copy = context.getCollection(it.key);
+        if (it.needsCopy() && entry(entity) != null && (copy == null || !copy.wasInitialized())) {
+          owners.computeIfAbsent(it.path(), path -> new ArrayList<>()).add(entity.entry.getId());
+        }
+      }
+    }
+    EntityManager manager = copies;
+    String query = "select e from %s e left join fetch e.%s where id(e) in :ids";
+    owners.forEach(
+        (path, all) -> {
+          for (int from = 0; from < all.size(); from += batch) {
+            manager
+                .createQuery(query.formatted(type.getEntityName(), path), Object.class)
+                .setParameter("ids", all.subList(from, Math.min(all.size(), from + batch)))
+                .getResultList();
+          }
+        });
+  }
+
+  /** Whether a row that was not found has been deleted, and is not merely hidden from the query. */
+  private boolean isGone(EntityMerge entity) throws SQLException {
+    // A snapshot ignores restrictions. A hidden row that has changed was soft-deleted meanwhile.
+    Object[] row = entity.persister.getDatabaseSnapshot(entity.entry.getId(), copies);
+    return row == null
+        ? !mayHideRows(tables(entity.persister))
+        : entity.persister.findModified(row, entity.loaded, entity.instance, caller) != null;
+  }
+
+  /** Whether a table's visible rows can depend on settings that the method's transaction makes. */
+  boolean mayHideRows(Stream<String> tables) throws SQLException {
+    String query =
+        "SELECT 1 FROM pg_class WHERE oid = to_regclass(?)"
+            + " AND (relkind = 'v' OR row_security_active(oid))";
+    for (String table : tables.filter(it -> postgres && !it.contains("(")).toList()) {
+      if (!hidingTables.containsKey(table)) {
+        try (PreparedStatement statement = connection.prepareStatement(query)) {
+          statement.setString(1, table);
+          try (ResultSet found = statement.executeQuery()) {
+            hidingTables.put(table, found.next());
+          }
+        }
+      }
+      if (hidingTables.getOrDefault(table, false)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  static Stream<String> tables(EntityPersister type) {
+    return Arrays.stream(type.getQuerySpaces()).map(String::valueOf);
+  }
+
+  /** Whether the entity's row could be neither read nor shown to be deleted. */
+  boolean isUnknown(EntityMerge entity) {
+    return unreadable.contains(entity.persister)
+        || (entry(entity) == null && !isDeleted(entity.entry.getEntityKey()));
+  }
+
+  boolean isDeleted(@Nullable EntityKey key) {
+    return deleted.contains(key);
+  }
+
+  /** Returns the entry of the entity's copy, or null if its row was not found. */
+  @Nullable EntityEntry entry(EntityMerge entity) {
+    Object copy = context.getEntity(entity.entry.getEntityKey());
+    EntityEntry entry =
+        copy != null && Hibernate.isInitialized(copy) ? context.getEntry(copy) : null;
+    // Another class of the same hierarchy may have reused the id.
     return entry != null && entry.getPersister() == entity.persister ? entry : null;
   }
 
-  /**
-   * Returns the stored attribute values of an entity whose row exists, including the lazy
-   * attributes that the caller's instance has loaded.
-   */
-  Object[] attributes(ManagedEntity entity, EntityEntry entry, Object[] loaded) {
+  /** Returns a copy's values, including the lazy attributes that the caller has loaded. */
+  Object[] attributes(EntityEntry entry, Object[] loaded) {
     Object copy = context.getEntity(entry.getEntityKey());
-    EntityPersister persister = entity.persister;
+    EntityPersister persister = entry.getPersister();
     Object[] state =
         entry.getLoadedState() == null ? persister.getValues(copy) : entry.getLoadedState().clone();
     for (int i = 0; i < state.length; i++) {
@@ -113,119 +251,31 @@ final class StoredState implements AutoCloseable {
           && !persister.getPropertyTypes()[i].isCollectionType()) {
         state[i] =
             ((LazyPropertyInitializer) persister)
-                .initializeLazyProperty(persister.getPropertyNames()[i], copy, temporarySession);
+                .initializeLazyProperty(persister.getPropertyNames()[i], copy, copies);
       }
     }
     return state;
   }
 
-  /** The copy of an initialized collection whose owner's row exists. */
-  PersistentCollection<?> collection(ManagedCollection collection) {
-    PersistentCollection<?> copy = findCollectionCopy(collection);
-    if (copy == null) {
-      // A bytecode-enhanced entity creates a lazy collection only at its first access, so create
-      // the copy explicitly.
-      Object owner = context.getEntity(collection.owner().entry.getEntityKey());
-      collection.type().getCollection(collection.key(), temporarySession, owner, false);
-      copy = context.getCollection(new CollectionKey(collection.persister(), collection.key()));
+  /** Returns the copy of a collection whose owner's row was found. */
+  PersistentCollection<?> collection(CollectionMerge collection) {
+    if (context.getCollection(collection.key) == null) {
+      // A bytecode-enhanced entity creates a lazy collection only at its first access.
+      collection.load(copies, context.getEntity(collection.owner.entry.getEntityKey()));
     }
+    PersistentCollection<?> copy = context.getCollection(collection.key);
     copy.forceInitialization();
     return copy;
   }
 
-  /**
-   * Returns the object's entry in the temporary session, or null if it is not one of the copies.
-   */
-  @Nullable EntityEntry entryOfCopy(Object object) {
-    return context.getEntry(object);
-  }
-
-  /** Whether the row of a queried entity exists. */
-  boolean rowExists(EntityKey key) {
-    return findEntityCopy(key) != null;
-  }
-
-  private @Nullable Object findEntityCopy(EntityKey key) {
-    Object copy = context.getEntity(key);
-    return copy != null && Hibernate.isInitialized(copy) ? copy : null;
-  }
-
-  private @Nullable PersistentCollection<?> findCollectionCopy(ManagedCollection collection) {
-    return context.getCollection(new CollectionKey(collection.persister(), collection.key()));
-  }
-
-  private void readEntities(List<ManagedEntity> entities) {
-    Map<EntityPersister, List<ManagedEntity>> types = new LinkedHashMap<>();
-    for (ManagedEntity entity : entities) {
-      types.computeIfAbsent(entity.persister, type -> new ArrayList<>()).add(entity);
-    }
-    types.forEach(
-        (type, entitiesOfType) -> {
-          // Skip the entities that the fetch joins of an earlier query have already loaded.
-          entitiesOfType.removeIf(entity -> rowExists(entity.entry.getEntityKey()));
-          select(type, EagerJoins.of(type), entitiesOfType);
-        });
-  }
-
-  private void readCollections(List<ManagedEntity> entities) {
-    Map<String, List<ManagedCollection>> roles = new LinkedHashMap<>();
-    for (ManagedEntity entity : entities) {
-      for (ManagedCollection collection : entity.collections) {
-        if (collection.instance().wasInitialized()
-            && !entity.isRemoved()
-            && entry(entity) != null) {
-          roles
-              .computeIfAbsent(collection.persister().getRole(), role -> new ArrayList<>())
-              .add(collection);
-        }
-      }
-    }
-    for (List<ManagedCollection> role : roles.values()) {
-      ManagedCollection first = role.get(0);
-      select(
-          first.persister().getOwnerEntityPersister(),
-          " left join fetch e." + first.path(),
-          role.stream()
-              .filter(it -> !isCopyInitialized(it))
-              .map(ManagedCollection::owner)
-              .toList());
-    }
-  }
-
-  private boolean isCopyInitialized(ManagedCollection collection) {
-    PersistentCollection<?> copy = findCollectionCopy(collection);
-    return copy != null && copy.wasInitialized();
-  }
-
-  private void select(EntityPersister type, String joins, List<ManagedEntity> entities) {
-    String query = "select e from " + type.getEntityName() + " e" + joins + " where id(e) in :ids";
-    List<Object> ids = entities.stream().map(entity -> entity.entry.getId()).toList();
-    int idsPerQuery = MAX_PARAMETERS / type.getIdentifierMapping().getJdbcTypeCount();
-    EntityManager manager = temporarySession;
-    for (int from = 0; from < ids.size(); from += idsPerQuery) {
-      manager
-          .createQuery(query, Object.class)
-          .setParameter("ids", ids.subList(from, Math.min(ids.size(), from + idsPerQuery)))
-          .getResultList();
-    }
-  }
-
-  /**
-   * Applies the caller's filters, which determine the contents of its collections. Returns whether
-   * any filter is enabled.
-   */
-  private boolean copyFilters() {
-    disableFilters();
-    LoadQueryInfluencers influencers = callerSession.getLoadQueryInfluencers();
-    for (String name : influencers.getEnabledFilterNames()) {
-      Filter filter = temporarySession.enableFilter(name);
-      for (String parameter :
-          callerSession.getFactory().getFilterDefinition(name).getParameterNames()) {
-        Object value =
-            FILTER_PARAMETER == null
-                ? influencers.getFilterParameterValue(name + "." + parameter)
-                : ReflectionUtils.invokeMethod(
-                    FILTER_PARAMETER, callerSession.getEnabledFilter(name), parameter);
+  /** The caller's filters determine the contents of its collections. */
+  private void copyFilters() {
+    List.copyOf(copies.getLoadQueryInfluencers().getEnabledFilterNames())
+        .forEach(copies::disableFilter);
+    for (String name : caller.getLoadQueryInfluencers().getEnabledFilterNames()) {
+      Filter filter = copies.enableFilter(name);
+      for (String parameter : caller.getFactory().getFilterDefinition(name).getParameterNames()) {
+        Object value = HibernateVersions.filterParameter(caller, name, parameter);
         if (value instanceof Collection<?> list) {
           filter.setParameterList(parameter, list);
         } else if (value != null) {
@@ -233,16 +283,24 @@ final class StoredState implements AutoCloseable {
         }
       }
     }
-    return influencers.hasEnabledFilters();
-  }
-
-  private void disableFilters() {
-    List.copyOf(temporarySession.getLoadQueryInfluencers().getEnabledFilterNames())
-        .forEach(temporarySession::disableFilter);
   }
 
   @Override
-  public void close() {
-    temporarySession.close();
+  public void close() throws SQLException {
+    try {
+      copies.close();
+      // Depending on its configuration, the caller's session has released the connection by now.
+      if (ownsTransaction && !connection.isClosed()) {
+        connection.rollback();
+        if (restoreAutoCommit) {
+          connection.setAutoCommit(true);
+        }
+      }
+    } finally {
+      if (!caller.isTransactionInProgress()) {
+        // As after any query outside a transaction, this may release the connection.
+        caller.getJdbcCoordinator().afterTransaction();
+      }
+    }
   }
 }

@@ -1,12 +1,20 @@
 package dev.holdfast.spring.jpa;
 
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.hibernate.Hibernate;
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.EntityKey;
+import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.property.access.spi.PropertyAccess;
@@ -24,12 +32,46 @@ import org.jspecify.annotations.Nullable;
  */
 final class Values {
 
-  private final SessionImplementor session;
-  private final StoredState stored;
+  final SessionImplementor session;
 
-  Values(SessionImplementor session, StoredState stored) {
+  /** Set once there are copies. */
+  @Nullable PersistenceContext copies;
+
+  Values(SessionImplementor session) {
     this.session = session;
-    this.stored = stored;
+  }
+
+  static Set<Object> identitySet() {
+    return Collections.newSetFromMap(new IdentityHashMap<>());
+  }
+
+  /** Returns a value and its elements, without proxies and without what is not loaded. */
+  static Stream<Object> flatten(@Nullable Object value) {
+    if (value == null || !Hibernate.isInitialized(value)) {
+      return Stream.of();
+    }
+    Collection<?> elements =
+        value instanceof Object[] array
+            ? Arrays.asList(array)
+            : value instanceof Map<?, ?> map
+                ? map.values()
+                : value instanceof Collection<?> collection ? collection : List.of();
+    return Stream.<Object>concat(Stream.of(value), elements.stream())
+        .filter(it -> it != null && Hibernate.isInitialized(it))
+        .map(Hibernate::unproxy);
+  }
+
+  /** Returns the associations and collections among some attributes, also within embeddables. */
+  static List<Object> associations(Type[] types, Object[] values) {
+    List<Object> found = new ArrayList<>();
+    for (int i = 0; i < types.length; i++) {
+      if (isPresent(values[i]) && types[i] instanceof ComponentType embeddable) {
+        found.addAll(associations(embeddable.getSubtypes(), parts(embeddable, values[i])));
+      } else if (isPresent(values[i]) && types[i].isAssociationType()) {
+        found.add(values[i]);
+      }
+    }
+    return found;
   }
 
   /** Whether the value is the placeholder for an unloaded lazy attribute of an enhanced entity. */
@@ -81,7 +123,7 @@ final class Values {
   }
 
   /** Returns the entity's key, or null if it has no id yet. */
-  private @Nullable EntityKey key(Object entity) {
+  @Nullable EntityKey key(Object entity) {
     LazyInitializer proxy = HibernateProxy.extractLazyInitializer(entity);
     if (proxy != null) {
       EntityPersister persister =
@@ -90,7 +132,7 @@ final class Values {
     }
     EntityEntry entry = session.getPersistenceContextInternal().getEntry(entity);
     if (entry == null) {
-      entry = stored.entryOfCopy(entity);
+      entry = entryOfCopy(entity);
     }
     if (entry != null) {
       return entry.getEntityKey();
@@ -102,32 +144,17 @@ final class Values {
         : session.generateEntityKey(id, persister);
   }
 
-  /**
-   * Returns the caller's unproxied instance of an entity, or null if the caller's session has not
-   * loaded it.
-   */
-  @Nullable Object managed(@Nullable Object entity) {
-    EntityKey key = entity == null ? null : key(entity);
-    return key == null ? null : session.getPersistenceContextInternal().getEntity(key);
+  private @Nullable EntityEntry entryOfCopy(Object entity) {
+    return copies == null ? null : copies.getEntry(entity);
   }
 
   /** Whether the value is an entity that a flush has yet to insert, directly or by a cascade. */
   boolean isUnsaved(@Nullable Object entity) {
-    if (entity == null || entity instanceof HibernateProxy || stored.entryOfCopy(entity) != null) {
+    if (entity == null || entity instanceof HibernateProxy || entryOfCopy(entity) != null) {
       return false;
     }
     EntityEntry entry = session.getPersistenceContextInternal().getEntry(entity);
     return entry == null || !entry.isExistsInDatabase();
-  }
-
-  /** Whether the value is an entity that the caller has loaded and whose row has been deleted. */
-  boolean isDeleted(@Nullable Object entity) {
-    Object managed = managed(entity);
-    if (managed == null || !Hibernate.isInitialized(managed)) {
-      return false;
-    }
-    EntityEntry entry = session.getPersistenceContextInternal().getEntry(managed);
-    return entry.isExistsInDatabase() && !stored.rowExists(entry.getEntityKey());
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.holdfast.spring.starter.jpa;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import dev.holdfast.spring.starter.jpa.Model.Document;
 import dev.holdfast.spring.starter.jpa.Model.Owner;
@@ -11,6 +12,8 @@ import dev.holdfast.testing.server.DatabaseServer;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.Id;
+import jakarta.persistence.PostLoad;
+import jakarta.persistence.PreUpdate;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +22,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.hibernate.annotations.TenantId;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
+import org.hibernate.engine.spi.SessionImplementor;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.dao.DataAccessException;
@@ -106,15 +110,116 @@ class RefreshSetupsTest {
   @Test
   void failedQuery_isTranslated_andLeavesTheSessionUsable() {
     try (Shop shop = Shop.inMemory()) {
-      shop.execute("INSERT INTO owner (id) VALUES (1)");
+      shop.execute("INSERT INTO owner (id, name) VALUES (1, 'cancelled')");
       shop.openView();
       Owner owner = shop.entities.find(Owner.class, 1);
-      shop.execute("ALTER TABLE owner RENAME TO moved");
+      shop.execute(
+          "ALTER TABLE owner RENAME TO moved",
+          "CREATE VIEW owner AS SELECT id, SIGNAL('57014', name) name FROM moved");
       assertThatThrownBy(() -> shop.service.locked(() -> {}))
           .isInstanceOf(DataAccessException.class);
-      shop.execute("ALTER TABLE moved RENAME TO owner");
+      shop.execute("DROP VIEW owner", "ALTER TABLE moved RENAME TO owner");
       shop.service.locked(() -> owner.name = "Ann");
       assertThat(shop.queryColumn("SELECT name FROM owner")).containsExactly("Ann");
+    }
+  }
+
+  @Entity(name = "audited")
+  static class Audited {
+    @Id int id;
+    int count;
+    transient Runnable beforeUpdate = () -> {};
+    transient Runnable afterLoad = () -> {};
+
+    @PostLoad
+    void loaded() {
+      afterLoad.run();
+    }
+
+    @PreUpdate
+    void notifyListener() {
+      beforeUpdate.run();
+    }
+  }
+
+  @Test
+  void callFromAnEntityListener_runsAndLogsAWarning() {
+    List<String> events = new ArrayList<>();
+    Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");
+    logger.setLevel(Level.WARNING);
+    try (Shop shop = new Shop(Shop.inMemoryUrl(), true, Map.of(), List.of(Audited.class))) {
+      logger.setFilter(record -> !events.add(record.getMessage()));
+      shop.execute("INSERT INTO audited (id, count) VALUES (1, 0)");
+      shop.transaction(
+          () -> {
+            Audited audited = shop.entities.find(Audited.class, 1);
+            audited.beforeUpdate = () -> shop.service.withoutTransaction(() -> events.add("ran"));
+            audited.count++;
+          });
+      assertThat(shop.queryInt("SELECT count FROM audited")).isEqualTo(1);
+    } finally {
+      logger.setFilter(null);
+      logger.setLevel(null);
+    }
+    assertThat(events).hasSize(2).endsWith("ran").first().asString().contains("entity listener");
+  }
+
+  @Test
+  void applicationManagedEntityManagerInATransaction_isRefreshed() {
+    try (Shop shop = Shop.inMemory()) {
+      shop.execute("INSERT INTO owner (id, name) VALUES (1, 'a')");
+      shop.pool.setMaximumPoolSize(2);
+      try (EntityManager own = shop.factory.createEntityManager()) {
+        Owner owner = own.find(Owner.class, 1);
+        shop.execute("UPDATE owner SET name = 'b'");
+        shop.transaction(
+            () -> {
+              own.joinTransaction();
+              shop.service.locked(() -> owner.name += "c");
+            });
+      }
+      assertThat(shop.queryColumn("SELECT name FROM owner")).containsExactly("bc");
+    }
+  }
+
+  @Test
+  void failureDuringTheMerge_leavesNoHalfMergedEntityToFlush() {
+    try (Shop shop = new Shop(Shop.inMemoryUrl(), true, Map.of(), List.of(Audited.class))) {
+      shop.execute("INSERT INTO audited (id, count) VALUES (1, 0)");
+      shop.openView();
+      Audited audited = shop.entities.find(Audited.class, 1);
+      audited.afterLoad =
+          () -> {
+            throw new IllegalStateException("listener failed");
+          };
+      shop.execute("UPDATE audited SET count = 5");
+      assertThatThrownBy(() -> shop.service.locked(() -> audited.count++))
+          .hasMessageContaining("listener failed");
+      assertThat(shop.entities.contains(audited)).isFalse();
+      assertThat(shop.queryInt("SELECT count FROM audited")).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void hibernateThatLacksAMethod_failsTheCall() {
+    Object incompatible =
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {SessionImplementor.class},
+            (proxy, method, args) ->
+                switch (method.getName()) {
+                  case "isOpen" -> true;
+                  case "getDelegate" -> proxy;
+                  default -> throw new NoSuchMethodError(method.getName());
+                });
+    try (Shop shop = Shop.inMemory()) {
+      TransactionSynchronizationManager.bindResource(
+          this, new EntityManagerHolder((EntityManager) incompatible));
+      assertThatThrownBy(() -> shop.service.locked(() -> fail("the method ran")))
+          .isInstanceOf(IllegalStateException.class)
+          .hasMessageContaining("Hibernate 6.3 to 7");
+    } finally {
+      TransactionSynchronizationManager.unbindResourceIfPossible(this);
     }
   }
 

@@ -91,7 +91,7 @@ final class Shop implements AutoCloseable {
 
   final EntityManager entities;
   final Service service;
-  private final EntityManagerFactory factory;
+  final EntityManagerFactory factory;
   private final TransactionTemplate transactions;
   private final AnnotationConfigApplicationContext context =
       new AnnotationConfigApplicationContext();
