@@ -41,6 +41,7 @@ final class CallScope implements AutoCloseable {
   void open(int propagation) {
     try {
       for (FencedManager manager : call.setup.managers()) {
+        manager.requireProxy(call);
         FencedConnection connection = manager.completedConnection();
         if (connection != null) {
           connection.fence().commitPending();

@@ -94,6 +94,12 @@ interface CommitCheck {
   Plan recordTokens(FencedCall call, FirstUse use) throws SQLException;
 
   /**
+   * Whether the server that answers on this connection shows the tokens or grants of the plan, and
+   * so has the commits of all earlier holders. Requires auto-commit.
+   */
+  boolean isVisible(FencedCall call, FirstUse use, Plan plan) throws SQLException;
+
+  /**
    * Like {@link #recordTokens}, but inside an open transaction. Used if the call has joined that
    * transaction, or the transaction has switched to another schema. The result replaces the plan of
    * {@code earlier}, and may reuse its list of rows.

@@ -8,6 +8,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
@@ -64,14 +65,27 @@ final class ConnectionChecks {
 
   /** Must be called before the underlying connection's read-only flag changes. */
   void setReadOnly(boolean flag) throws SQLException {
+    boolean wasReadOnly = readOnly;
     // If the connection is already read-only, the pool has set the flag, so readOnly stays false.
     // Some drivers need a round trip for isReadOnly(). Outside a fenced call, skip that query and
     // assume that the application is the one that sets the flag.
     readOnly = flag && (readOnly || FencedCall.current() == null || !connection.isReadOnly());
+    if (readOnly && !wasReadOnly && FencedCall.current() != null && mayRouteByFlag()) {
+      recordedCall = null;
+    }
     if (!flag && routedBy != null) {
       routedBy = null;
       recordedCall = null;
     }
+  }
+
+  /**
+   * Whether the read-only flag may select another server, as with the {@code replication:} URLs of
+   * the MariaDB and MySQL drivers. False until the call has used the connection, so that a lazy
+   * connection stays unopened.
+   */
+  private boolean mayRouteByFlag() throws SQLException {
+    return recordedCall != null && SqlDialect.of(connection) == SqlDialect.MYSQL;
   }
 
   boolean isWritable() {
@@ -94,11 +108,31 @@ final class ConnectionChecks {
   /** Records the tokens and commits them. The connection must have no open transaction. */
   void recordTokens(FencedCall call, boolean isWrite) throws SQLException {
     if (!tryRelyOnSuspendedTransaction(call, isWrite)) {
-      FirstUse use = new FirstUse(connection, source, readOnly, routedBy, isWrite);
-      plan = FencedCall.callUnfenced(() -> call.setup.commitCheck().recordTokens(call, use));
+      plan = FencedCall.callUnfenced(() -> makePlan(call, isWrite));
       schemaSwitched = false;
     }
     recordedCall = call;
+  }
+
+  private Plan makePlan(FencedCall call, boolean isWrite) throws SQLException {
+    CommitCheck check = call.setup.commitCheck();
+    FirstUse use = new FirstUse(connection, source, readOnly, routedBy, isWrite);
+    if (!readOnly || use.isRouted() || SqlDialect.of(connection) != SqlDialect.MYSQL) {
+      return check.recordTokens(call, use);
+    }
+    // The flag may select a replica. Record the tokens without it, and then require the server
+    // that answers with it to show them.
+    try (var unusedAutoCommitReset = GuardTable.withAutoCommit(connection, true)) {
+      Plan recorded;
+      try (var unusedReadOnlyReset = GuardTable.makeWritable(use)) {
+        recorded = check.recordTokens(call, new FirstUse(connection, source, false, null, isWrite));
+      }
+      if (recorded.access() != Access.UNGUARDED) {
+        Replicas.await(
+            call, () -> check.isVisible(call, use, recorded), pause -> {}, Replicas.LAG_MESSAGE);
+      }
+      return recorded;
+    }
   }
 
   /**
@@ -169,8 +203,10 @@ final class ConnectionChecks {
    */
   boolean checkTokensIfWritten(
       FencedCall call, SqlKind kind, Predicate<FencedCall> hasOtherSnapshot) throws SQLException {
-    SqlDialect dialect = kind.mayWrite() && !isReplica() ? SqlDialect.of(connection) : null;
-    if (dialect == null) {
+    SqlDialect dialect = kind.mayWrite() ? SqlDialect.of(connection) : null;
+    // A router may have sent the probe to a replica and this transaction to the primary, so a write
+    // is checked even there. Only PostgreSQL can show whether a query has written.
+    if (dialect == null || (isReplica() && !kind.writes() && dialect != SqlDialect.POSTGRESQL)) {
       return false;
     }
     boolean writeIntended = plan.access() == Access.WRITABLE && !readOnly;
@@ -191,10 +227,10 @@ final class ConnectionChecks {
         plan = check.recordTokensInTransaction(call, connection, Recorded.NOTHING);
         schemaSwitched = false;
       }
-      limitIdleTime(call);
+      prepareTransaction(call);
       check.beforeCommit(call, connection, plan, it -> !writeIntended || hasOtherSnapshot.test(it));
     } catch (SQLException error) {
-      if (dialect.provesThatNothingWasWritten(error)) {
+      if (dialect.provesThatNothingWasWritten(error, isReplica())) {
         return false;
       }
       throw error;
@@ -202,12 +238,18 @@ final class ConnectionChecks {
     return wrote || writeIntended;
   }
 
-  void limitIdleTime(FencedCall call) throws SQLException {
+  /** Limits the open transaction's idle time, and keeps its reads on the primary. */
+  void prepareTransaction(FencedCall call) throws SQLException {
     if (idleTimeoutReset == null) {
       // Lock rows enable a default idle timeout. Pass none on a replica, where an idle transaction
       // cannot block another lock holder.
       List<LockRow> rows = isReplica() ? List.of() : plan.lockRows();
-      idleTimeoutReset = FencedCall.callUnfenced(() -> call.setup.limitIdleTime(connection, rows));
+      Duration idle = call.setup.idleTimeout(rows);
+      SqlDialect dialect = SqlDialect.of(connection);
+      idleTimeoutReset =
+          dialect == null
+              ? SqlDialect.NO_RESET
+              : FencedCall.callUnfenced(() -> dialect.prepareTransaction(connection, idle));
     }
   }
 

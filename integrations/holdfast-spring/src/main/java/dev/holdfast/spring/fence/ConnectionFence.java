@@ -1,5 +1,7 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.PartialCommitException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
@@ -89,10 +91,10 @@ final class ConnectionFence {
     }
     if (call != null && !isCallersTransaction(call)) {
       owningCall = call;
-      // Do not set the idle timeout before a SET statement: it locks no rows, and SET TRANSACTION
-      // must be the transaction's first statement.
+      // Do not prepare the transaction before a SET statement: it reads and locks no rows, and SET
+      // TRANSACTION must be the transaction's first statement.
       if (!kind.isSetting() && !checks.isUnguarded()) {
-        checks.limitIdleTime(call);
+        checks.prepareTransaction(call);
       }
     }
     transactionKind = transactionKind.combine(kind);
@@ -112,6 +114,23 @@ final class ConnectionFence {
    * this connection.
    */
   void ensureFenced(SqlKind kind) throws SQLException {
+    FencedCall owner = owningCall;
+    FencedCall joined = joinedCall;
+    try {
+      checkAndRecord(kind);
+    } catch (FencedRollbackException | PartialCommitException lost) {
+      // Applications reset the schema just before they close a connection, so an exception here
+      // would leak it. The call stays rejected, which fails its next statement or its commit.
+      if (kind != SqlKind.SCHEMA_SWITCH) {
+        throw lost;
+      }
+      owningCall = owner;
+      joinedCall = joined;
+      checks.schemaSwitched();
+    }
+  }
+
+  private void checkAndRecord(SqlKind kind) throws SQLException {
     FencedCall call = currentCall();
     if (call != null) {
       call.requireActiveLeases();

@@ -113,9 +113,29 @@ final class DataSourceProxy implements MethodInterceptor {
         && Boolean.FALSE.equals(result)) {
       fencedArgument.markReleased();
     }
-    return result instanceof Connection connection
-            && invocation.getMethod().getReturnType() == Connection.class
-        ? FencedConnection.create(connection, target)
+    Class<?> type = invocation.getMethod().getReturnType();
+    return result instanceof Connection connection && Connection.class.isAssignableFrom(type)
+        ? fence(connection, type)
         : result;
+  }
+
+  /** Proxies a connection as the type that its data source declares, such as Druid's own class. */
+  private Connection fence(Connection connection, Class<?> type) throws SQLException {
+    if (type == Connection.class) {
+      return FencedConnection.create(connection, target);
+    }
+    if (type.isInterface() || ClassProxies.canSubclass(connection)) {
+      return FencedConnection.createSubtype(connection, type, target);
+    }
+    FencedCall call = FencedCall.current();
+    if (call == null) {
+      return connection;
+    }
+    connection.close();
+    throw call.rejectAsUnfenceable(
+        ("its data source returns connections of %s, which cannot be proxied. Wrap the pool in a"
+                + " DelegatingDataSource, and declare only the wrapper as a bean")
+            .formatted(type),
+        null);
   }
 }

@@ -3,6 +3,7 @@ package dev.holdfast.spring.fence;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.sql.Connection;
@@ -11,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -23,7 +27,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class FencedConnection implements InvocationHandler {
 
   /** Lets an outer proxy find an inner one through {@link Connection#unwrap}. */
-  interface FencedProxy extends Connection {}
+  public interface FencedProxy extends Connection {
+    /** The proxy's handler. Declared as Object, because proxies are defined in other packages. */
+    Object holdfastHandler();
+  }
 
   final Connection target;
   private final DataSource source;
@@ -60,11 +67,28 @@ final class FencedConnection implements InvocationHandler {
             new FencedConnection(target, source));
   }
 
+  /** Like {@link #create}, for a subtype of Connection. A class must not be final. */
+  static Connection createSubtype(Connection target, Class<?> type, DataSource source) {
+    FencedConnection handler = new FencedConnection(target, source);
+    ProxyFactory factory = new ProxyFactory(target);
+    factory.setProxyTargetClass(!type.isInterface());
+    factory.addInterface(FencedProxy.class);
+    factory.addAdvice(
+        (MethodInterceptor)
+            call ->
+                Modifier.isPublic(call.getMethod().getModifiers())
+                    ? handler.invoke(
+                        ((ProxyMethodInvocation) call).getProxy(),
+                        call.getMethod(),
+                        call.getArguments().length == 0 ? null : call.getArguments())
+                    : call.proceed());
+    return (Connection) factory.getProxy(ClassProxies.loaderFor(target));
+  }
+
   /** The handler behind one of our proxies; null for any other object. */
   static @Nullable FencedConnection of(@Nullable Object connection) {
-    return connection instanceof FencedProxy
-            && Proxy.getInvocationHandler(connection) instanceof FencedConnection handler
-        ? handler
+    return connection instanceof FencedProxy proxy
+        ? (FencedConnection) proxy.holdfastHandler()
         : null;
   }
 
@@ -144,6 +168,9 @@ final class FencedConnection implements InvocationHandler {
       return invokeProxyIdentityMethod(proxy, name, firstArgument);
     }
     switch (name) {
+      case "holdfastHandler" -> {
+        return this;
+      }
       case "commit" -> transactionCompleted = true;
       case "rollback" -> transactionCompleted |= args == null;
       case "setAutoCommit" -> transactionCompleted = false;

@@ -32,6 +32,12 @@ final class FencedManager implements TransactionExecutionListener {
   /** A proxy of the manager's data source. */
   final DataSource source;
 
+  /** The data source that the manager has after {@link #proxyConnections}. */
+  private final DataSource attachedSource;
+
+  /** Whether only a wrapper's {@code isWrapperFor} says that its connections are fenced. */
+  final boolean reliesOnWrapper;
+
   final boolean jpa;
 
   /** Whether the application can use the data source without its proxy. */
@@ -47,7 +53,9 @@ final class FencedManager implements TransactionExecutionListener {
     this.transactionManager = transactionManager;
     this.source = DataSourceProxy.of(original);
     this.jpa = !(transactionManager instanceof DataSourceTransactionManager);
+    this.attachedSource = jpa ? original : source;
     this.proxyBypassable = !DataSourceProxy.isAlwaysFenced(source);
+    this.reliesOnWrapper = !proxyBypassable && !(original instanceof FencedDataSource);
     this.providerBypassesProxy = jpa && proxyBypassable && !(original instanceof FencedDataSource);
   }
 
@@ -81,6 +89,20 @@ final class FencedManager implements TransactionExecutionListener {
       try (Connection ownConnection = source.getConnection()) {
         FencedConnection.require(ownConnection).resolveFence().ensureFenced(SqlKind.READ);
       }
+    }
+  }
+
+  /** Rejects the call if the application has given the manager a data source without a proxy. */
+  void requireProxy(FencedCall call) {
+    DataSource current =
+        transactionManager instanceof DataSourceTransactionManager jdbc
+            ? jdbc.getDataSource()
+            : Jpa.dataSource(transactionManager);
+    if (current != null && current != attachedSource && !DataSourceProxy.isAlwaysFenced(current)) {
+      throw call.rejectAsUnfenceable(
+          "its transaction manager was given another data source, which has no proxy. "
+              + Fencing.PROXY_HINT,
+          null);
     }
   }
 

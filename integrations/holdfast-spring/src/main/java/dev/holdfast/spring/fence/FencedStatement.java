@@ -11,6 +11,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -166,10 +167,14 @@ final class FencedStatement implements InvocationHandler {
           null);
     }
     fence.ensureFenced(kind);
-    if (!kind.mayWrite() || fence.checks.isReplica()) {
+    SqlDialect dialect = SqlDialect.of(connection);
+    boolean postgres = dialect == SqlDialect.POSTGRESQL;
+    if (postgres && kind == SqlKind.READ && fence.checks.isWritable()) {
+      return readOnPrimary(execution);
+    }
+    if (!kind.mayWrite() || (fence.checks.isReplica() && !kind.writes() && !postgres)) {
       return execution.run();
     }
-    SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null) {
       // This is a query on an unsupported database, which may have no transactions. Run it
       // unchecked, and assume that it may have written.
@@ -202,6 +207,18 @@ final class FencedStatement implements InvocationHandler {
     call.requireLeases();
     call.markMayHaveCommitted();
     return execution.run();
+  }
+
+  /** Runs a query in a transaction, because a router may send a lone query to a lagging standby. */
+  private @Nullable Object readOnPrimary(Execution execution) throws SQLException {
+    try (var unusedFetchSizeReset = disableCursor();
+        var unusedAutoCommitReset = GuardTable.withAutoCommit(connection, false);
+        SqlDialect.Reset unusedRollback = connection::rollback) {
+      SqlDialect.POSTGRESQL.prepareTransaction(connection, Duration.ZERO).close();
+      Object result = execution.run();
+      connection.commit();
+      return result;
+    }
   }
 
   /** Fetches all rows at once, because the commit after the statement would close its cursor. */

@@ -6,6 +6,7 @@ import dev.holdfast.guard.spring.JdbcTemplateGuard;
 import dev.holdfast.spring.FencingSettings;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.FencingTimeouts;
+import dev.holdfast.spring.intercept.Warning;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
@@ -73,16 +74,20 @@ public final class Fencing {
     }
 
     /**
-     * Applies the configured idle timeout. If none is set and the call has {@linkplain LockRow lock
-     * rows}, applies the lock client's session TTL instead. Some limit is needed then, because
-     * nobody else can acquire the lock while an idle transaction keeps such a row locked.
+     * The configured idle timeout; zero for none. If none is set and the call has {@linkplain
+     * LockRow lock rows}, returns the lock client's session TTL instead. Some limit is needed then,
+     * because nobody else can acquire the lock while an idle transaction keeps such a row locked.
      */
+    Duration idleTimeout(List<LockRow> lockRows) {
+      Duration idle = timeouts.idleTimeout();
+      return idle.isZero() && !lockRows.isEmpty()
+          ? Collections.min(lockRows.stream().map(LockRow::sessionTtl).toList())
+          : idle;
+    }
+
     SqlDialect.Reset limitIdleTime(Connection connection, List<LockRow> lockRows)
         throws SQLException {
-      Duration idle = timeouts.idleTimeout();
-      if (idle.isZero() && !lockRows.isEmpty()) {
-        idle = Collections.min(lockRows.stream().map(LockRow::sessionTtl).toList());
-      }
+      Duration idle = idleTimeout(lockRows);
       SqlDialect dialect = idle.isZero() ? null : SqlDialect.of(connection);
       return dialect == null ? SqlDialect.NO_RESET : dialect.limitIdleTime(connection, idle);
     }
@@ -112,17 +117,25 @@ public final class Fencing {
 
   /**
    * Creates the guard table, which stores the fencing tokens, in the primary transaction manager's
-   * database, so that a failure shows at startup. If all locks are in the SQL store and no guard
-   * bean is declared, {@code initialize-schema=always} does not create the table here: it is
-   * unnecessary if the locks are in the same database, and only a call can find that out.
+   * database, or warns that it is missing, so that a failure shows at startup. If all locks are in
+   * the SQL store and no guard bean is declared, {@code initialize-schema=always} does not create
+   * the table here: it is unnecessary if the locks are in the same database, and only a call can
+   * find that out.
    */
   void prepare(String methodName) {
     FencedManager primary = setup(methodName).primary();
     InitializeSchema mode = schemaInitialization();
-    if (primary == null || mode == InitializeSchema.NEVER || prepared.getAndSet(true)) {
+    if (primary == null || prepared.getAndSet(true)) {
       return;
     }
-    if (mode == InitializeSchema.ALWAYS && usesOnlySqlStores() && !declaresGuard()) {
+    if (primary.reliesOnWrapper && bypassesProxy(primary.source)) {
+      throw FencedMethod.unfenceableError(
+          methodName,
+          "its data source wraps a proxied bean, but returns connections that have no proxy. "
+              + PROXY_HINT);
+    }
+    boolean needsTable = !usesOnlySqlStores() || declaresGuard();
+    if (!needsTable && mode != InitializeSchema.EMBEDDED) {
       return;
     }
     try {
@@ -130,7 +143,10 @@ public final class Fencing {
       try (SqlDialect.Reset unusedClose =
               () -> DataSourceUtils.doCloseConnection(connection, primary.source);
           var unusedAutoCommitReset = GuardTable.withAutoCommit(connection, true)) {
-        guardTable().create(connection);
+        GuardTable table = guardTable();
+        if (!table.create(connection) && needsTable && table.isMissing(connection)) {
+          Warning.GUARD_TABLE_MISSING.log(table.name(), connection.getCatalog());
+        }
       }
     } catch (SQLException | RuntimeException failure) {
       // Fail startup only for an SQL error with initialize-schema=always. An unchecked exception is
@@ -140,6 +156,22 @@ public final class Fencing {
             "Could not initialize the guard table (holdfast.jdbc.initialize-schema)", failure);
       }
       LOGGER.log(Level.DEBUG, "The first fenced call will initialize the guard table", failure);
+    }
+  }
+
+  /** Whether a connection of the wrapper behind this proxy is seen to lack a proxy of its own. */
+  private static boolean bypassesProxy(DataSource proxy) {
+    try {
+      Connection connection = proxy.getConnection();
+      try (SqlDialect.Reset unusedClose =
+          () -> DataSourceUtils.doCloseConnection(connection, proxy)) {
+        return !FencedConnection.require(connection)
+            .target
+            .isWrapperFor(FencedConnection.FencedProxy.class);
+      }
+    } catch (SQLException | RuntimeException unavailable) {
+      LOGGER.log(Level.DEBUG, "Cannot probe the data source", unavailable);
+      return false;
     }
   }
 

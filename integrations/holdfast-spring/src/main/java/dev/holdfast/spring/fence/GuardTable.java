@@ -8,9 +8,11 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
 
 /**
  * Verifies fencing tokens against the table of a {@link JdbcGuard}, which has one row per lock with
@@ -52,6 +54,12 @@ final class GuardTable implements CommitCheck {
     return enabled;
   }
 
+  /** Whether the database reports that the table does not exist. Requires auto-commit. */
+  boolean isMissing(Connection connection) throws SQLException {
+    SqlDialect dialect = SqlDialect.of(connection);
+    return dialect != null && dialect.supportsSqlStore() && !dialect.existsNow(connection, name());
+  }
+
   @Override
   public void beforeRouting(FencedCall call, DataSource source) throws SQLException {
     Replicas.recordIfNeeded(this, call, source);
@@ -60,6 +68,18 @@ final class GuardTable implements CommitCheck {
   @Override
   public Plan recordTokens(FencedCall call, FirstUse use) throws SQLException {
     return Plan.guardTableOnly(recordTokens(call, use, true));
+  }
+
+  @Override
+  public boolean isVisible(FencedCall innermost, FirstUse use, Plan plan) throws SQLException {
+    SqlDialect dialect = Objects.requireNonNull(SqlDialect.of(use.connection()));
+    for (FencedCall call : innermost.callChain) {
+      Row row = Replicas.poll(use, () -> read(call, dialect, use.connection()));
+      if (!Replicas.hasCaughtUp(call, row)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Records the tokens if the connection leads to a writable database with the table. */
@@ -155,9 +175,13 @@ final class GuardTable implements CommitCheck {
 
   private Row read(FencedCall call, SqlDialect dialect, Connection connection) throws SQLException {
     String sql =
-        "SELECT g.token, g.checks, %s FROM (SELECT 1 AS one) d LEFT JOIN %s g ON g.resource = ?";
+        "SELECT (SELECT token FROM %2$s WHERE resource = ?),"
+            + " (SELECT checks FROM %2$s WHERE resource = ?), %1$s";
     return query(
-        call, dialect, connection, sql.formatted(dialect.readOnlyExpression, guard.table()));
+        call,
+        dialect,
+        connection,
+        dialect.onPrimary(sql.formatted(dialect.readOnlyExpression, guard.table())));
   }
 
   /** Waits for a commit in progress, and locks the row without changing it. */
@@ -170,7 +194,9 @@ final class GuardTable implements CommitCheck {
   private Row query(FencedCall call, SqlDialect dialect, Connection connection, String sql)
       throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
-      dialect.bindName(statement, call.lease.name());
+      for (int index = StringUtils.countOccurrencesOf(sql, "?"); index > 0; index--) {
+        dialect.bindName(statement, index, call.lease.name());
+      }
       try (ResultSet rows = statement.executeQuery()) {
         Row row =
             rows.next()
@@ -357,7 +383,7 @@ final class GuardTable implements CommitCheck {
     return () -> connection.setAutoCommit(!on);
   }
 
-  private static SqlDialect.Reset makeWritable(FirstUse use) throws SQLException {
+  static SqlDialect.Reset makeWritable(FirstUse use) throws SQLException {
     if (!use.readOnly()) {
       return SqlDialect.NO_RESET;
     }

@@ -117,6 +117,14 @@ final class LockRowCheck implements CommitCheck {
     }
   }
 
+  @Override
+  public boolean isVisible(FencedCall call, FirstUse use, Plan plan) throws SQLException {
+    Connection connection = use.connection();
+    return plan.usesGuardTable()
+        ? guardTable.isVisible(call, use, plan)
+        : showsAllGrants(call, Objects.requireNonNull(SqlDialect.of(connection)), connection);
+  }
+
   private Access recordInGuardTable(FencedCall call, FirstUse use, Findings found)
       throws SQLException {
     try {

@@ -35,6 +35,10 @@ final class Replicas {
   private static final long RECORD_AGAIN_AT_PAUSE_MILLIS = 16;
   private static final long MAX_POLL_MILLIS = 50;
 
+  static final String LAG_MESSAGE =
+      "the read replica has not caught up with the primary, so it could return data that is older"
+          + " than the lock";
+
   private Replicas() {}
 
   /**
@@ -153,8 +157,7 @@ final class Replicas {
             }
           }
         },
-        "the read replica has not caught up with the primary, so it could return data that is"
-            + " older than the lock");
+        LAG_MESSAGE);
   }
 
   /**
@@ -185,7 +188,7 @@ final class Replicas {
     }
   }
 
-  private static Row poll(FirstUse use, FencedCall.SqlCallable<Row> readRow) throws SQLException {
+  static Row poll(FirstUse use, FencedCall.SqlCallable<Row> readRow) throws SQLException {
     try {
       return readRow.run();
     } catch (SQLException error) {
@@ -202,7 +205,7 @@ final class Replicas {
    * the replica's row with the primary's. Both the token and the {@code checks} counter, which each
    * writer's commit increments, must have reached the primary's values.
    */
-  private static boolean hasCaughtUp(FencedCall call, Row replica) {
+  static boolean hasCaughtUp(FencedCall call, Row replica) {
     Row primary = call.recordedRow;
     return call.exclusive
         ? replica.token() == call.lease.fencingToken()

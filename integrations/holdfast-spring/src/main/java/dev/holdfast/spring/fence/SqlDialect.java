@@ -22,21 +22,43 @@ enum SqlDialect {
     @Override
     Reset limitLockWait(Connection connection, Duration wait, boolean ownTransaction)
         throws SQLException {
-      String previous = ownTransaction ? null : query(connection, "SHOW lock_timeout");
-      execute(connection, "SET LOCAL lock_timeout = " + millis(wait));
-      return previous == null
+      String previous =
+          query(
+              connection,
+              onPrimary(
+                  "SELECT current_setting('lock_timeout'), set_config('lock_timeout', '%s', true)"
+                      .formatted(millis(wait))));
+      return ownTransaction
           ? NO_RESET
           : () -> execute(connection, "SET LOCAL lock_timeout = '" + previous + "'");
     }
 
     @Override
     Reset limitIdleTime(Connection connection, Duration idle) throws SQLException {
+      // Druid's SQL firewall refuses current_setting in a WHERE clause.
       execute(
           connection,
-          ("SELECT set_config('%1$s', '%2$s', true)"
-                  + " WHERE current_setting('%1$s')::interval NOT BETWEEN '1ms' AND '%2$sms'")
-              .formatted("idle_in_transaction_session_timeout", millis(idle)));
+          onPrimary(
+              ("SELECT CASE WHEN current_setting('%1$s')::interval NOT BETWEEN '1ms' AND '%2$sms'"
+                      + " THEN set_config('%1$s', '%2$s', true) END")
+                  .formatted("idle_in_transaction_session_timeout", millis(idle))));
       return NO_RESET;
+    }
+
+    /** After a write or a SET, Pgpool-II keeps the transaction on the primary. */
+    @Override
+    Reset prepareTransaction(Connection connection, Duration idle) throws SQLException {
+      if (idle.isZero()) {
+        // Unlike a query, this takes no snapshot before SET TRANSACTION or LOCK TABLE.
+        execute(connection, "SET LOCAL holdfast.fenced = 'on'");
+      }
+      return super.prepareTransaction(connection, idle);
+    }
+
+    /** Without a FROM clause, FOR UPDATE locks nothing and is allowed on a standby. */
+    @Override
+    String onPrimary(String query) {
+      return query + " FOR UPDATE";
     }
 
     /**
@@ -56,7 +78,7 @@ enum SqlDialect {
 
     @Override
     boolean mayHaveWritten(Connection connection) throws SQLException {
-      return query(connection, "SELECT txid_current_if_assigned()") != null;
+      return query(connection, onPrimary("SELECT txid_current_if_assigned()")) != null;
     }
 
     @Override
@@ -208,6 +230,23 @@ enum SqlDialect {
   }
 
   /**
+   * Runs before a fenced transaction's first query.
+   *
+   * @param idle the idle timeout; zero for none
+   */
+  Reset prepareTransaction(Connection connection, Duration idle) throws SQLException {
+    return idle.isZero() ? NO_RESET : limitIdleTime(connection, idle);
+  }
+
+  /**
+   * Makes a router that balances reads send this query to the primary. Only its subqueries may have
+   * a FROM clause.
+   */
+  String onPrimary(String query) {
+    return query;
+  }
+
+  /**
    * Makes the next transaction writable if a statement in auto-commit mode would be allowed to
    * write.
    */
@@ -221,8 +260,8 @@ enum SqlDialect {
   }
 
   boolean isReadOnlyServer(Connection connection) throws SQLException {
-    return query(connection, "SELECT 1 FROM (SELECT 1 AS one) d WHERE " + readOnlyExpression)
-        != null;
+    String sql = "SELECT CASE WHEN " + readOnlyExpression + " THEN 1 END";
+    return query(connection, onPrimary(sql)) != null;
   }
 
   boolean supportsSqlStore() {
@@ -237,7 +276,7 @@ enum SqlDialect {
     List<String> parameters = new ArrayList<>();
     StringBuilder sql = new StringBuilder("SELECT ").append(readOnlyExpression);
     tables.forEach(table -> sql.append(", ").append(existsExpression(table, parameters)));
-    try (PreparedStatement query = connection.prepareStatement(sql.toString())) {
+    try (PreparedStatement query = connection.prepareStatement(onPrimary(sql.toString()))) {
       for (int i = 0; i < parameters.size(); i++) {
         query.setString(i + 1, parameters.get(i));
       }
@@ -271,8 +310,15 @@ enum SqlDialect {
       // The catalog does not list the table, so it is either missing or hidden from this user.
       // CHECKSUM TABLE tells these apart: it fails only if the user lacks the privilege. A SELECT
       // would also fail for a missing table, and the driver would log that error.
-      execute(connection, "CHECKSUM TABLE " + table + " QUICK");
-      return false;
+      try {
+        execute(connection, "CHECKSUM TABLE " + table + " QUICK");
+        return false;
+      } catch (SQLException error) {
+        // Without an SQLState, the error comes from a wrapper such as Druid's SQL firewall.
+        if (error.getSQLState() != null) {
+          throw error;
+        }
+      }
     }
     // Query the table itself, because MySQL reads its catalog from the transaction's snapshot and
     // would miss a newer table. On MySQL, a failed query does not abort the transaction.
@@ -304,11 +350,11 @@ enum SqlDialect {
     return this == SQLITE ? "" : " FOR UPDATE";
   }
 
-  void bindName(PreparedStatement statement, String name) throws SQLException {
+  void bindName(PreparedStatement statement, int index, String name) throws SQLException {
     if (this == MYSQL || this == H2) {
-      statement.setBytes(1, name.getBytes(StandardCharsets.UTF_8));
+      statement.setBytes(index, name.getBytes(StandardCharsets.UTF_8));
     } else {
-      statement.setString(1, name);
+      statement.setString(index, name);
     }
   }
 
@@ -322,8 +368,9 @@ enum SqlDialect {
    * Whether the error shows that the transaction was read-only throughout. This holds only on
    * MariaDB and MySQL; elsewhere, a transaction can become read-only after it has written.
    */
-  boolean provesThatNothingWasWritten(SQLException error) {
-    return this == MYSQL && "25006".equals(error.getSQLState());
+  boolean provesThatNothingWasWritten(SQLException error, boolean beganOnReplica) {
+    boolean stillOnReplica = beganOnReplica && error.getErrorCode() == 1290;
+    return this == MYSQL && (stillOnReplica || "25006".equals(error.getSQLState()));
   }
 
   static boolean isCommitInProcedure(SQLException error) {

@@ -76,7 +76,7 @@ enum SqlKind {
       case "select", "with", "values", "table", "show", "explain", "describe" ->
           ofQuery(sql, first.start(1));
       case "set" -> ofSetting(sql, first.start(1));
-      case "use" -> SCHEMA_SWITCH;
+      case "use" -> ofQuery(sql, first.start(1)) == WRITE ? WRITE : SCHEMA_SWITCH;
       case "create", "drop" ->
           TEMPORARY.matcher(sql).region(first.end(), sql.length()).lookingAt()
               ? WRITE

@@ -85,6 +85,11 @@ public enum Warning {
 
   // Fencing.
 
+  GUARD_TABLE_MISSING(
+      "fence.Fencing",
+      "The guard table {0} is missing in database ''{1}'', so fenced methods cannot write there."
+          + " Create it with a migration, or set holdfast.jdbc.initialize-schema=always"),
+
   // Reactive calls.
 
   EARLY_REACTIVE_RELEASE(

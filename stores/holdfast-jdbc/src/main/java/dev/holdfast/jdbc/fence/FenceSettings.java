@@ -35,10 +35,11 @@ public final class FenceSettings {
   public static OptionalLong limitIdleTime(Connection connection, Duration idle)
       throws SQLException {
     if (Dialect.of(connection) == Dialect.POSTGRESQL) {
+      // FOR UPDATE locks nothing here. It makes Pgpool-II keep the transaction on the primary.
       execute(
           connection,
-          ("SELECT set_config('%1$s', '%2$s', true)"
-                  + " WHERE current_setting('%1$s')::interval NOT BETWEEN '1ms' AND '%2$sms'")
+          ("SELECT CASE WHEN current_setting('%1$s')::interval NOT BETWEEN '1ms' AND '%2$sms'"
+                  + " THEN set_config('%1$s', '%2$s', true) END FOR UPDATE")
               .formatted("idle_in_transaction_session_timeout", Math.max(1, idle.toMillis())));
       return OptionalLong.empty();
     }

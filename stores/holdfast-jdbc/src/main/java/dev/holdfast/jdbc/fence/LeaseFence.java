@@ -62,6 +62,12 @@ public final class LeaseFence {
       "SELECT fence, POSITION(? IN state), (SELECT version FROM %1$s s WHERE s.name = ?)"
           + " FROM %1$s r WHERE r.name = ?";
 
+  // Without a FROM clause, FOR UPDATE locks nothing. It makes Pgpool-II choose the primary.
+  private static final String SELECT_ON_PRIMARY =
+      "SELECT (SELECT fence FROM %1$s WHERE name = ?),"
+          + " (SELECT POSITION(? IN state) FROM %1$s WHERE name = ?),"
+          + " (SELECT version FROM %1$s WHERE name = ?) FOR UPDATE";
+
   private final Lease lease;
   private final OwnRequest request;
   private final JdbcSession session;
@@ -107,8 +113,13 @@ public final class LeaseFence {
 
   /** Reads the row. Takes no lock in auto-commit mode. */
   public Grant read(Connection connection) throws SQLException {
-    try (PreparedStatement query = connection.prepareStatement(SELECT.formatted(table()))) {
-      return findGrant(query);
+    boolean postgres = Dialect.of(connection) == Dialect.POSTGRESQL;
+    String sql = (postgres ? SELECT_ON_PRIMARY : SELECT).formatted(table());
+    try (PreparedStatement query = connection.prepareStatement(sql)) {
+      if (postgres) {
+        query.setBytes(1, key);
+      }
+      return findGrant(query, postgres ? 2 : 1);
     }
   }
 
@@ -118,26 +129,42 @@ public final class LeaseFence {
    */
   public Grant lock(Connection connection) throws SQLException {
     boolean postgres = Dialect.of(connection) == Dialect.POSTGRESQL;
-    String select = SELECT.formatted(table());
-    // A waiter that joins the queue changes the row too. Above READ COMMITTED, that would fail
-    // FOR SHARE on PostgreSQL, and any locking read under MariaDB's snapshot isolation.
-    String sql =
-        postgres
-            ? select + " FOR KEY SHARE OF r"
-            : FenceSettings.withoutSnapshotIsolation(connection, select + " LOCK IN SHARE MODE");
-    try (PreparedStatement query = connection.prepareStatement(sql)) {
+    try (PreparedStatement query = prepareLock(connection, postgres)) {
       if (postgres) {
         // Unlike InnoDB, PostgreSQL has no lock timeout by default.
         query.setQueryTimeout(FenceSettings.seconds(sessionTtl()));
       }
-      return findGrant(query);
+      return findGrant(query, 1);
     }
   }
 
-  private Grant findGrant(PreparedStatement query) throws SQLException {
-    query.setBytes(1, ("\nid=" + KeyValueCodec.encode(request.id().value()) + " ").getBytes(UTF_8));
-    query.setBytes(2, key);
-    query.setBytes(3, key);
+  private PreparedStatement prepareLock(Connection connection, boolean postgres)
+      throws SQLException {
+    String select = SELECT.formatted(table());
+    // A waiter that joins the queue changes the row too. Above READ COMMITTED, that would fail
+    // FOR SHARE on PostgreSQL, and any locking read under MariaDB's snapshot isolation.
+    if (!postgres) {
+      return connection.prepareStatement(
+          FenceSettings.withoutSnapshotIsolation(connection, select + " LOCK IN SHARE MODE"));
+    }
+    try {
+      return connection.prepareStatement(select + " FOR KEY SHARE OF r");
+    } catch (SQLException refused) {
+      if (refused.getSQLState() != null) {
+        throw refused;
+      }
+      // A wrapper that parses SQL, such as Druid's firewall, may not know KEY SHARE. The stronger
+      // lock is as safe.
+      return connection.prepareStatement(select + " FOR SHARE");
+    }
+  }
+
+  private Grant findGrant(PreparedStatement query, int firstParameter) throws SQLException {
+    query.setBytes(
+        firstParameter,
+        ("\nid=" + KeyValueCodec.encode(request.id().value()) + " ").getBytes(UTF_8));
+    query.setBytes(firstParameter + 1, key);
+    query.setBytes(firstParameter + 2, key);
     // MySQL's driver refuses executeQuery for a statement that starts with SET.
     query.execute();
     try (ResultSet row = query.getResultSet()) {

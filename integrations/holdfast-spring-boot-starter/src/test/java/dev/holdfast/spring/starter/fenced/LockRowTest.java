@@ -267,6 +267,24 @@ class LockRowTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "POSTGRESQL, MEMORY, embedded, true",
+    "MARIADB, MEMORY, never, true",
+    "POSTGRESQL, MEMORY, always, false",
+    "POSTGRESQL, SQL, always, false"
+  })
+  @ExtendWith(OutputCaptureExtension.class)
+  void missingGuardTable_isNamedAtStartupIfItIsNeeded(
+      Database database, Store store, String mode, boolean warns, CapturedOutput output) {
+    new Bank.Setup(database.create(), Access.JDBC)
+        .store(store)
+        .with("holdfast.jdbc.initialize-schema=" + mode)
+        .start()
+        .close();
+    assertThat(output.getAll().contains("holdfast_guard is missing")).isEqualTo(warns);
+  }
+
   @Test
   void guardBean_makesTheGuardTableMandatory() {
     Bank.Setup setup = setup(Database.POSTGRESQL.create(), Access.JDBC).beans(JdbcGuard.create());

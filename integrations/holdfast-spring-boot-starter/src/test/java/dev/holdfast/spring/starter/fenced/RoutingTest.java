@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -177,6 +178,46 @@ class RoutingTest {
       assertThatThrownBy(() -> bank.calls.transactional(id, staleWrite))
           .isInstanceOf(FencedRollbackException.class);
       assertThat(tenant.committedBalance(id)).isZero();
+    }
+  }
+
+  @Test
+  void rejectedSchemaSwitch_doesNotThrow_butFailsTheCommit() {
+    try (Bank bank = new Bank.Setup(Database.MARIADB.create(), Access.JDBC).start()) {
+      String id = bank.openAccount();
+      ConnectionCallback<Boolean> staleWrite =
+          connection -> {
+            connection.setAutoCommit(false);
+            try (var update = connection.createStatement()) {
+              update.executeUpdate("UPDATE account SET balance = 5");
+            }
+            bank.recordHigherToken(id);
+            connection.setCatalog(connection.getCatalog());
+            assertThatThrownBy(connection::commit).isInstanceOf(FencedRollbackException.class);
+            connection.close();
+            return true;
+          };
+      assertThatThrownBy(() -> bank.calls.programmatic(id, () -> bank.jdbc.execute(staleWrite)))
+          .isInstanceOf(FencedRollbackException.class);
+      assertThat(bank.committedBalance(id)).isZero();
+      bank.assertNothingLeaks();
+    }
+  }
+
+  @Test
+  void writeAfterASchemaSwitchInOneStatement_isFenced() {
+    String url = Database.MARIADB.create() + "&allowMultiQueries=true";
+    try (Bank bank = new Bank.Setup(url, Access.JDBC).start()) {
+      String id = bank.openAccount();
+      String home = bank.externalJdbc.queryForObject("SELECT DATABASE()", String.class);
+      Runnable staleWrite =
+          () -> {
+            bank.loseLock();
+            bank.jdbc.execute("USE " + home + "; UPDATE account SET balance = 5");
+          };
+      assertThatThrownBy(() -> bank.calls.programmatic(id, staleWrite))
+          .isInstanceOf(FencedRollbackException.class);
+      assertThat(bank.committedBalance(id)).isZero();
     }
   }
 
