@@ -1,14 +1,20 @@
 package dev.holdfast.benchmarks;
 
 import dev.holdfast.benchmarks.contestant.ContestantKind;
+import dev.holdfast.benchmarks.deposit.DepositResult;
+import dev.holdfast.benchmarks.deposit.DepositRun;
+import dev.holdfast.benchmarks.report.DepositReport;
+import dev.holdfast.benchmarks.report.Environment;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.testing.server.RedisVersion;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -28,7 +34,8 @@ import picocli.CommandLine.Option;
     usageHelpWidth = 100,
     description = {
       "Compares Holdfast with other lock libraries (contestants), on servers that it starts.",
-      "Without options, measures every figure in docs/performance.md, in under 25 minutes."
+      "Without options, measures every figure in docs/performance.md except the deposit's, in under"
+          + " 25 minutes."
     },
     footer = {
       "",
@@ -55,6 +62,7 @@ public final class Bench implements Callable<Integer> {
   private static final int QUICK_JVMS_MAX = 2;
   private static final Duration RECOVERY_TTL = Duration.ofSeconds(5);
   private static final Duration NETWORK_BOUND_SLICE = Duration.ofMillis(500);
+  private static final Duration DEPOSIT_DELAY = Duration.ofMillis(1);
   private static final Duration DELAY_MAX = Duration.ofMillis(100);
   private static final DateTimeFormatter FILE_TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd-HHmm");
 
@@ -144,6 +152,14 @@ public final class Bench implements Callable<Integer> {
   private boolean micro;
 
   @Option(
+      names = "--deposit",
+      description =
+          "Instead of the cases, measure the README's deposit on PostgreSQL: without a lock, with"
+              + " FOR UPDATE, locked and fenced. Takes under 4 minutes, with 2s slices and a 1ms"
+              + " delay. Writes one file, and no chart.")
+  private boolean deposit;
+
+  @Option(
       names = "--out",
       paramLabel = "FILE",
       description =
@@ -195,13 +211,35 @@ public final class Bench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Settings settings = settings();
+    String command = ("dev/bench " + String.join(" ", arguments)).strip();
+    if (deposit) {
+      return runDeposit(settings, command);
+    }
     if (settings.cases().stream()
         .allMatch(benchCase -> settings.contestantsOf(benchCase).isEmpty())) {
       System.err.println("None of these contestants can run these cases (see dev/bench --help)");
       return EXIT_USAGE;
     }
-    String command = "dev/bench " + String.join(" ", arguments);
-    return new Suite(settings, reportFile()).run(command.strip()) ? 0 : 1;
+    return new Suite(settings, reportFile()).run(command) ? 0 : 1;
+  }
+
+  private int runDeposit(Settings settings, String command)
+      throws IOException, InterruptedException {
+    Duration roundTrip = settings.delay().orElse(DEPOSIT_DELAY);
+    List<String> report = new ArrayList<>(Environment.depositLines(command, settings, roundTrip));
+    List<DepositResult> results = DepositRun.run(settings, roundTrip, report::add);
+    report.addAll(DepositReport.lines(results));
+    report.forEach(System.out::println);
+    Path file = reportFile();
+    if (file != null) {
+      Path folder = file.toAbsolutePath().getParent();
+      if (folder != null) {
+        Files.createDirectories(folder);
+      }
+      Files.write(file, report);
+      System.err.println("Written to " + file);
+    }
+    return results.stream().allMatch(DepositResult::isValid) ? 0 : 1;
   }
 
   private Settings settings() {
@@ -215,7 +253,7 @@ public final class Bench implements Callable<Integer> {
                         new IllegalStateException(
                             "No redis-server in PATH; specify one with --redis"));
     Duration sliceDefault =
-        quick ? Duration.ofMillis(500) : micro ? Duration.ofSeconds(2) : Duration.ofSeconds(1);
+        quick ? Duration.ofMillis(500) : Duration.ofSeconds(micro || deposit ? 2 : 1);
     Duration warmUpDefault = quick ? Duration.ofMillis(500) : null;
     int locksDefault = quick ? 1_000 : 1_000_000;
     int roundsDefault = quick ? 1 : micro ? 10 : 5;

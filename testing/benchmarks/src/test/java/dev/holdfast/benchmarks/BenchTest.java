@@ -66,6 +66,15 @@ class BenchTest {
   }
 
   @Test
+  void deposit_measuresEveryVariantAndChecksItsBalance() throws IOException {
+    List<String> report = quickRun("--deposit");
+
+    assertThat(report)
+        .filteredOn(line -> line.matches(".*\\| (correct|loses updates) \\|"))
+        .hasSize(12);
+  }
+
+  @Test
   void handoffsBetweenProcesses_areFound() throws IOException {
     List<String> report = quickRun("--case", "handoff", "--contestant", "spring,holdfast");
 

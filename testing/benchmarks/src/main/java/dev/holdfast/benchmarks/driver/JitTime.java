@@ -14,13 +14,14 @@ import java.util.stream.Stream;
  * available. The JVM's own counter includes a compilation only after it ends, which can take
  * seconds under load.
  */
-final class JitTime {
+public final class JitTime {
 
   private static final List<Path> COMPILER_STAT_FILES = compilerStatistics();
 
   private JitTime() {}
 
-  static long nanos() {
+  /** The total since this JVM started. */
+  public static long nanos() {
     if (COMPILER_STAT_FILES.isEmpty()) {
       return TimeUnit.MILLISECONDS.toNanos(
           ManagementFactory.getCompilationMXBean().getTotalCompilationTime());

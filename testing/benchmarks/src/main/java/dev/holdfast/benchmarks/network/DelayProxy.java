@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,19 @@ public final class DelayProxy implements AutoCloseable {
   private static final int BACKLOG = 512;
   private static final Duration EXIT_WAIT_MAX = Duration.ofSeconds(10);
 
+  /** A client's connection, as the proxy sees it. Confined to the reader thread. */
+  private static final class Link {
+    final SocketChannel client;
+    final SocketChannel server;
+    boolean awaitsReply;
+
+    Link(SocketChannel client, SocketChannel server) {
+      this.client = client;
+      this.server = server;
+    }
+  }
+
+  private final AtomicLong roundTrips = new AtomicLong();
   private final Selector selector;
   private final DelayLine line = new DelayLine();
   private final List<Thread> threads;
@@ -87,6 +101,14 @@ public final class DelayProxy implements AutoCloseable {
     return line.usage(threads.stream().mapToLong(t -> bean.getThreadCpuTime(t.getId())).sum());
   }
 
+  /**
+   * The round trips since the proxy started. Everything that a client sends on one connection
+   * before the server next sends data counts as one.
+   */
+  public long roundTrips() {
+    return roundTrips.get();
+  }
+
   private int listen(int serverPort) {
     try {
       ServerSocketChannel listener = ServerSocketChannel.open();
@@ -118,7 +140,7 @@ public final class DelayProxy implements AutoCloseable {
     if (key.attachment() instanceof InetSocketAddress server) {
       accept((ServerSocketChannel) key.channel(), server);
     } else {
-      read((SocketChannel) key.channel(), (SocketChannel) key.attachment());
+      read((SocketChannel) key.channel(), (Link) key.attachment());
     }
   }
 
@@ -130,8 +152,9 @@ public final class DelayProxy implements AutoCloseable {
       if (client != null) {
         // Blocks only briefly, because the server is local.
         server = SocketChannel.open(address);
-        register(client, server);
-        register(server, client);
+        Link link = new Link(client, server);
+        register(client, link);
+        register(server, link);
       }
     } catch (IOException serverUnreachable) {
       closeQuietly(client);
@@ -139,12 +162,14 @@ public final class DelayProxy implements AutoCloseable {
     }
   }
 
-  private void register(SocketChannel source, SocketChannel target) throws IOException {
+  private void register(SocketChannel source, Link link) throws IOException {
     source.setOption(StandardSocketOptions.TCP_NODELAY, true).configureBlocking(false);
-    source.register(selector, SelectionKey.OP_READ, target);
+    source.register(selector, SelectionKey.OP_READ, link);
   }
 
-  private void read(SocketChannel source, SocketChannel target) {
+  private void read(SocketChannel source, Link link) {
+    boolean request = source.equals(link.client);
+    SocketChannel target = request ? link.server : link.client;
     int length;
     try {
       length = source.read(buffer.clear());
@@ -152,6 +177,10 @@ public final class DelayProxy implements AutoCloseable {
       length = -1;
     }
     if (length > 0) {
+      if (request && !link.awaitsReply) {
+        roundTrips.incrementAndGet();
+      }
+      link.awaitsReply = request;
       byte[] bytes = new byte[length];
       buffer.get(0, bytes);
       line.add(target, bytes);

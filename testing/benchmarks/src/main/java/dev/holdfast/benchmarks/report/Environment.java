@@ -27,6 +27,7 @@ import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.zookeeper.Version;
 import org.redisson.api.RedissonClient;
+import org.springframework.boot.SpringApplication;
 import org.springframework.integration.redis.util.RedisLockRegistry;
 
 /**
@@ -50,16 +51,7 @@ public final class Environment {
    *     fails
    */
   public static List<String> lines(String command, Settings settings) throws IOException {
-    List<String> lines = new ArrayList<>();
-    lines.add("command   " + command);
-    lines.add("date      " + ZonedDateTime.now(ZoneOffset.UTC).format(TIME_FORMAT));
-    lines.add("machine   " + cpuModel() + ", " + cores() + ", " + system());
-    lines.add("load      " + load() + " before the start");
-    lines.add(
-        "Java      "
-            + System.getProperty("java.vm.name")
-            + " "
-            + System.getProperty("java.runtime.version"));
+    List<String> lines = machineLines(command);
     for (String server : settings.serverExecutables()) {
       lines.add("server    " + version(server));
     }
@@ -103,6 +95,40 @@ public final class Environment {
         lines.add("delay     " + describe(delay, RoundTrip.measure(delay)));
       }
     }
+    return lines;
+  }
+
+  /** Returns the header's lines for the deposit benchmark. */
+  public static List<String> depositLines(String command, Settings settings, Duration delay)
+      throws IOException {
+    List<String> lines = machineLines(command);
+    lines.add(
+        "clients   Holdfast %s, Spring Boot %s, HikariCP %s, PostgreSQL JDBC %s, Lettuce %s"
+            .formatted(
+                holdfastVersion(),
+                version(SpringApplication.class),
+                version(HikariDataSource.class),
+                driverVersion("jdbc:postgresql://localhost/"),
+                version(RedisClient.class)));
+    lines.add(
+        "rounds    %d, with slices of %d ms"
+            .formatted(settings.rounds(), settings.slice().toMillis()));
+    lines.add("delay     " + describe(delay, RoundTrip.measure(delay)));
+    lines.add("server    " + version(settings.redis().toString()));
+    return lines;
+  }
+
+  private static List<String> machineLines(String command) {
+    List<String> lines = new ArrayList<>();
+    lines.add("command   " + command);
+    lines.add("date      " + ZonedDateTime.now(ZoneOffset.UTC).format(TIME_FORMAT));
+    lines.add("machine   " + cpuModel() + ", " + cores() + ", " + system());
+    lines.add("load      " + load() + " before the start");
+    lines.add(
+        "Java      "
+            + System.getProperty("java.vm.name")
+            + " "
+            + System.getProperty("java.runtime.version"));
     return lines;
   }
 
@@ -168,7 +194,7 @@ public final class Environment {
 
   /** The commit is passed in by {@code dev/bench}, because the classes do not record it. */
   private static String holdfastVersion() {
-    return Optional.ofNullable(System.getProperty("holdfast.commit"))
+    return Optional.ofNullable(System.getProperty("bench.commit"))
         .orElseGet(() -> version(LockClient.class));
   }
 }

@@ -43,6 +43,18 @@ class DelayProxyTest {
     assertThat(proxy.usage().roundTripNanos()).isGreaterThanOrEqualTo(40e6);
   }
 
+  @Test
+  void requestsBeforeAReply_countAsOneRoundTrip() throws IOException {
+    timeToSend(client, server);
+    timeToSend(client, server);
+    timeToSend(server, client);
+    timeToSend(server, client);
+    assertThat(proxy.roundTrips()).isEqualTo(1);
+
+    timeToSend(client, server);
+    assertThat(proxy.roundTrips()).isEqualTo(2);
+  }
+
   /** If the delays added up, the test would time out. */
   @Test
   void pipelinedMessages_areDelayedConcurrently() throws Exception {
