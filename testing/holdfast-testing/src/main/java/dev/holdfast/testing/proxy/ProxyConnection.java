@@ -140,7 +140,7 @@ final class ProxyConnection {
 
   private PacketRelay.Source requestSource(InputStream in) {
     if (!state.parsesRedisProtocol()) {
-      return chunkSource(in);
+      return chunkSource(Direction.TO_SERVER, in);
     }
     RespFramer framer = new RespFramer(in);
     return () -> {
@@ -151,7 +151,7 @@ final class ProxyConnection {
 
   private PacketRelay.Source replySource(InputStream in) {
     if (!state.parsesRedisProtocol()) {
-      return chunkSource(in);
+      return chunkSource(Direction.TO_CLIENT, in);
     }
     RespFramer framer = new RespFramer(in);
     return () -> {
@@ -163,11 +163,13 @@ final class ProxyConnection {
     };
   }
 
-  private PacketRelay.Source chunkSource(InputStream in) {
+  private PacketRelay.Source chunkSource(Direction direction, InputStream in) {
     byte[] chunk = new byte[CHUNK_BYTES];
     return () -> {
       int length = in.read(chunk);
-      return length < 0 ? null : Packet.of(state.rewriteChunk(Arrays.copyOf(chunk, length)));
+      return length < 0
+          ? null
+          : Packet.of(state.rewriteChunk(direction, Arrays.copyOf(chunk, length)));
     };
   }
 

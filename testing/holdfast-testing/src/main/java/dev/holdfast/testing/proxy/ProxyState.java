@@ -2,6 +2,7 @@ package dev.holdfast.testing.proxy;
 
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,7 @@ final class ProxyState {
   private final AtomicReference<@Nullable IOException> firstError = new AtomicReference<>();
   private volatile UnaryOperator<byte[]> replyRewriter = UnaryOperator.identity();
   private volatile UnaryOperator<byte[]> chunkRewriter = UnaryOperator.identity();
+  private volatile BiConsumer<Direction, byte[]> chunkObserver = (direction, chunk) -> {};
 
   ProxyState(boolean parsesRedisProtocol) {
     this.parsesRedisProtocol = parsesRedisProtocol;
@@ -28,7 +30,12 @@ final class ProxyState {
     chunkRewriter = rewriter;
   }
 
-  byte[] rewriteChunk(byte[] chunk) {
+  void observeChunks(BiConsumer<Direction, byte[]> observer) {
+    chunkObserver = observer;
+  }
+
+  byte[] rewriteChunk(Direction direction, byte[] chunk) {
+    chunkObserver.accept(direction, chunk);
     return chunkRewriter.apply(chunk);
   }
 

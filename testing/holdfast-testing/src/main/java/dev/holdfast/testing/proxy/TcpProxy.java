@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
 /**
@@ -137,6 +138,16 @@ public final class TcpProxy implements AutoCloseable {
    */
   public void rewriteChunks(UnaryOperator<byte[]> rewriter) {
     state.rewriteChunks(rewriter);
+  }
+
+  /**
+   * Reports the data that an {@link #ofBytes} proxy reads, before it is delayed or forwarded.
+   *
+   * @param observer receives the bytes of one read. Each direction of each connection calls it on a
+   *     thread of its own, and forwards nothing new while it blocks
+   */
+  public void observeChunks(BiConsumer<Direction, byte[]> observer) {
+    state.observeChunks(observer);
   }
 
   /**

@@ -75,6 +75,20 @@ class DatabaseServerTest {
     }
   }
 
+  @Test
+  @Tag("slow")
+  void pgpool_sendsQueriesToTheStandbyAndWritesToThePrimary() throws Exception {
+    try (DatabaseServer primary = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+        DatabaseServer standby = primary.startStandby();
+        Pgpool pgpool = Pgpool.inFrontOf(primary, standby);
+        Connection connection = DriverManager.getConnection(pgpool.jdbcUrl())) {
+      assertThat(run(connection, "SELECT current_setting('port')"))
+          .isEqualTo(Integer.toString(standby.port()));
+      run(connection, "CREATE TABLE written (id INT)");
+      assertThat(run(primary, "SELECT count(*) FROM written")).isEqualTo("0");
+    }
+  }
+
   private static String run(DatabaseServer server, String sql) throws SQLException {
     try (Connection connection = DriverManager.getConnection(server.jdbcUrl())) {
       return run(connection, sql);

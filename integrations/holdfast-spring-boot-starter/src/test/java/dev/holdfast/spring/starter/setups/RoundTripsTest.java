@@ -1,0 +1,115 @@
+package dev.holdfast.spring.starter.setups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.holdfast.spring.starter.setups.Setup.Store;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+
+/** Counts the round trips of the README's deposit, to the database and the lock store together. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class RoundTripsTest {
+
+  /** The lock, the read, the write, the commit and the release. */
+  private static final int NEEDED_WITHOUT_FENCING = 5;
+
+  private final Servers servers = new Servers();
+
+  @AfterAll
+  void stop() {
+    servers.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"REDIS, 13", "SQL, 12"})
+  void fencedDeposit_onPostgresql_staysWithinItsLimit(Store store, int limit) {
+    assertFencedDeposit(Setup.on(Topology.POSTGRESQL, store), limit);
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"MARIADB, REDIS, 19", "MARIADB, SQL, 18", "MYSQL, REDIS, 21", "MYSQL, SQL, 18"})
+  void fencedDeposit_onOtherDatabases_staysWithinItsLimit(Topology on, Store store, int limit) {
+    assertFencedDeposit(Setup.on(on, store), limit);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void statementsOutsideFencedCalls_onPostgresql_costNoExtraRoundTrip(Store store) {
+    assertNoExtraCost(Setup.on(Topology.POSTGRESQL, store));
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"MARIADB, REDIS", "MARIADB, SQL", "MYSQL, REDIS", "MYSQL, SQL"})
+  void statementsOutsideFencedCalls_onOtherDatabases_costNoExtraRoundTrip(
+      Topology on, Store store) {
+    assertNoExtraCost(Setup.on(on, store));
+  }
+
+  private void assertFencedDeposit(Setup setup, int limit) {
+    assumeTrue(setup.topology().program.isAvailable(), "Run by dev/test-servers");
+    try (Database database = new Database(servers, setup);
+        RoundTrips roundTrips = new RoundTrips();
+        Instance instance = start(setup, database, roundTrips)) {
+      long id = database.openAccount();
+      AtomicLong calls = new AtomicLong();
+      List<String> trips =
+          roundTrips.of(() -> instance.accounts.deposit(id, 1, calls::incrementAndGet));
+      assertThat(database.balance(id)).isEqualTo(calls.get());
+      assertThat(trips.size())
+          .as("round trips:%n%s%n", String.join("\n", trips))
+          .isBetween(NEEDED_WITHOUT_FENCING, limit);
+    }
+  }
+
+  /** Compares the application's beans with its bare pool, after a fenced call has used both. */
+  private void assertNoExtraCost(Setup setup) {
+    assumeTrue(setup.topology().program.isAvailable(), "Run by dev/test-servers");
+    try (Database database = new Database(servers, setup);
+        RoundTrips roundTrips = new RoundTrips();
+        Instance instance = start(setup, database, roundTrips)) {
+      long id = database.openAccount();
+      DataSource pool = instance.pools.get(0).source();
+      List<String> bare =
+          roundTrips.of(unlocked(new JdbcTemplate(pool), new JdbcTransactionManager(pool), id));
+      instance.accounts.deposit(id, 1, () -> {});
+      List<String> throughBeans =
+          roundTrips.of(
+              unlocked(
+                  instance.context.getBean(JdbcTemplate.class),
+                  instance.context.getBean(PlatformTransactionManager.class),
+                  id));
+      assertThat(throughBeans).isNotEmpty().hasSameSizeAs(bare);
+    }
+  }
+
+  /** Deposits with and without transactions. The object is no bean, so it takes no lock. */
+  private static Runnable unlocked(JdbcTemplate jdbc, PlatformTransactionManager manager, long id) {
+    Accounts accounts = new Accounts(new Access.Jdbc(jdbc, "account"), manager);
+    return () -> {
+      accounts.depositWithAutoCommit(id, 1, () -> {});
+      accounts.depositInTwoTransactions(id, 1, () -> {});
+    };
+  }
+
+  private Instance start(Setup setup, Database database, RoundTrips roundTrips) {
+    int databasePort = roundTrips.proxyTo("database", servers.entryPort(setup.topology()));
+    int redisPort = roundTrips.proxyTo("Redis", servers.redis().port());
+    return new Instance(
+        setup,
+        database.applicationUrl(databasePort),
+        "redis://" + Deployment.HOST + ":" + redisPort);
+  }
+}
