@@ -28,6 +28,9 @@ final class RoundTrips implements AutoCloseable {
   private static final Pattern PARSE = Pattern.compile("(?s)P\0.{3}(S_\\d+|)\0([^\0]+)\0");
   private static final Pattern BIND = Pattern.compile("(?s)B\0.{3}\0(S_\\d+|)\0");
 
+  /** The SQL store's timer reads the session's own row on MariaDB and MySQL, call or no call. */
+  private static final Pattern POLL = Pattern.compile("name IN \\((_binary 'R|x'52)");
+
   private final List<TcpProxy> proxies = new ArrayList<>();
   private final List<String> trips = new ArrayList<>();
 
@@ -44,8 +47,8 @@ final class RoundTrips implements AutoCloseable {
   }
 
   /**
-   * Warms up a call, and returns its round trips. These are from the median of several calls,
-   * because a store's polling or a pool's validation can coincide with any one of them.
+   * Warms up a call, and returns its round trips. These are the fewest of several calls, because a
+   * session's renewal or a pool's validation can coincide with any one of them.
    */
   List<String> of(Runnable call) {
     proxies.forEach(proxy -> proxy.delay(Direction.TO_SERVER, Duration.ZERO));
@@ -60,11 +63,11 @@ final class RoundTrips implements AutoCloseable {
       samples.add(drain());
     }
     samples.sort(Comparator.comparingInt(List::size));
-    return samples.get(SAMPLES / 2);
+    return samples.get(0);
   }
 
   private synchronized List<String> drain() {
-    List<String> drained = List.copyOf(trips);
+    List<String> drained = trips.stream().filter(POLL.asPredicate().negate()).toList();
     trips.clear();
     awaitingReply = null;
     return drained;
