@@ -271,7 +271,7 @@ final class SessionRefresh implements Serializable {
   }
 
   private void verify(List<EntityMerge> merges, Set<Object> arguments, boolean writing) {
-    // Only a version shows whether somebody wrote a computed entity. Without one, it keeps its
+    // Only a version shows whether a computed entity was modified. Without one, it keeps its
     // values until they would be written over the row.
     merges.removeIf(
         it -> computed.contains(it.entry) && !it.persister.isVersioned() && !writing && leave(it));
