@@ -55,10 +55,7 @@ public final class AddressOptions {
       if (!supported.contains(name)) {
         throw new IllegalArgumentException(
             "Unknown option %s for %s; supported: %s, release, lockCache"
-                .formatted(
-                    Secrets.optionName(name, address.options().keySet()),
-                    store,
-                    String.join(", ", supported)));
+                .formatted(optionName(address, name), store, String.join(", ", supported)));
       }
       if (!encrypted && TLS_ONLY_OPTIONS.contains(name)) {
         throw new IllegalArgumentException(
@@ -67,6 +64,18 @@ public final class AddressOptions {
       }
     }
     return new AddressOptions(address.options());
+  }
+
+  /**
+   * Formats an option's name for a message. A name that follows a password option may be the rest
+   * of that password, so only its place is given.
+   *
+   * @param address the address
+   * @param name one of its options
+   * @return the text that follows the word "option"
+   */
+  public static String optionName(StoreAddress address, String name) {
+    return Secrets.optionName(name, address.options().keySet());
   }
 
   /**

@@ -28,10 +28,13 @@ final class Secrets {
    * omitted, because it may be the rest of a password with an unescaped '&amp;'.
    */
   static String optionName(String name, Collection<String> allNamesInOrder) {
-    return allNamesInOrder.stream()
+    long place =
+        allNamesInOrder.stream()
             .takeWhile(each -> !each.equals(name))
-            .anyMatch(Secrets::isSecret)
-        ? "after the password (in a password write '&' as %26)"
+            .dropWhile(each -> !isSecret(each))
+            .count();
+    return place > 0
+        ? "number " + place + " after the password (in a password write '&' as %26)"
         : "'" + name + "'";
   }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MariadbAddressTest {
 
   @ParameterizedTest
-  @CsvSource({"?user=root, no database is selected", "/mysql?sslMode=bogus, bogus"})
+  @CsvSource({"?user=root, no database is selected", "/mysql?tcpKeepIdle=bogus, bogus"})
   void configurationError_isARefusal(String rest, String message) {
     int port = SharedServers.of(DatabaseProgram.MARIADB).port();
     assertThatThrownBy(() -> LockClient.connect("mariadb://127.0.0.1:" + port + rest))

@@ -9,22 +9,16 @@ import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.jdbc.table.TableNames;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.jdbc.table.UnusableDatabaseException;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.net.URLEncoder;
 import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.SQLException;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Properties;
-import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,32 +26,6 @@ import org.jspecify.annotations.Nullable;
  * properties, so the URL that a driver may print has no secret.
  */
 public final class DriverSource implements ConnectionSource {
-
-  private static final Logger LOGGER = System.getLogger(DriverSource.class.getName());
-
-  private enum Vendor {
-    POSTGRESQL("org.postgresql.Driver", "org.postgresql:postgresql"),
-    MARIADB("org.mariadb.jdbc.Driver", "org.mariadb.jdbc:mariadb-java-client"),
-    MYSQL("com.mysql.cj.jdbc.Driver", "com.mysql:mysql-connector-j");
-
-    private final String className;
-    private final String artifact;
-
-    Vendor(String className, String artifact) {
-      this.className = className;
-      this.artifact = artifact;
-    }
-
-    /** Loads the class by name, because a merged jar keeps only one driver's service file. */
-    Optional<Driver> load() {
-      try {
-        Class<?> type = Class.forName(className, true, DriverSource.class.getClassLoader());
-        return Optional.of(type.asSubclass(Driver.class).getConstructor().newInstance());
-      } catch (ReflectiveOperationException absent) {
-        return Optional.empty();
-      }
-    }
-  }
 
   private final Driver driver;
 
@@ -72,7 +40,7 @@ public final class DriverSource implements ConnectionSource {
   /**
    * Finds the driver. MariaDB's and MySQL's drivers can replace each other.
    *
-   * @throws IllegalArgumentException if there is none on the class path
+   * @throws IllegalArgumentException if there is none on the class path, or an option is invalid
    */
   public DriverSource(JdbcOptions options, String clientName) {
     List<Vendor> vendors =
@@ -89,7 +57,7 @@ public final class DriverSource implements ConnectionSource {
                 () ->
                     new IllegalArgumentException(
                         "%s needs a JDBC driver; add the dependency %s"
-                            .formatted(options.description(), vendors.get(0).artifact)));
+                            .formatted(options.description(), vendors.get(0).artifact())));
     driver = vendor.load().orElseThrow();
     String scheme = "jdbc:" + vendor.name().toLowerCase(Locale.ROOT) + "://";
     // MariaDB's driver does not decode the database name.
@@ -102,16 +70,19 @@ public final class DriverSource implements ConnectionSource {
             ? List.of(scheme + options.hosts() + "/" + database)
             : options.endpoints().stream().map(host -> scheme + host + "/" + database).toList();
     setDefaults(vendor, options, clientName);
-    properties.putAll(options.driverOptions());
-    prefersTls =
-        options.isMysql()
-            && vendor == Vendor.MARIADB
-            && !properties.containsKey("useSSL")
-            && properties.getOrDefault("sslMode", "PREFERRED").equalsIgnoreCase("PREFERRED");
-    if (prefersTls) {
-      properties.remove("sslMode");
+    DriverOptions given = new DriverOptions(options, vendor, driver, urls.get(0));
+    properties.putAll(given.properties());
+    if (!options.user().isEmpty()) {
+      properties.put("user", options.user());
     }
-    warnOfUnknownOptions(options.driverOptions().keySet());
+    options.password().ifPresent(password -> properties.put("password", password));
+    given.tlsMode().ifPresent(mode -> properties.putAll(mode.property(vendor)));
+    prefersTls =
+        vendor == Vendor.MARIADB
+            && given
+                .tlsMode()
+                .map(mode -> mode == TlsMode.PREFER || mode == TlsMode.ALLOW)
+                .orElse(options.isMysql());
   }
 
   private void setDefaults(Vendor vendor, JdbcOptions options, String clientName) {
@@ -130,36 +101,6 @@ public final class DriverSource implements ConnectionSource {
     } else {
       properties.put("connectTimeout", Long.toString(millisPerHost));
       properties.put("socketTimeout", Long.toString(millis));
-    }
-  }
-
-  /** Only warns, because drivers also accept unlisted aliases and the options of plugins. */
-  private void warnOfUnknownOptions(Set<String> names) {
-    Set<String> known = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-    known.addAll(List.of("user", "password", "useSSL", "serverTimezone", "useUnicode"));
-    try {
-      Arrays.stream(driver.getPropertyInfo(urls.get(0), new Properties()))
-          .forEach(p -> known.add(p.name));
-    } catch (SQLException unavailable) {
-      return;
-    }
-    // An option that follows a password may be part of it, split off by an unescaped '&'. Such an
-    // option is logged by position, not by name.
-    boolean afterPassword = false;
-    int position = 0;
-    for (String name : names) {
-      position++;
-      if (!known.contains(name)) {
-        LOGGER.log(
-            Level.WARNING,
-            "Neither Holdfast nor the JDBC driver lists the option {0}",
-            afterPassword || !name.matches("[\\w.]+")
-                ? "at position "
-                    + position
-                    + " among the driver's; check its spelling, and in a password write '&' as %26"
-                : "'" + name + "'");
-      }
-      afterPassword |= name.toLowerCase(Locale.ROOT).contains("password");
     }
   }
 
@@ -205,7 +146,7 @@ public final class DriverSource implements ConnectionSource {
     if (prefersTls) {
       Properties withTls = new Properties();
       withTls.putAll(all);
-      withTls.setProperty("sslMode", "trust");
+      withTls.putAll(TlsMode.REQUIRE.property(Vendor.MARIADB));
       try {
         return connect(url, withTls);
       } catch (SQLException error) {

@@ -1,6 +1,7 @@
 package dev.holdfast.jdbc.connection;
 
 import dev.holdfast.jdbc.table.TableNames;
+import dev.holdfast.spi.AddressOptions;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.store.support.StoreOptions;
@@ -42,10 +43,24 @@ public final class JdbcOptions extends StoreOptions {
     names = options.text("prefix").map(TableNames::new).orElse(TableNames.DEFAULT);
     createTables = flag("createTables", false);
     listen = flag("listen", true);
-    listenAddress = options.text("listenUrl").map(StoreAddress::parse).map(JdbcOptions::new);
+    listenAddress = options.text("listenUrl").map(url -> listenAddress(url, address));
     require(
         listenAddress.map(JdbcOptions::isPostgres).orElse(true),
         "listenUrl must be a postgresql:// address");
+  }
+
+  /** The address's TLS options also cover its notifications, unless the URL overrides them. */
+  private static JdbcOptions listenAddress(String url, StoreAddress main) {
+    StoreAddress own = StoreAddress.parse(url);
+    List<String> overridden = own.options().keySet().stream().map(DriverOptions::key).toList();
+    Map<String, String> inherited = new LinkedHashMap<>(main.options());
+    inherited
+        .keySet()
+        .removeIf(
+            name ->
+                !DriverOptions.protectsConnection(name)
+                    || overridden.contains(DriverOptions.key(name)));
+    return new JdbcOptions(own.with(inherited));
   }
 
   private static StoreAddress withoutDriverOptions(StoreAddress address) {
@@ -122,14 +137,14 @@ public final class JdbcOptions extends StoreOptions {
     return address.path();
   }
 
-  /** The driver's options, including the login. Never log the values. */
+  /** The driver's options, as written. Never log the values. */
   Map<String, String> driverOptions() {
     Map<String, String> all = new LinkedHashMap<>(address.options());
     all.entrySet().removeIf(option -> !isDriverOption(option));
-    if (!user().isEmpty()) {
-      all.put("user", user());
-    }
-    password().ifPresent(password -> all.put("password", password));
     return all;
+  }
+
+  String optionName(String name) {
+    return AddressOptions.optionName(address, name);
   }
 }

@@ -52,7 +52,12 @@ public final class DatabaseServer implements AutoCloseable {
     try {
       initialize(initCommand.apply(data));
       for (Map.Entry<String, String> file : files.entrySet()) {
-        Files.writeString(data.resolve(file.getKey()), file.getValue());
+        Path path = Files.writeString(data.resolve(file.getKey()), file.getValue());
+        // PostgreSQL refuses a private key that others can read.
+        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-------"));
+        if (program.runsUnprivileged()) {
+          UnprivilegedUser.chown(path);
+        }
       }
     } catch (IOException | RuntimeException | Error e) {
       FileTree.delete(folder);
@@ -100,6 +105,20 @@ public final class DatabaseServer implements AutoCloseable {
                       "--innodb-flush-log-at-trx-commit=0"));
       case MYSQL -> startWith(program, options);
     };
+  }
+
+  /** Starts a server that accepts connections both with and without TLS. */
+  public static DatabaseServer startWithTls(DatabaseProgram program, TestCertificates certificates)
+      throws IOException {
+    return start(
+        program,
+        program == DatabaseProgram.POSTGRESQL
+            ? List.of("--ssl=on")
+            : List.of("--ssl-cert=server.crt", "--ssl-key=server.key"),
+        program::initCommand,
+        Map.of(
+            "server.crt", Files.readString(certificates.serverCertificate()),
+            "server.key", Files.readString(certificates.serverKey())));
   }
 
   /** Starts a server that syncs every commit to disk, as it does by default in production. */
