@@ -273,6 +273,16 @@ public interface LockClient extends AutoCloseable {
   String store();
 
   /**
+   * The address to give another program, such as the CLI. Once a client of a SQL store has
+   * connected, it includes the options that select its tables; otherwise it is {@link #store}.
+   *
+   * @return the address without login and TLS options
+   */
+  default String location() {
+    return store();
+  }
+
+  /**
    * The requested session TTL: how long locks outlive a crash of this process. A store may adjust
    * it; etcd, for example, raises it to at least 2 seconds.
    *

@@ -250,6 +250,11 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   }
 
   @Override
+  public String location() {
+    return context.store().location();
+  }
+
+  @Override
   public Duration sessionTtl() {
     return components.sessionTtl();
   }

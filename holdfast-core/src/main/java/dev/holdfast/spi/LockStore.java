@@ -37,6 +37,15 @@ public interface LockStore {
   String address();
 
   /**
+   * The address for {@link dev.holdfast.LockClient#location}.
+   *
+   * @return an address without secrets; by default {@link #address}
+   */
+  default String location() {
+    return address();
+  }
+
+  /**
    * Returns the store's name in messages.
    *
    * @return for example {@code Redis at cache:6379}: no secrets, and usable at the start of a

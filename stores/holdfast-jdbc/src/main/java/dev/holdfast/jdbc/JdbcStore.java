@@ -54,6 +54,11 @@ final class JdbcStore implements LockStore {
   }
 
   @Override
+  public String location() {
+    return connector.location();
+  }
+
+  @Override
   public String description() {
     return connector.displayOptions().description();
   }

@@ -38,7 +38,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class TlsAddressTest {
 
-  /** The outcomes without TLS, with another issuer, with another name, and with the right server. */
+  /**
+   * The outcomes without TLS, with another issuer, with another name, and with the right server.
+   */
   private static final Map<String, String> OUTCOMES =
       Map.of(
           "disable", "plain plain plain plain",
@@ -121,7 +123,8 @@ class TlsAddressTest {
 
   private static List<Boolean> encryption(DatabaseServer server, String name, String address)
       throws SQLException {
-    try (LockClient client = LockClient.builder(StoreFixture.patient(address)).clientName(name).connect();
+    try (LockClient client =
+            LockClient.builder(StoreFixture.patient(address)).clientName(name).connect();
         Connection observer = DriverManager.getConnection(server.jdbcUrl())) {
       return new Sql(observer)
           .query(

@@ -28,7 +28,7 @@ final class StoreReport {
     LOGGER.log(
         Level.INFO,
         "Holdfast keeps locks in {0}, layout {1}, session TTL {2}{3}{4}{5}",
-        client.store(),
+        client.location(),
         store.layout(),
         DurationText.of(client.sessionTtl()),
         keyPrefix.isEmpty() ? "" : ", key prefix '" + keyPrefix + "'",

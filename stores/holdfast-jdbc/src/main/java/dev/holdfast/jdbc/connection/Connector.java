@@ -4,6 +4,7 @@ import dev.holdfast.Credentials;
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.Schema;
 import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.jdbc.table.TableLocator;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
@@ -43,6 +44,9 @@ public final class Connector {
   /** Written by connecting threads. */
   private volatile JdbcOptions displayOptions;
 
+  /** Set before {@link #verified}. */
+  private volatile @Nullable String location;
+
   public Connector(ConnectionSource source, JdbcOptions options, StoreContext context) {
     this.source = source;
     this.options = options;
@@ -60,6 +64,25 @@ public final class Connector {
    */
   public JdbcOptions displayOptions() {
     return displayOptions;
+  }
+
+  /** Returns an address that selects the same tables, once the client has found them. */
+  public String location() {
+    return Objects.requireNonNullElse(location, displayOptions.address());
+  }
+
+  private void locate(Tables tables) throws SQLException {
+    if (displayOptions.usesDataSource()) {
+      return;
+    }
+    TableLocator locator = new TableLocator(tables);
+    // A pooler may know a PostgreSQL database by another name. On MySQL, a pool can select another
+    // database than that of its URL.
+    String database =
+        displayOptions.isPostgres() && !displayOptions.database().isEmpty()
+            ? displayOptions.database()
+            : locator.database();
+    location = displayOptions.addressOf(database, locator.options());
   }
 
   /** Uses only the hosts and database of the connection's URL, which may contain secrets. */
@@ -126,6 +149,7 @@ public final class Connector {
           schema.create();
         }
         schema.verifyTables();
+        locate(tables);
         verified = true;
       }
       usable = true;

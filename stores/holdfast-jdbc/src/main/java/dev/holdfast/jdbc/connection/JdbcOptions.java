@@ -144,6 +144,13 @@ public final class JdbcOptions extends StoreOptions {
     return all;
   }
 
+  /** Formats an address of the same hosts, without a login. */
+  String addressOf(String database, Map<String, String> options) {
+    return new StoreAddress(
+            address.scheme(), "", Optional.empty(), address.hosts(), database, options)
+        .withSecrets();
+  }
+
   String optionName(String name) {
     return AddressOptions.optionName(address, name);
   }

@@ -112,10 +112,19 @@ public final class Schema {
 
   private void verifyTable(String table, String keyColumn, String numericColumn)
       throws SQLException {
-    require(
-        exists(table),
-        "the table %s does not exist, or this user has no privileges on it; add the option createTables=true, or run %s from the holdfast-jdbc jar"
-            .formatted(table, scriptPath(tables.dialect())));
+    if (!exists(table)) {
+      // Creating tables beside those that other programs use would give both the same lock.
+      List<String> others = new TableLocator(tables).existingPrefixes();
+      throw new UnusableDatabaseException(
+          "the table %s does not exist, or this user has no privileges on it; %sadd the option createTables=true, or run %s from the holdfast-jdbc jar"
+              .formatted(
+                  table,
+                  others.isEmpty()
+                      ? ""
+                      : "to share the locks of the database's existing tables, set prefix=%s. New tables would not exclude their holders; only if that is intended, "
+                          .formatted(String.join(" or prefix=", others)),
+                  scriptPath(tables.dialect())));
+    }
     require(
         hasUniqueIndex(table, keyColumn),
         "the table %s has no primary key on %s".formatted(table, keyColumn));
