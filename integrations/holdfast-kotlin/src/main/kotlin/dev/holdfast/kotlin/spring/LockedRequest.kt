@@ -46,7 +46,7 @@ internal class LockedRequest(private val call: CoroutineCall, private val observ
                 else -> handle.members().single { it.name() == claim.resource.name }
             }
 
-            override fun begin() = narrowed.begin(handle)
+            override fun begin() = narrowed.begin()
 
             override fun release(began: Boolean): CompletableFuture<*> =
                 narrowed.release(handle, Dispatchers.IO.asExecutor())

@@ -6,34 +6,18 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The lease passed to a multi-lock method if enclosing calls already hold some of its locks. It is
  * a view: each member is released by the call that acquired it. Immutable.
  */
-final class CombinedLease implements Lease {
+record CombinedLease(String name, List<Lease> members) implements Lease {
 
-  private final String name;
-  private final List<Lease> members;
-
-  private CombinedLease(String name, List<Lease> members) {
-    this.name = name;
-    this.members = members;
-  }
-
-  /** Combines leases, keyed by lock name. A single lease is returned as it is. */
-  static Lease of(String name, Map<String, Lease> leases) {
-    List<Lease> members = List.copyOf(new TreeMap<>(leases).values());
+  /** Combines leases, which are sorted by name. A single lease is returned as it is. */
+  static Lease of(String name, List<Lease> members) {
     return members.size() == 1 ? members.get(0) : new CombinedLease(name, members);
-  }
-
-  @Override
-  public String name() {
-    return name;
   }
 
   @Override
@@ -52,11 +36,6 @@ final class CombinedLease implements Lease {
                 new IllegalArgumentException(
                     "This lease holds no lock named '" + lockName + "'; it holds " + name))
         .fencingToken();
-  }
-
-  @Override
-  public List<Lease> members() {
-    return members;
   }
 
   @Override

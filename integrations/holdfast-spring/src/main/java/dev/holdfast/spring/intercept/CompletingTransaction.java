@@ -18,17 +18,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * These still use its connection, and their writes are committed only when Spring restores
  * auto-commit, after the last callback. Confined to the transaction's thread. Needs spring-jdbc.
  */
-final class CompletingTransaction {
-
-  private static final ThreadLocal<@Nullable CompletingTransaction> INNERMOST = new ThreadLocal<>();
+final class CompletingTransaction implements HeldLocks.Scope {
 
   private final TransactionExecution status;
   private final JdbcTransactionObjectSupport transaction;
   private final ConnectionHolder holder;
-
-  /** The outer transaction, if this one was started from its completion callback. */
-  private final @Nullable CompletingTransaction enclosing = INNERMOST.get();
-
   private final List<Runnable> afterReset = new ArrayList<>();
   private @Nullable KeptLocks locks;
 
@@ -60,12 +54,17 @@ final class CompletingTransaction {
 
   /** Null outside a completion callback, and while a callback has suspended the transaction. */
   static @Nullable CompletingTransaction current() {
-    CompletingTransaction innermost = INNERMOST.get();
+    CompletingTransaction innermost = innermost();
     return innermost != null
             && !innermost.status.isCompleted()
             && TransactionSynchronizationManager.getResourceMap().containsValue(innermost.holder)
         ? innermost
         : null;
+  }
+
+  /** There are several if a completion callback has started another transaction. */
+  private static @Nullable CompletingTransaction innermost() {
+    return HeldLocks.scopes(CompletingTransaction.class).findFirst().orElse(null);
   }
 
   /** The locks that callbacks have acquired. They are held until Spring resets the connection. */
@@ -122,14 +121,14 @@ final class CompletingTransaction {
       if (execution.isNewTransaction()
           && execution instanceof DefaultTransactionStatus status
           && status.getTransaction() instanceof JdbcTransactionObjectSupport transaction) {
-        INNERMOST.set(new CompletingTransaction(status, transaction));
+        HeldLocks.enter(new CompletingTransaction(status, transaction));
       }
     }
 
     private static void pop(TransactionExecution execution) {
-      CompletingTransaction innermost = INNERMOST.get();
+      CompletingTransaction innermost = innermost();
       if (innermost != null && innermost.status == execution) {
-        INNERMOST.set(innermost.enclosing);
+        HeldLocks.exit(innermost);
       }
     }
   }

@@ -14,20 +14,18 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 
-/**
- * The steps of one {@code @Locked} call, for {@link CoroutineSupport}. Immutable; no step blocks.
- */
+/** Adapts the {@link LifeCycle} for {@link CoroutineSupport}. No step blocks. */
 public final class CoroutineCall {
 
   /** The Reactor context key of Micrometer's current observation. */
   public static final String OBSERVATION_KEY = ReactiveCalls.OBSERVATION_KEY;
 
-  private final LockedInterceptor interceptor;
+  private final LifeCycle cycle;
   private final LockedCall call;
 
-  CoroutineCall(LockedInterceptor interceptor, LockedCall call) {
-    this.interceptor = interceptor;
-    this.call = call;
+  CoroutineCall(LifeCycle cycle) {
+    this.cycle = cycle;
+    this.call = cycle.call;
   }
 
   public LockClient client() {
@@ -73,12 +71,12 @@ public final class CoroutineCall {
   }
 
   /**
-   * Returns a copy of this call that acquires only the locks that the coroutine does not hold yet.
+   * Starts an execution that acquires only the locks that the coroutine does not hold yet.
    *
    * @param held the leases that the coroutine already holds, by lock name
    */
   public CoroutineCall narrow(Map<String, Lease> held) {
-    return new CoroutineCall(interceptor, call.reentering(held));
+    return new CoroutineCall(cycle.next(call.within(held, false)));
   }
 
   /**
@@ -87,14 +85,14 @@ public final class CoroutineCall {
    * @param observation the parent of the wait's observation
    */
   public CompletableFuture<Lease> acquire(@Nullable Object observation) {
-    CompletableFuture<Lease> request = interceptor.acquireAsync(call);
-    var unused = interceptor.acquirer().observe(call.client(), call.name(), request, observation);
+    CompletableFuture<Lease> request = cycle.acquireAsync();
+    var unused = cycle.observe(request, observation);
     return request;
   }
 
   /** Registers the call as in flight, until {@link #release}. */
-  public void begin(Lease lease) {
-    interceptor.begin(call, lease);
+  public void begin() {
+    cycle.begin();
   }
 
   /** Invokes the next advice or the function, with these arguments and this lease. */
@@ -115,9 +113,7 @@ public final class CoroutineCall {
    *     started, so that the lock's minimum hold time must be cancelled
    */
   public CompletableFuture<Void> release(Lease lease, Executor blocking) {
-    return interceptor.requiresBlockingRelease(call, lease)
-        ? CompletableFuture.runAsync(() -> interceptor.release(call, lease, null), blocking)
-        : interceptor.releaseAsync(call, lease, null);
+    return cycle.releaseAsync(lease, null, blocking);
   }
 
   /** Whether a busy lock leads to the fallback or skips the call. */
@@ -129,9 +125,8 @@ public final class CoroutineCall {
     return call.method().fallback();
   }
 
-  /** Invokes the fallback of a function that does not suspend; null if there is none. */
+  /** Invokes the fallback of a function that does not suspend; null if the call is skipped. */
   public @Nullable Object invokeFallback(LockNotAcquiredException busy) throws Throwable {
-    Method fallback = fallback();
-    return fallback == null ? null : call.invokeFallback(fallback, busy);
+    return cycle.onBusy(() -> busy);
   }
 }

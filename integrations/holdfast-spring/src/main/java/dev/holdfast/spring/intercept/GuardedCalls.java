@@ -1,15 +1,15 @@
 package dev.holdfast.spring.intercept;
 
-import dev.holdfast.Lease;
 import dev.holdfast.spi.DurationText;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.IdentityHashMap;
-import java.util.Optional;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
@@ -27,6 +27,9 @@ public final class GuardedCalls implements SmartLifecycle {
    */
   static final int PHASE = Integer.MAX_VALUE / 2 - 4096;
 
+  /** How often {@link #stop} checks whether an awaited call can still finish. */
+  private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final Logger LOGGER = System.getLogger(GuardedCalls.class.getName());
 
   /**
@@ -34,13 +37,17 @@ public final class GuardedCalls implements SmartLifecycle {
    *
    * @param thread the thread that runs the whole call; null if the work continues on other threads
    */
-  private record RunningCall(long startNanos, @Nullable Thread thread) {
+  record RunningCall(long startNanos, @Nullable Thread thread, CountDownLatch ended) {
+
+    Duration elapsed() {
+      return Duration.ofNanos(System.nanoTime() - startNanos);
+    }
 
     /**
      * False if this call's thread is itself stopping the application: waiting for the call would
      * then deadlock.
      */
-    boolean canFinish() {
+    private boolean canFinish() {
       return thread == null
           || (thread != Thread.currentThread()
               && Arrays.stream(thread.getStackTrace())
@@ -49,12 +56,8 @@ public final class GuardedCalls implements SmartLifecycle {
   }
 
   private final Supplier<Duration> shutdownTimeout;
-  private final ReentrantLock mutex = new ReentrantLock();
-  private final Condition changed = mutex.newCondition();
-  // Guarded by mutex.
-  private final IdentityHashMap<Lease, RunningCall> inFlight = new IdentityHashMap<>();
-  // Guarded by mutex.
-  private boolean started;
+  private final Set<RunningCall> inFlight = ConcurrentHashMap.newKeySet();
+  private volatile boolean started;
   // Written by stop(), and read when the beans are destroyed. Stays zero after a failed startup,
   // because Spring does not call stop() then.
   private volatile Duration timeoutLeft = Duration.ZERO;
@@ -73,63 +76,36 @@ public final class GuardedCalls implements SmartLifecycle {
    *
    * @param synchronous whether its work ends when the method returns
    */
-  void begin(Lease lease, boolean synchronous) {
-    mutex.lock();
-    try {
-      Thread thread = synchronous ? Thread.currentThread() : null;
-      inFlight.put(lease, new RunningCall(System.nanoTime(), thread));
-    } finally {
-      mutex.unlock();
-    }
+  RunningCall begin(boolean synchronous) {
+    Thread thread = synchronous ? Thread.currentThread() : null;
+    RunningCall call = new RunningCall(System.nanoTime(), thread, new CountDownLatch(1));
+    inFlight.add(call);
+    return call;
   }
 
-  /** How long a method has been running under a lease; empty if it never started. */
-  Optional<Duration> heldFor(Lease lease) {
-    mutex.lock();
-    try {
-      return Optional.ofNullable(inFlight.get(lease))
-          .map(call -> Duration.ofNanos(System.nanoTime() - call.startNanos()));
-    } finally {
-      mutex.unlock();
-    }
-  }
-
-  /** Unregisters a call after its lease is released. Does nothing if the method never started. */
-  void end(Lease lease) {
-    mutex.lock();
-    try {
-      inFlight.remove(lease);
-      changed.signalAll();
-    } finally {
-      mutex.unlock();
-    }
+  /** Unregisters a call after its lease is released, on any thread. */
+  void end(RunningCall call) {
+    inFlight.remove(call);
+    call.ended().countDown();
   }
 
   @Override
   public void start() {
-    setRunning(true);
-  }
-
-  private void setRunning(boolean running) {
-    mutex.lock();
-    try {
-      started = running;
-    } finally {
-      mutex.unlock();
-    }
+    started = true;
   }
 
   @Override
   public void stop() {
-    setRunning(false);
-    mutex.lock();
+    started = false;
+    long nanos = shutdownTimeout.get().toNanos();
+    long deadline = System.nanoTime() + nanos;
     try {
-      long nanos = shutdownTimeout.get().toNanos();
       // Do not wait for later calls, since a steady stream of them would use up the timeout.
-      var awaited = new IdentityHashMap<>(inFlight);
-      while (nanos > 0 && awaited.values().stream().anyMatch(RunningCall::canFinish)) {
-        nanos = changed.awaitNanos(nanos);
-        awaited.keySet().removeIf(lease -> !inFlight.containsKey(lease));
+      for (RunningCall call : List.copyOf(inFlight)) {
+        while (nanos > 0 && inFlight.contains(call) && call.canFinish()) {
+          var unused = call.ended().await(Math.min(nanos, RECHECK_NANOS), TimeUnit.NANOSECONDS);
+          nanos = deadline - System.nanoTime();
+        }
       }
       timeoutLeft = Duration.ofNanos(Math.max(0, nanos));
       if (nanos <= 0 && !inFlight.isEmpty()) {
@@ -143,8 +119,6 @@ public final class GuardedCalls implements SmartLifecycle {
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-    } finally {
-      mutex.unlock();
     }
   }
 
@@ -155,12 +129,7 @@ public final class GuardedCalls implements SmartLifecycle {
 
   @Override
   public boolean isRunning() {
-    mutex.lock();
-    try {
-      return started;
-    } finally {
-      mutex.unlock();
-    }
+    return started;
   }
 
   @Override

@@ -3,18 +3,17 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.ReentrantWaitException;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The locks that the calling thread holds through running {@code @Locked} methods, innermost first.
- * Lookups also find the locks that are {@linkplain KeptLocks held until a transaction ends}.
+ * The calling thread's running {@code @Locked} methods and transactions, and the locks they hold.
  */
 public final class HeldLocks {
 
@@ -24,12 +23,82 @@ public final class HeldLocks {
   /** The lease of a single lock, and the mode in which it was acquired. */
   record Grant(Lease lease, boolean exclusive) {}
 
-  /** A running call, its lease, and the grant of each of its names. */
-  private record Hold(LockedMethod method, Lease lease, Map<LockId, Grant> grants) {}
+  /** A running call or a transaction. Scopes need not end in the reverse order of their start. */
+  interface Scope {
 
-  private static final ThreadLocal<@Nullable Deque<Hold>> HOLDS = new ThreadLocal<>();
+    /** The locks that later calls on this thread can reenter. */
+    default Map<LockId, Grant> grants() {
+      return Map.of();
+    }
+
+    /** Lets a scope end on another thread, which cannot {@link HeldLocks#exit} it. */
+    default boolean hasEnded() {
+      return false;
+    }
+  }
+
+  /** A running call, its lease, and the grant of each of its names, in their order. */
+  record Hold(LockedMethod method, Lease lease, Map<LockId, Grant> grants) implements Scope {
+
+    /** Combines the leases that the call reenters with the one that it has acquired, if any. */
+    static Hold of(LockedCall call, @Nullable Lease acquired) {
+      Map<String, Lease> members = new TreeMap<>(call.reentered());
+      if (acquired != null && call.names().size() == 1) {
+        members.put(call.name(), acquired);
+      } else if (acquired != null) {
+        acquired.members().forEach(member -> members.put(member.name(), member));
+      }
+      Map<LockId, Grant> grants = new LinkedHashMap<>();
+      members.forEach(
+          (name, member) -> {
+            LockId key = call.lockId(name);
+            // Keep the original mode: a READ call may be reentering the thread's write lock.
+            Grant held = call.reentered().containsKey(name) ? find(key, false) : null;
+            grants.put(key, held == null ? new Grant(member, call.method().exclusive()) : held);
+          });
+      Lease lease =
+          acquired != null && call.reentered().isEmpty()
+              ? acquired
+              : CombinedLease.of(call.name(), List.copyOf(members.values()));
+      return new Hold(call.method(), lease, grants);
+    }
+
+    List<Lease> members() {
+      return grants.values().stream().map(Grant::lease).toList();
+    }
+  }
+
+  /** Innermost first. The lists are immutable; null stands for the empty one. */
+  private static final ThreadLocal<@Nullable List<Scope>> SCOPES = new ThreadLocal<>();
 
   private HeldLocks() {}
+
+  static void enter(Scope scope) {
+    SCOPES.set(Stream.concat(Stream.of(scope), scopes(Scope.class)).toList());
+  }
+
+  @SuppressWarnings("ReferenceEquality") // The holds of nested calls can be equal.
+  static void exit(Scope scope) {
+    List<Scope> rest = scopes(Scope.class).filter(it -> it != scope).toList();
+    if (rest.isEmpty()) {
+      SCOPES.remove();
+    } else {
+      SCOPES.set(rest);
+    }
+  }
+
+  /** The thread's scopes of one kind, innermost first. */
+  static <T extends Scope> Stream<T> scopes(Class<T> kind) {
+    List<Scope> all = SCOPES.get();
+    return all == null
+        ? Stream.empty()
+        : all.stream().filter(it -> kind.isInstance(it) && !it.hasEnded()).map(kind::cast);
+  }
+
+  /** The scopes of one kind that hold the lock, innermost first. */
+  static <T extends Scope> Stream<T> holders(Class<T> kind, LockId key) {
+    return scopes(kind).filter(it -> it.grants().containsKey(key));
+  }
 
   /**
    * The lease of the innermost running method that holds a lock, rather than a permit.
@@ -37,33 +106,15 @@ public final class HeldLocks {
    * @return the lease; empty if the thread holds none
    */
   public static Optional<Lease> current() {
-    return holds().filter(hold -> !hold.method().usesPermits()).map(Hold::lease).findFirst();
-  }
-
-  private static Stream<Hold> holds() {
-    return Stream.ofNullable(HOLDS.get()).flatMap(Deque::stream);
-  }
-
-  static boolean isAnyHeld() {
-    return HOLDS.get() != null || KeptLocks.isAnyKept();
+    return scopes(Hold.class).filter(it -> !it.method().usesPermits()).map(Hold::lease).findFirst();
   }
 
   static boolean isHeldByRunningCall(LockId key) {
-    return holds().anyMatch(hold -> hold.grants().containsKey(key));
+    return holders(Hold.class, key).findAny().isPresent();
   }
 
-  /**
-   * Whether a transaction can keep the lock until it ends. False if an asynchronous call holds the
-   * lock, because that call releases it when its own work ends.
-   */
-  static boolean canBeKept(LockId key) {
-    return holds()
-        .noneMatch(it -> it.method().result() != ResultKind.VALUE && it.grants().containsKey(key));
-  }
-
-  /** Whether a running {@code @Locked(fenced = true)} method holds the lock. */
-  static boolean isFenced(LockId key) {
-    return holds().anyMatch(it -> it.method().fenced() != null && it.grants().containsKey(key));
+  static boolean isKept(LockId key) {
+    return holders(KeptLocks.class, key).findAny().isPresent();
   }
 
   /**
@@ -73,9 +124,6 @@ public final class HeldLocks {
    *     exclusive access
    */
   static Map<String, Lease> find(LockedCall call) {
-    if (!isAnyHeld()) {
-      return Map.of();
-    }
     Map<String, Lease> found = new HashMap<>();
     for (String name : call.names()) {
       Grant grant = find(call.lockId(name), call.method().exclusive());
@@ -89,18 +137,14 @@ public final class HeldLocks {
   /** Like {@link #find(LockedCall)}, for one lock. */
   static @Nullable Grant find(LockId key, boolean exclusive) {
     Grant grant =
-        holds()
-            .map(hold -> hold.grants().get(key))
-            .filter(Objects::nonNull)
-            .findFirst()
-            .orElseGet(() -> KeptLocks.find(key));
+        holders(Scope.class, key).findFirst().map(it -> it.grants().get(key)).orElse(null);
     if (grant != null && exclusive && !grant.exclusive()) {
       throw new ReentrantWaitException(
           "Lock '"
               + key.name()
               + "': this thread holds the read lock and would wait for itself to acquire the"
               + " write lock; use mode WRITE in the "
-              + (KeptLocks.find(key) == null ? "outer method" : "transaction's first call"),
+              + (isKept(key) ? "transaction's first call" : "outer method"),
           key.name(),
           key.client().store(),
           null);
@@ -108,34 +152,16 @@ public final class HeldLocks {
     return grant;
   }
 
-  /** Makes a call the innermost one, and returns the grant of each of its names. */
-  static Map<LockId, Grant> push(LockedCall call, Lease lease, Map<String, Lease> members) {
-    Map<LockId, Grant> grants = new HashMap<>();
-    members.forEach(
-        (name, member) -> {
-          // Keep the original mode: a READ call may be reentering the thread's write lock.
-          Grant reentered =
-              call.reentered().containsKey(name) ? find(call.lockId(name), false) : null;
-          grants.put(
-              call.lockId(name),
-              reentered == null ? new Grant(member, call.method().exclusive()) : reentered);
-        });
-    Deque<Hold> holds = HOLDS.get();
-    if (holds == null) {
-      holds = new ArrayDeque<>(2);
-      HOLDS.set(holds);
-    }
-    holds.addFirst(new Hold(call.method(), lease, grants));
-    return grants;
-  }
-
-  static void pop() {
-    Deque<Hold> holds = HOLDS.get();
-    if (holds != null) {
-      holds.removeFirst();
-      if (holds.isEmpty()) {
-        HOLDS.remove();
-      }
+  /** Refuses asynchronous work under a lock that the calling thread holds. */
+  static void refuseIfHeld(LockedCall call) {
+    if (!find(call).isEmpty()) {
+      throw new ReentrantWaitException(
+          "%s: this thread holds '%s' already, and would release it before this method's"
+                  .formatted(call.method().methodName(), call.name())
+              + " asynchronous work completes",
+          call.name(),
+          call.client().store(),
+          null);
     }
   }
 }

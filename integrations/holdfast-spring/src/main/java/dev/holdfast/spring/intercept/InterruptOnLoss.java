@@ -1,31 +1,32 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
-import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /** Interrupts the thread of a {@code @Locked} method if its lease is lost while the method runs. */
 final class InterruptOnLoss {
 
   private final Thread thread = Thread.currentThread();
-  private final ReentrantLock mutex = new ReentrantLock();
-  // Guarded by mutex.
+  // Both are guarded by this, because the client's callback thread reports the loss.
   private boolean methodEnded;
-  // Guarded by mutex.
   private boolean interruptSent;
 
-  InterruptOnLoss(Lease lease) {
-    lease.onLost(this::onLost);
+  /** Leases that an enclosing call holds are left to that call's own {@code onLost} policy. */
+  InterruptOnLoss(LockedCall call, @Nullable Lease acquired) {
+    if (acquired != null) {
+      acquired.onLost(this::onLost);
+    }
+    for (var held : call.reentered().entrySet()) {
+      if (!HeldLocks.isHeldByRunningCall(call.lockId(held.getKey()))) {
+        held.getValue().onLost(this::onLost);
+      }
+    }
   }
 
-  private void onLost() {
-    mutex.lock();
-    try {
-      if (!methodEnded) {
-        interruptSent = true;
-        thread.interrupt();
-      }
-    } finally {
-      mutex.unlock();
+  private synchronized void onLost() {
+    if (!methodEnded) {
+      interruptSent = true;
+      thread.interrupt();
     }
   }
 
@@ -33,15 +34,10 @@ final class InterruptOnLoss {
    * Called when the method ends. Clears an interrupt that the method did not consume, so that its
    * caller does not see it.
    */
-  void end() {
-    mutex.lock();
-    try {
-      methodEnded = true;
-      if (interruptSent) {
-        boolean unused = Thread.interrupted();
-      }
-    } finally {
-      mutex.unlock();
+  synchronized void end() {
+    methodEnded = true;
+    if (interruptSent) {
+      boolean unused = Thread.interrupted();
     }
   }
 }

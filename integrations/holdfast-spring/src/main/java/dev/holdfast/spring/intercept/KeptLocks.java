@@ -2,7 +2,9 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
+import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.intercept.HeldLocks.Grant;
+import dev.holdfast.spring.intercept.HeldLocks.Hold;
 import dev.holdfast.spring.intercept.HeldLocks.LockId;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -16,7 +18,6 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -25,12 +26,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * The locks that one Spring transaction keeps until it ends. Confined to its thread, except that a
  * JTA server may end the transaction on another. This class loads without spring-tx.
  */
-final class KeptLocks {
+final class KeptLocks implements HeldLocks.Scope {
 
   private static final Logger LOGGER = System.getLogger(KeptLocks.class.getName());
-
-  /** The locks of the thread's current and suspended transactions, outermost first. */
-  private static final ThreadLocal<@Nullable List<KeptLocks>> OPEN = new ThreadLocal<>();
 
   private final Map<LockId, Grant> grants = new HashMap<>();
   private final Set<Lease> requiredAtCommit = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -42,9 +40,7 @@ final class KeptLocks {
   /** Creates an empty set and binds it to the thread until {@link #end}. */
   static KeptLocks open() {
     KeptLocks locks = new KeptLocks();
-    List<KeptLocks> open = new ArrayList<>(all());
-    open.add(locks);
-    OPEN.set(open);
+    HeldLocks.enter(locks);
     return locks;
   }
 
@@ -59,40 +55,74 @@ final class KeptLocks {
         : callbackLocks;
   }
 
-  /** The outermost of the thread's transactions that keeps one of these locks. */
-  static @Nullable KeptLocks findKeepingTransaction(List<LockId> keys) {
-    for (KeptLocks transaction : all()) {
-      if (keys.stream().anyMatch(transaction.grants::containsKey)) {
-        return transaction;
+  /**
+   * Called before a method runs under these grants. Lets later calls in the current transaction
+   * reenter them if {@code keep} is set.
+   *
+   * @param failOnLoss whether a lost lease is to fail the call and prevent the commit
+   * @return the leases that a transaction keeps and that were checked for loss
+   */
+  static List<Lease> handOver(Map<LockId, Grant> grants, boolean keep, boolean failOnLoss) {
+    KeptLocks current = keep ? ofCurrentTransaction() : null;
+    List<Lease> checked = new ArrayList<>();
+    grants.forEach(
+        (key, grant) -> {
+          List<LockedMethod> running =
+              HeldLocks.holders(Hold.class, key).map(Hold::method).toList();
+          // An asynchronous call releases its lock when its own work ends, so it cannot be kept.
+          if (current != null && running.stream().allMatch(it -> it.result() == ResultKind.VALUE)) {
+            current.grants.putIfAbsent(key, grant);
+          }
+          // Fencing checks the leases of fenced methods.
+          if (failOnLoss
+              && HeldLocks.isKept(key)
+              && running.stream().allMatch(it -> it.fenced() == null)) {
+            checked.add(grant.lease());
+          }
+        });
+    if (current != null) {
+      current.requiredAtCommit.addAll(checked);
+    }
+    checked.forEach(it -> it.requireRemaining(Duration.ZERO));
+    return checked;
+  }
+
+  /**
+   * Called when a call that has acquired a lease ends. If transactions keep one of its locks, the
+   * outermost of them runs {@code release} when it ends, and this returns true.
+   */
+  static boolean takeOver(LockedCall call, Lease lease, Runnable release) {
+    List<LockId> keys = call.namesToAcquire().stream().map(call::lockId).toList();
+    KeptLocks transaction =
+        HeldLocks.scopes(KeptLocks.class)
+            .filter(it -> keys.stream().anyMatch(it.grants::containsKey))
+            .reduce((inner, outer) -> outer)
+            .orElse(null);
+    if (transaction == null) {
+      return false;
+    }
+    transaction.releaseAtEnd(release);
+    if (!call.keepsLocks()) {
+      // A nested call has handed the lease to the transaction, but possibly only in part. Register
+      // every member of a multi-lock, since the nested call may have used only one. Also request
+      // the lease check at commit, which the nested call omits if it has onLost = LOG.
+      Map<LockId, Grant> members = Hold.of(call, lease).grants();
+      keys.forEach(key -> transaction.grants.computeIfAbsent(key, members::get));
+      if (call.method().onLost() != OnLost.LOG && call.method().fenced() == null) {
+        transaction.requireAtCommit(lease);
       }
     }
-    return null;
+    return true;
   }
 
-  static @Nullable Grant find(LockId key) {
-    KeptLocks transaction = findKeepingTransaction(List.of(key));
-    return transaction == null ? null : transaction.grants.get(key);
+  @Override
+  public Map<LockId, Grant> grants() {
+    return grants;
   }
 
-  static boolean isAnyKept() {
-    return !all().isEmpty();
-  }
-
-  private static List<KeptLocks> all() {
-    List<KeptLocks> open = OPEN.get();
-    if (open == null) {
-      return List.of();
-    }
-    open.removeIf(transaction -> transaction.ended);
-    if (open.isEmpty()) {
-      OPEN.remove();
-    }
-    return open;
-  }
-
-  /** Lets later calls on this thread reenter the lock. */
-  void keep(LockId key, Grant grant) {
-    grants.putIfAbsent(key, grant);
+  @Override
+  public boolean hasEnded() {
+    return ended;
   }
 
   /** Prevents the commit if the lease is lost by then. */
@@ -106,8 +136,7 @@ final class KeptLocks {
 
   void end(boolean rolledBack) {
     ended = true;
-    // Called for its side effect: all() removes ended sets, including this one, from the thread.
-    List<KeptLocks> unused = all();
+    HeldLocks.exit(this);
     for (Runnable release : releases) {
       try {
         release.run();

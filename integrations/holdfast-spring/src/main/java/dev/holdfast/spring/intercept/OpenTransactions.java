@@ -38,11 +38,34 @@ public final class OpenTransactions {
     return ClassUtils.isPresent(className, OpenTransactions.class.getClassLoader());
   }
 
+  /** How far the thread's transaction has come. */
+  private enum Phase {
+    NONE,
+    /** It accepts synchronizations, and so can keep a lock. */
+    OPEN,
+    /** It runs its completion callbacks, and can keep a lock as a {@link CompletingTransaction}. */
+    COMPLETING,
+    /** It runs its completion callbacks, and cannot keep a lock. */
+    COMPLETED
+  }
+
+  private static Phase phase() {
+    boolean active =
+        SPRING_TX_PRESENT && TransactionSynchronizationManager.isActualTransactionActive();
+    if (active && TransactionSynchronizationManager.isSynchronizationActive()) {
+      return Phase.OPEN;
+    }
+    return completing() != null ? Phase.COMPLETING : active ? Phase.COMPLETED : Phase.NONE;
+  }
+
   /** Whether the thread is in a transaction that still accepts synchronizations. */
   public static boolean isOpen() {
-    return SPRING_TX_PRESENT
-        && TransactionSynchronizationManager.isActualTransactionActive()
-        && TransactionSynchronizationManager.isSynchronizationActive();
+    return phase() == Phase.OPEN;
+  }
+
+  /** Whether the thread is in an open transaction, or in the completion callbacks of one. */
+  public static boolean isOpenOrInCallback() {
+    return phase() != Phase.NONE;
   }
 
   /** The JDBC transaction whose completion callback is running on this thread, if any. */
@@ -73,20 +96,20 @@ public final class OpenTransactions {
     // Without an open transaction, locks are kept only in a completion callback, whose writes
     // Spring commits later. A fenced method is exempt even there, because it commits its own writes
     // before it returns.
-    if (!isOpen() && (method.fenced() != null || completing() == null)) {
+    Phase phase = phase();
+    if (phase != Phase.OPEN && (phase != Phase.COMPLETING || method.fenced() != null)) {
       return false;
     }
     return method.release() == Release.AFTER_TRANSACTION
         || (!method.suspendsTransaction()
             && ((method.release() == Release.DEFAULT && defaultRelease == Release.AFTER_TRANSACTION)
-                || call.names().stream()
-                    .allMatch(name -> KeptLocks.find(call.lockId(name)) != null)));
+                || call.names().stream().map(call::lockId).allMatch(HeldLocks::isKept)));
   }
 
   /** Checks the thread's transaction before an unfenced call acquires its lock. */
   static void check(LockedCall call) {
     LockedMethod method = call.method();
-    if (!SPRING_TX_PRESENT || method.suspendsTransaction()) {
+    if (!isOpenOrInCallback() || method.suspendsTransaction()) {
       return;
     }
     if (call.keepsLocks()) {
@@ -96,7 +119,6 @@ public final class OpenTransactions {
         checkSnapshot(method.methodName());
       }
     } else if (method.release() != Release.AFTER_METHOD
-        && (TransactionSynchronizationManager.isActualTransactionActive() || completing() != null)
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       Warning.EARLY_RELEASE.logOnce(
           method.methodName(), method.methodName(), adviceOnEarlyRelease(method));
@@ -104,7 +126,7 @@ public final class OpenTransactions {
   }
 
   private static String adviceOnEarlyRelease(LockedMethod method) {
-    if (!isOpen() && completing() == null) {
+    if (phase() == Phase.COMPLETED) {
       return CALLBACK_ADVICE;
     }
     return method.result() == ResultKind.VALUE

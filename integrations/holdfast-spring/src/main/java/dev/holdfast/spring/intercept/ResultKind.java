@@ -5,7 +5,6 @@ import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
-import org.jspecify.annotations.Nullable;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
@@ -24,28 +23,6 @@ enum ResultKind {
   SUSPEND,
   /** A Kotlin {@code Flow}: acquired for each collection, and released when it ends. */
   FLOW;
-
-  /** Runs a call of a method of this kind under its lock. */
-  @Nullable Object invoke(LockedInterceptor interceptor, LockedCall call) throws Throwable {
-    if (this == VALUE || this == STAGE) {
-      Coroutines.refuseIfHeldByCoroutine(call);
-    }
-    return switch (this) {
-      case VALUE -> {
-        Object result = interceptor.invokeSync(call);
-        DeferredWork.warnIfAsynchronous(result, call.method().methodName());
-        yield result;
-      }
-      case STAGE -> StageCalls.invoke(interceptor, call);
-      case MONO -> ReactiveCalls.mono(interceptor, call);
-      case FLUX -> ReactiveCalls.flux(interceptor, call);
-      case SUSPEND -> {
-        StageCalls.refuseIfHeldByThread(call);
-        yield Coroutines.support().invokeSuspending(new CoroutineCall(interceptor, call));
-      }
-      case FLOW -> Coroutines.support().lockedFlow(new CoroutineCall(interceptor, call));
-    };
-  }
 
   /**
    * Classifies a method.

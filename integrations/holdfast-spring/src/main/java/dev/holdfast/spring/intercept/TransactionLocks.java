@@ -8,6 +8,7 @@ import dev.holdfast.spring.intercept.HeldLocks.Grant;
 import dev.holdfast.spring.intercept.HeldLocks.LockId;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 
 /** Implements the methods of {@link Locks} that hand a lock to the current transaction. */
@@ -23,22 +24,16 @@ public final class TransactionLocks {
     if (!OpenTransactions.isOpen()) {
       throw noTransaction(name, "was not acquired");
     }
-    KeptLocks kept = KeptLocks.ofCurrentTransaction();
     LockId key = new LockId(client, name, false);
     Grant grant = HeldLocks.find(key, true);
     if (grant == null) {
+      KeptLocks kept = KeptLocks.ofCurrentTransaction();
       Lease acquired = lock.acquire(wait);
       kept.releaseAtEnd(acquired::close);
       grant = new Grant(acquired, true);
       OpenTransactions.checkSnapshot(OpenTransactions.currentName());
     }
-    if (HeldLocks.canBeKept(key)) {
-      kept.keep(key, grant);
-      if (!HeldLocks.isFenced(key)) {
-        kept.requireAtCommit(grant.lease());
-        grant.lease().requireRemaining(Duration.ZERO);
-      }
-    }
+    KeptLocks.handOver(Map.of(key, grant), true, true);
     PersistenceContexts.refresh(OpenTransactions.currentName(), new Object[0], false).run();
     return grant.lease();
   }

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.jpa;
 
+import dev.holdfast.spring.intercept.OpenTransactions;
 import dev.holdfast.spring.intercept.Warning;
 import jakarta.persistence.EntityManager;
 import java.util.ArrayList;
@@ -27,8 +28,7 @@ final class BoundContexts {
   /** Returns an action to run when the method has ended. */
   static Runnable refresh(
       String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {
-    boolean suspends =
-        suspendsTransaction && TransactionSynchronizationManager.isActualTransactionActive();
+    boolean suspends = suspendsTransaction && OpenTransactions.isOpenOrInCallback();
     List<EntityManager> contexts = new ArrayList<>();
     List<Runnable> actions = new ArrayList<>();
     Runnable afterCall = () -> actions.forEach(Runnable::run);

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.jpa;
 
+import dev.holdfast.spring.intercept.OpenTransactions;
 import dev.holdfast.spring.intercept.Warning;
 import java.io.Serializable;
 import java.sql.SQLException;
@@ -148,9 +149,7 @@ final class SessionRefresh implements Serializable {
 
   /** A caller's transaction flushes the method's changes only after the method has ended. */
   private void unlockAfterTransaction() {
-    if (unverified.isEmpty()
-        || !TransactionSynchronizationManager.isActualTransactionActive()
-        || !TransactionSynchronizationManager.isSynchronizationActive()) {
+    if (unverified.isEmpty() || !OpenTransactions.isOpen()) {
       unlock();
     } else if (unlocksAfterTransaction) {
       locks--;

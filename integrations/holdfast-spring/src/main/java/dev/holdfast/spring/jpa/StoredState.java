@@ -1,5 +1,6 @@
 package dev.holdfast.spring.jpa;
 
+import dev.holdfast.spring.intercept.OpenTransactions;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityNotFoundException;
 import java.sql.Connection;
@@ -34,7 +35,6 @@ import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The rows of some entities, loaded as copies into a temporary session on the caller's connection.
@@ -66,9 +66,7 @@ final class StoredState implements AutoCloseable {
     connection = caller.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
     boolean joined = caller.isTransactionInProgress();
     restoreAutoCommit = !joined && connection.getAutoCommit();
-    ownsTransaction =
-        restoreAutoCommit
-            || !(joined || TransactionSynchronizationManager.isActualTransactionActive());
+    ownsTransaction = restoreAutoCommit || !(joined || OpenTransactions.isOpenOrInCallback());
     // Share only the connection: a shared transaction would keep this session open until it ends.
     SessionBuilder builder = caller.sessionWithOptions();
     copies =
@@ -89,7 +87,7 @@ final class StoredState implements AutoCloseable {
     var connection = session.getJdbcCoordinator().getLogicalConnection();
     try {
       if (connection.isPhysicallyConnected()
-          && !TransactionSynchronizationManager.isActualTransactionActive()
+          && !OpenTransactions.isOpenOrInCallback()
           && connection.getPhysicalConnection().isClosed()) {
         connection.manualDisconnect();
       }
