@@ -74,6 +74,12 @@ public final class ClientShutdown
     }
   }
 
+  /** With an asynchronous multicaster, the event could arrive after the beans are destroyed. */
+  @Override
+  public boolean supportsAsyncExecution() {
+    return false;
+  }
+
   private List<String> namesOf(Class<?> type) {
     return List.of(factory.getBeanNamesForType(type, false, false));
   }

@@ -126,6 +126,12 @@ public final class LockedInterceptor
     }
   }
 
+  /** With an asynchronous multicaster, the event could arrive after the beans are destroyed. */
+  @Override
+  public boolean supportsAsyncExecution() {
+    return false;
+  }
+
   private List<String> evaluateNames(
       LockedMethod method, Object target, @Nullable Object[] args, Class<?> targetClass) {
     String prefix = settings.get().keyPrefix();

@@ -8,6 +8,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.Locked;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -17,8 +18,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ApplicationEventMulticaster;
+import org.springframework.context.event.SimpleApplicationEventMulticaster;
 import reactor.core.publisher.Mono;
 
 /** Closing the context never releases a lock that is in use. */
@@ -121,6 +125,38 @@ class ContextShutdownTest {
                     .withThrowableThat()
                     .withRootCauseInstanceOf(LockLostException.class);
               }
+            });
+  }
+
+  static class Cleanup {
+    final List<String> results = new ArrayList<>();
+
+    @Locked("cleanup")
+    public List<String> results() {
+      return results;
+    }
+  }
+
+  record LastCall(Cleanup cleanup) implements DisposableBean {
+    @Override
+    public void destroy() {
+      cleanup.results().add("locked");
+    }
+  }
+
+  @Test
+  void destroyMethod_canLock_evenIfEventsAreDeliveredLate() {
+    var events = new SimpleApplicationEventMulticaster();
+    events.setTaskExecutor(neverRuns -> {});
+    runner("1h")
+        .withBean("applicationEventMulticaster", ApplicationEventMulticaster.class, () -> events)
+        .withBean(Cleanup.class)
+        .withBean(LastCall.class)
+        .run(
+            context -> {
+              List<String> results = context.getBean(Cleanup.class).results();
+              context.close();
+              assertThat(results).containsExactly("locked");
             });
   }
 
