@@ -10,6 +10,7 @@ import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.intercept.GuardedCalls.RunningCall;
 import dev.holdfast.spring.intercept.HeldLocks.Hold;
 import dev.holdfast.spring.jpa.PersistenceContexts;
+import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
@@ -235,13 +236,16 @@ final class LifeCycle {
     if (!refresh) {
       return invocation.proceed();
     }
-    Runnable afterCall =
+    AfterCall afterCall =
         PersistenceContexts.refresh(
             method.methodName(), invocation.getArguments(), method.suspendsTransaction());
+    boolean returned = false;
     try {
-      return invocation.proceed();
+      Object result = invocation.proceed();
+      returned = true;
+      return result;
     } finally {
-      afterCall.run();
+      afterCall.run(returned);
     }
   }
 

@@ -34,7 +34,7 @@ public final class TransactionLocks {
       OpenTransactions.checkSnapshot(OpenTransactions.currentName());
     }
     KeptLocks.handOver(Map.of(key, grant), true, true);
-    PersistenceContexts.refresh(OpenTransactions.currentName(), new Object[0], false).run();
+    PersistenceContexts.refresh(OpenTransactions.currentName(), new Object[0], false).run(true);
     return grant.lease();
   }
 

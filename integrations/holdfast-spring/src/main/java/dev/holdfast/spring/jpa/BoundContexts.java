@@ -2,6 +2,7 @@ package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.intercept.OpenTransactions;
 import dev.holdfast.spring.intercept.Warning;
+import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import jakarta.persistence.EntityManager;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,13 +26,12 @@ final class BoundContexts {
 
   private BoundContexts() {}
 
-  /** Returns an action to run when the method has ended. */
-  static Runnable refresh(
+  static AfterCall refresh(
       String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {
     boolean suspends = suspendsTransaction && OpenTransactions.isOpenOrInCallback();
     List<EntityManager> contexts = new ArrayList<>();
-    List<Runnable> actions = new ArrayList<>();
-    Runnable afterCall = () -> actions.forEach(Runnable::run);
+    List<AfterCall> actions = new ArrayList<>();
+    AfterCall afterCall = returned -> actions.forEach(it -> it.run(returned));
     try {
       // A copy, because entity listeners may bind resources during the refresh.
       for (Map.Entry<Object, Object> resource :
@@ -42,11 +42,11 @@ final class BoundContexts {
           actions.add(refresh(resource.getKey(), manager, methodName, arguments));
         }
       }
+      DetachedArguments.warn(methodName, arguments, contexts);
     } catch (RuntimeException | Error failure) {
-      afterCall.run();
+      afterCall.run(false);
       throw failure;
     }
-    DetachedArguments.warn(methodName, arguments, contexts);
     return afterCall;
   }
 
@@ -65,7 +65,7 @@ final class BoundContexts {
     return resource.getKey() instanceof EntityManager manager && !suspends ? manager : null;
   }
 
-  private static Runnable refresh(
+  private static AfterCall refresh(
       Object factory, EntityManager manager, String methodName, @Nullable Object[] arguments) {
     // Unlike unwrap, getDelegate does not fail with another provider.
     Object provider = manager.getDelegate();
@@ -75,7 +75,7 @@ final class BoundContexts {
       String name =
           hibernate ? "Hibernate " + Version.getVersionString() : provider.getClass().getName();
       Warning.UNSUPPORTED_JPA_PROVIDER.logOnce(methodName, methodName, name);
-      return () -> {};
+      return returned -> {};
     }
     try {
       return SessionRefresh.of((SessionImplementor) provider).afterLock(methodName, arguments);

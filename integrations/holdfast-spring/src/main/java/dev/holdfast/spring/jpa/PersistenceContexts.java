@@ -23,6 +23,12 @@ public final class PersistenceContexts {
       isPresent("org.mybatis.spring.SqlSessionHolder")
           && isPresent("org.springframework.transaction.support.ResourceHolder");
 
+  /** Runs on the method's thread when the method has ended. */
+  public interface AfterCall {
+    /** Receives whether the method has returned, rather than thrown. */
+    void run(boolean returned);
+  }
+
   private PersistenceContexts() {}
 
   /**
@@ -39,14 +45,14 @@ public final class PersistenceContexts {
    * @throws org.springframework.dao.OptimisticLockingFailureException if an unflushed change
    *     conflicts with the current database state
    */
-  public static Runnable refresh(
+  public static AfterCall refresh(
       String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {
     if (MYBATIS_PRESENT) {
       MyBatisSessions.clearCaches();
     }
     return JPA_PRESENT
         ? BoundContexts.refresh(methodName, arguments, suspendsTransaction)
-        : () -> {};
+        : returned -> {};
   }
 
   static boolean isPresent(String className) {

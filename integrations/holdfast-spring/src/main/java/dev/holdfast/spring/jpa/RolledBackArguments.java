@@ -1,11 +1,13 @@
 package dev.holdfast.spring.jpa;
 
+import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.hibernate.Hibernate;
+import org.hibernate.SessionEventListener;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -23,18 +25,33 @@ final class RolledBackArguments {
   @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   private record Detached(EntityEntry entry, Object @Nullable [] values) {}
 
+  private static final class Rollbacks implements SessionEventListener {
+
+    private static final long serialVersionUID = 1L;
+
+    private int count;
+
+    @Override
+    public void transactionCompletion(boolean successful) {
+      count += successful ? 0 : 1;
+    }
+  }
+
   private final SessionImplementor session;
+  private final Rollbacks rollbacks = new Rollbacks();
   private final IdentityHashMap<Object, Detached> detached = new IdentityHashMap<>();
 
   RolledBackArguments(SessionImplementor session) {
     this.session = session;
+    session.getEventListenerManager().addListener(rollbacks);
   }
 
   /**
    * Replaces the arguments that an earlier call left detached. Returns an action that records those
-   * that this call leaves detached.
+   * that this call leaves detached, unless it has succeeded: a method may delete or detach its
+   * argument.
    */
-  Runnable replaceAndTrack(@Nullable Object[] arguments) {
+  AfterCall replaceAndTrack(@Nullable Object[] arguments) {
     List<Runnable> checks = new ArrayList<>();
     for (int i = 0; i < arguments.length; i++) {
       Object entity = Values.flatten(arguments[i]).findFirst().orElse(null);
@@ -48,7 +65,13 @@ final class RolledBackArguments {
         checks.add(track(entity, entry));
       }
     }
-    return () -> checks.forEach(Runnable::run);
+    int before = rollbacks.count;
+    return returned -> {
+      // Hibernate reports no rollback if the JDBC commit has failed.
+      if (!returned || rollbacks.count != before) {
+        checks.forEach(Runnable::run);
+      }
+    };
   }
 
   private Object reload(Object entity, Detached earlier) {

@@ -2,6 +2,7 @@ package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.intercept.OpenTransactions;
 import dev.holdfast.spring.intercept.Warning;
+import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import java.io.Serializable;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -111,10 +112,9 @@ final class SessionRefresh implements Serializable {
     computed.add(entry);
   }
 
-  /** Returns an action to run when the method has ended. */
-  Runnable afterLock(String methodName, @Nullable Object[] arguments) {
+  AfterCall afterLock(String methodName, @Nullable Object[] arguments) {
     if (refreshing) {
-      return () -> {};
+      return returned -> {};
     }
     StoredState.dropClosedConnection(session);
     Set<Object> passed = Values.identitySet();
@@ -136,10 +136,10 @@ final class SessionRefresh implements Serializable {
         refreshedBefore |= unverified.size() > BUDGET;
         verify(merges(entities(entry -> true), entity -> true), passed, false);
       }
-      Runnable afterCall = rolledBack.replaceAndTrack(arguments);
-      return () -> {
+      AfterCall afterCall = rolledBack.replaceAndTrack(arguments);
+      return returned -> {
         unlockAfterTransaction();
-        afterCall.run();
+        afterCall.run(returned);
       };
     } catch (RuntimeException | Error failure) {
       unlock();

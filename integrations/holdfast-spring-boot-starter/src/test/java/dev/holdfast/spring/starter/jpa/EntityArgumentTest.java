@@ -3,6 +3,7 @@ package dev.holdfast.spring.starter.jpa;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.spring.intercept.Warning;
 import dev.holdfast.spring.starter.jpa.Model.Wallet;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.dao.OptimisticLockingFailureException;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
 
 /** Tests detached entities as arguments of a locked method. */
 class EntityArgumentTest extends ShopFixture {
@@ -60,8 +62,39 @@ class EntityArgumentTest extends ShopFixture {
   }
 
   @Test
+  void retryAfterARollbackWithoutAnException_appliesItsChangeOnce() {
+    Wallet wallet = wallet();
+    service.lockedWith(
+        wallet,
+        it -> {
+          it.balance += 100;
+          TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
+        });
+    service.lockedWith(wallet, it -> it.balance += 100);
+    assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(110);
+  }
+
+  @Test
+  void argumentThatACommittedCallDeleted_isPassedOnAsItIs() {
+    Wallet wallet = wallet();
+    service.lockedWith(wallet, entities::remove);
+    service.lockedWith(wallet, it -> assertThat(it).isSameAs(wallet));
+  }
+
+  @Test
+  void argumentThatACommittedCallDetached_canBeChangedAndSaved() {
+    Wallet wallet = wallet();
+    service.lockedWith(wallet, it -> entities.clear());
+    wallet.name = "mine";
+    service.lockedWith(wallet, entities::merge);
+    assertThat(shop.queryColumn("SELECT name FROM wallet")).containsExactly("mine");
+  }
+
+  @Test
   void detachedArgument_logsOneWarning_managedArgumentLogsNone() {
     Wallet wallet = wallet();
+    // Other tests pass detached arguments to the same method.
+    Warning.forgetAll();
     List<String> warnings = new ArrayList<>();
     Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");
     // An earlier Boot application in this JVM may have turned the root logger off.
