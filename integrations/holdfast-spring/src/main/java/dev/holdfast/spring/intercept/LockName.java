@@ -88,8 +88,7 @@ final class LockName {
     try {
       parsed = PARSER.parseExpression(template, new TemplateParserContext());
     } catch (ParseException malformed) {
-      throw new LockedDeclarationException(
-          methodName + ": the name '" + template + "' cannot be parsed: " + malformed.getMessage());
+      throw invalid("cannot be parsed: " + malformed.getMessage());
     }
     List<Expression> expressions =
         parsed instanceof CompositeStringExpression composite
@@ -116,28 +115,13 @@ final class LockName {
       if (startsTemplate
           || parameterNames().contains(variable.group(1))
           || isPositional(variable.group(1))) {
-        throw new LockedDeclarationException(
-            methodName
-                + ": the name '"
-                + template
-                + "' contains the literal text '"
-                + variable.group()
-                + "'; write #{"
-                + variable.group()
-                + "}");
+        throw invalid(
+            "contains the literal text '%1$s'; write #{%1$s}".formatted(variable.group()));
       }
     }
     for (String name : parameterNames()) {
       if (text.contains("{" + name + "}")) {
-        throw new LockedDeclarationException(
-            methodName
-                + ": the name '"
-                + template
-                + "' contains the literal text '{"
-                + name
-                + "}'; write #{#"
-                + name
-                + "}");
+        throw invalid("contains the literal text '{%1$s}'; write #{#%1$s}".formatted(name));
       }
     }
   }
@@ -162,17 +146,16 @@ final class LockName {
       return;
     }
     String[] names = PARAMETER_NAMES.getParameterNames(method);
-    throw new LockedDeclarationException(
-        methodName
-            + ": the name '"
-            + template
-            + "' uses #"
-            + name
-            + ", and there is no such parameter; "
+    throw invalid(
+        "uses #%s, and there is no such parameter; ".formatted(name)
             + (names == null
                 ? "the class file has no parameter names, so compile with -parameters,"
                     + " or write #p0 for the first one"
                 : "the parameters are " + Arrays.toString(names)));
+  }
+
+  private LockedDeclarationException invalid(String problem) {
+    return new LockedDeclarationException(methodName + ": the name '" + template + "' " + problem);
   }
 
   private boolean isPositional(String name) {

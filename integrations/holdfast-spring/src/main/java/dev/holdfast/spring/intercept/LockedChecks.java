@@ -6,10 +6,8 @@ import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -59,7 +57,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
   public void afterSingletonsInstantiated() {
     for (String name : beans.getBeanDefinitionNames()) {
       Class<?> targetClass = AutoProxyUtils.determineTargetClass(beans, name);
-      if (targetClass != null && AnnotationUtils.isCandidateClass(targetClass, Locked.class)) {
+      if (targetClass != null) {
         check(name, ClassUtils.getUserClass(targetClass));
       }
     }
@@ -103,25 +101,20 @@ public final class LockedChecks implements SmartInitializingSingleton {
     Object instance = beans.containsSingleton(beanName) ? beans.getSingleton(beanName) : null;
     Set<String> unfenced = new HashSet<>();
     Map<String, FencedMethod> fenced = new HashMap<>();
-    for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
-      if (!method.isSynthetic() && LockedMethods.annotation(method, type) != null) {
-        methods
-            .find(method, type)
-            .ifPresent(
-                locked -> {
-                  String signature = SelfCalls.signature(method);
-                  FencedMethod fencedMethod = locked.fenced();
-                  if (fencedMethod == null) {
-                    unfenced.add(signature);
-                  } else {
-                    fenced.put(signature, fencedMethod);
-                  }
-                  checkModifiers(
-                      method, type, AopUtils.isJdkDynamicProxy(instance), fencedMethod != null);
-                  checkSchedule(method, locked);
-                  checkPermits(locked);
-                });
+    for (Method method : LockedMethods.annotations(type).keySet()) {
+      LockedMethod locked = methods.find(method, type).orElse(null);
+      if (locked == null) {
+        continue;
       }
+      FencedMethod fencedMethod = locked.fenced();
+      if (fencedMethod == null) {
+        unfenced.add(SelfCalls.signature(method));
+      } else {
+        fenced.put(SelfCalls.signature(method), fencedMethod);
+      }
+      checkModifiers(method, type, AopUtils.isJdkDynamicProxy(instance), fencedMethod != null);
+      checkSchedule(method, locked);
+      checkPermits(locked);
     }
     checkSelfCalls(type, unfenced, false);
     checkSelfCalls(type, fenced.keySet(), true);
@@ -174,11 +167,9 @@ public final class LockedChecks implements SmartInitializingSingleton {
     if (signatures.isEmpty()) {
       return;
     }
-    List<String> calls = new ArrayList<>();
-    List<String> unreadable = new ArrayList<>();
-    SelfCalls.find(type, signatures, calls, unreadable);
-    calls.forEach(call -> report(fenced, Warning.SELF_INVOCATION, type.getName(), call));
-    unreadable.forEach(file -> report(fenced, Warning.UNREADABLE_CLASS, type.getName(), file));
+    new SelfCalls(
+            type, signatures, (problem, detail) -> report(fenced, problem, type.getName(), detail))
+        .scanHierarchy(type);
   }
 
   private void checkModifiers(Method method, Class<?> type, boolean jdkProxy, boolean fenced) {

@@ -15,7 +15,6 @@ import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
 import org.springframework.beans.factory.support.RegisteredBean;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** Registers the resource and reflection hints for a native image during AOT processing. */
 final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotProcessor {
@@ -37,12 +36,8 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
     }
     return (generation, code) -> {
       ReflectionHints hints = generation.getRuntimeHints().reflection();
-      for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
-        Locked locked = LockedMethods.annotation(method, type);
-        if (locked != null) {
-          register(hints, locked, method, type);
-        }
-      }
+      LockedMethods.annotations(type)
+          .forEach((method, locked) -> register(hints, locked, method, type));
     };
   }
 

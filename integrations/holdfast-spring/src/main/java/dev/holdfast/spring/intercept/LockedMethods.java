@@ -15,6 +15,7 @@ import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +30,7 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
@@ -90,6 +92,20 @@ public final class LockedMethods {
     return AnnotatedElementUtils.findMergedAnnotation(targetClass, Locked.class);
   }
 
+  /** The methods of a class to which an annotation applies, without parsing it. */
+  static Map<Method, Locked> annotations(Class<?> type) {
+    Map<Method, Locked> found = new LinkedHashMap<>();
+    if (AnnotationUtils.isCandidateClass(type, Locked.class)) {
+      for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
+        Locked locked = method.isSynthetic() ? null : annotation(method, type);
+        if (locked != null) {
+          found.put(method, locked);
+        }
+      }
+    }
+    return found;
+  }
+
   private LockedMethod parse(Locked locked, Method method, Class<?> targetClass) {
     String methodName = describe(method, targetClass);
     boolean scheduled =
@@ -120,9 +136,11 @@ public final class LockedMethods {
           methodName + ": there is no bean '" + locked.client() + "' for its client");
     }
     Optional<Duration> wait = parseDuration(locked.waitFor(), "waitFor", methodName);
-    Optional<Duration> lease =
-        parseDuration(locked.lease(), "lease", methodName)
-            .map(it -> requirePositive(it, methodName));
+    Optional<Duration> lease = parseDuration(locked.lease(), "lease", methodName);
+    if (lease.isPresent() && lease.get().toMillis() < 1) {
+      throw new LockedDeclarationException(
+          methodName + ": the lease time " + DurationText.of(lease.get()) + " is too short");
+    }
     Optional<Duration> atLeast = parseDuration(locked.atLeast(), "atLeast", methodName);
     if (lease.isPresent() && atLeast.isPresent() && atLeast.get().compareTo(lease.get()) > 0) {
       throw new LockedDeclarationException(
@@ -308,13 +326,5 @@ public final class LockedMethods {
     } catch (IllegalArgumentException malformed) {
       throw new LockedDeclarationException(methodName + ": " + malformed.getMessage());
     }
-  }
-
-  private static Duration requirePositive(Duration lease, String methodName) {
-    if (lease.toMillis() < 1) {
-      throw new LockedDeclarationException(
-          methodName + ": the lease time " + DurationText.of(lease) + " is too short");
-    }
-    return lease;
   }
 }

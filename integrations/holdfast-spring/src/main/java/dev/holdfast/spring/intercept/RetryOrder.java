@@ -13,7 +13,6 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
 import org.springframework.core.Ordered;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Moves Spring Retry's advice outside the lock advice, so that each attempt acquires the lock. It
@@ -89,11 +88,10 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
   private static void moveOrWarn(Advised proxy, Advisor retry, LockedAdvisor lock) {
     Class<?> type = AopUtils.getTargetClass(proxy);
     List<RetryableMethod> methods = new ArrayList<>();
-    for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type, it -> !it.isSynthetic())) {
-      Locked locked = LockedMethods.annotation(method, type);
-      RetryPolicy policy = RetryPolicy.of(method, type);
-      if (locked != null && policy != null) {
-        methods.add(new RetryableMethod(method, locked, policy));
+    for (var locked : LockedMethods.annotations(type).entrySet()) {
+      RetryPolicy policy = RetryPolicy.of(locked.getKey(), type);
+      if (policy != null) {
+        methods.add(new RetryableMethod(locked.getKey(), locked.getValue(), policy));
       }
     }
     if (methods.isEmpty()) {

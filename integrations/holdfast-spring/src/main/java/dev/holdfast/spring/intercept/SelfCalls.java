@@ -6,9 +6,9 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
@@ -24,29 +24,23 @@ import org.springframework.util.ReflectionUtils;
 /** Scans bytecode for self-invocations of {@code @Locked} methods, which bypass the proxy. */
 final class SelfCalls {
 
-  private SelfCalls() {}
+  private final Set<String> signatures;
+  private final BiConsumer<Warning, String> report;
+  private final Set<Class<?>> scanned = new HashSet<>();
 
   /**
-   * Scans the class files of the class, its supertypes and their inner classes.
+   * Prepares the scan of a bean's class.
    *
-   * @param signatures the annotated methods, as name and descriptor
-   * @param found receives a description of each self-invocation
-   * @param unreadable receives the name of each class that could not be scanned, and the reason
+   * @param annotated the annotated methods, as name and descriptor
+   * @param report receives each self-invocation, and each class that could not be scanned
    */
-  static void find(
-      Class<?> type, Set<String> signatures, List<String> found, List<String> unreadable) {
-    Set<String> targets = new HashSet<>(signatures);
+  SelfCalls(Class<?> type, Set<String> annotated, BiConsumer<Warning, String> report) {
+    this.report = report;
+    signatures = new HashSet<>(annotated);
     // Also match bridge methods, because code in a generic supertype calls the erased signature.
     for (Method method : ReflectionUtils.getAllDeclaredMethods(type)) {
-      if (signatures.contains(signature(BridgeMethodResolver.findBridgedMethod(method)))) {
-        targets.add(signature(method));
-      }
-    }
-    Set<Class<?>> types = new LinkedHashSet<>();
-    addHierarchy(type, types);
-    for (Class<?> next : types) {
-      if (!isGenerated(next)) {
-        new CallScanner(next, Type.getInternalName(next), targets, found, unreadable).scan();
+      if (annotated.contains(signature(BridgeMethodResolver.findBridgedMethod(method)))) {
+        signatures.add(signature(method));
       }
     }
   }
@@ -62,61 +56,60 @@ final class SelfCalls {
     return method.getName() + Type.getMethodDescriptor(method);
   }
 
-  private static void addHierarchy(@Nullable Class<?> type, Set<Class<?>> types) {
-    if (type != null && type != Object.class && types.add(type)) {
-      addHierarchy(type.getSuperclass(), types);
+  /** Scans the class files of the class, its supertypes and their inner classes. */
+  void scanHierarchy(@Nullable Class<?> type) {
+    if (type != null && type != Object.class && scanned.add(type)) {
+      if (!isGenerated(type)) {
+        new CallScanner(type, Type.getInternalName(type)).scan();
+      }
+      scanHierarchy(type.getSuperclass());
       for (Class<?> implemented : type.getInterfaces()) {
         // Skip library interfaces. Their default methods, such as Consumer.andThen, call the
         // abstract method, and would be reported as a self-invocation in every implementation.
         if (!implemented.getName().matches("(java|jakarta|org\\.springframework)\\..*")) {
-          addHierarchy(implemented, types);
+          scanHierarchy(implemented);
         }
       }
     }
   }
 
   /** Reads one class file: that of a type, or of a class nested in it. */
-  private static final class CallScanner extends ClassVisitor {
+  private final class CallScanner extends ClassVisitor {
 
     private final Class<?> type;
     private final String typeName;
     private final String scannedClassName;
-    private final Set<String> signatures;
-    private final List<String> found;
-    private final List<String> unreadable;
+    private final List<String> found = new ArrayList<>();
     private final List<String> nestedClassNames = new ArrayList<>();
     private boolean canReachBeanInstance;
 
-    CallScanner(
-        Class<?> type,
-        String scannedClassName,
-        Set<String> signatures,
-        List<String> found,
-        List<String> unreadable) {
+    CallScanner(Class<?> type, String scannedClassName) {
       super(SpringAsmInfo.ASM_VERSION);
       this.type = type;
       this.typeName = Type.getInternalName(type);
       this.scannedClassName = scannedClassName;
-      this.signatures = signatures;
-      this.found = found;
-      this.unreadable = unreadable;
       this.canReachBeanInstance = scannedClassName.equals(typeName);
     }
 
     void scan() {
+      String unreadable = null;
       try (InputStream bytes = type.getResourceAsStream("/" + scannedClassName + ".class")) {
         if (bytes != null) {
           new ClassReader(bytes).accept(this, ClassReader.SKIP_FRAMES);
         } else if (scannedClassName.equals(typeName)) {
           // A nested class that is missing beside its outer class cannot be loaded either.
-          unreadable.add(type.getName() + " (its class loader does not provide the file)");
+          unreadable = "its class loader does not provide the file";
         }
       } catch (IOException | RuntimeException failure) {
-        unreadable.add(scannedClassName.replace('/', '.') + " (" + failure + ")");
+        unreadable = failure.toString();
+      }
+      found.forEach(call -> report.accept(Warning.SELF_INVOCATION, call));
+      if (unreadable != null) {
+        String name = scannedClassName.replace('/', '.');
+        report.accept(Warning.UNREADABLE_CLASS, name + " (" + unreadable + ")");
       }
       if (canReachBeanInstance) {
-        nestedClassNames.forEach(
-            name -> new CallScanner(type, name, signatures, found, unreadable).scan());
+        nestedClassNames.forEach(name -> new CallScanner(type, name).scan());
       }
     }
 

@@ -3,10 +3,10 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
-import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
 import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.intercept.HeldLocks.LockId;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -39,8 +39,6 @@ final class Semaphores {
   private static final int MAX_QUEUED = 10_000;
   private static final Duration RESIZE_POLL = Duration.ofMillis(100);
 
-  private record Key(LockClient client, String name) {}
-
   /** A call and the time at which its wait began. Setting the total counts toward that wait. */
   private record Wait(LockedCall call, long startNanos) {
 
@@ -53,13 +51,13 @@ final class Semaphores {
   /**
    * The totals that this process has set or verified, least recently used first. Guarded by itself.
    */
-  private final Map<Key, Integer> totals = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<LockId, Integer> totals = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
    * The pending attempts to set a total. Concurrent non-blocking calls share one attempt; otherwise
    * each would queue behind the queries and timeouts of all earlier calls.
    */
-  private final Map<Key, FutureTask<Boolean>> attempts = new ConcurrentHashMap<>();
+  private final Map<LockId, FutureTask<Boolean>> attempts = new ConcurrentHashMap<>();
 
   /** Sets totals for callers that must not block. Its threads end when they are idle. */
   private final ThreadPoolExecutor totalSetter;
@@ -136,7 +134,7 @@ final class Semaphores {
 
   private void setTotalAndRequest(Wait wait, CompletableFuture<Lease> result) {
     LockedCall call = wait.call();
-    Key key = new Key(call.client(), call.name());
+    LockId key = call.lockId(call.name());
     FutureTask<Boolean> attempt = attempts.computeIfAbsent(key, absent -> newAttempt(key, call));
     try {
       totalSetter.execute(
@@ -184,7 +182,7 @@ final class Semaphores {
     }
   }
 
-  private FutureTask<Boolean> newAttempt(Key key, LockedCall call) {
+  private FutureTask<Boolean> newAttempt(LockId key, LockedCall call) {
     return new FutureTask<>(
         () -> {
           try {
@@ -250,13 +248,13 @@ final class Semaphores {
 
   private @Nullable Integer knownTotal(LockedCall call) {
     synchronized (totals) {
-      return totals.get(new Key(call.client(), call.name()));
+      return totals.get(call.lockId(call.name()));
     }
   }
 
   private void rememberTotal(LockedCall call) {
     synchronized (totals) {
-      totals.put(new Key(call.client(), call.name()), call.method().permits());
+      totals.put(call.lockId(call.name()), call.method().permits());
       if (totals.size() > MAX_REMEMBERED) {
         totals.remove(totals.keySet().iterator().next());
       }
