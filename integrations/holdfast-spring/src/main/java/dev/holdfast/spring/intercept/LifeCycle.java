@@ -62,6 +62,7 @@ final class LifeCycle {
   }
 
   /** Runs a method that returns a value or a future. */
+  @SuppressWarnings("FutureReturnValueIgnored") // The future is returned to the method's caller.
   @Nullable Object runBlocking() throws Throwable {
     if (call.namesToAcquire().isEmpty()) {
       return run(null);
