@@ -7,13 +7,15 @@ module dev.holdfast.core {
   // dependency itself.
   requires jdk.net;
   requires static jdk.jfr;
+  requires static transitive java.sql;
   requires static transitive org.jspecify;
 
   exports dev.holdfast;
   exports dev.holdfast.spi;
 
-  // Internal packages for the store modules. The exports are unqualified, because Maven and IDEs
+  // Internal packages for other modules. The exports are unqualified, because Maven and IDEs
   // put those modules on the class path, which a qualified export does not reach.
+  exports dev.holdfast.sql;
   exports dev.holdfast.store.codec;
   exports dev.holdfast.store.ordered;
   exports dev.holdfast.store.support;

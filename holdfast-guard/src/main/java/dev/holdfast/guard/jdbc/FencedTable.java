@@ -2,6 +2,9 @@ package dev.holdfast.guard.jdbc;
 
 import dev.holdfast.guard.FencingTokens;
 import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.guard.fence.GuardTable;
+import dev.holdfast.guard.fence.TokenColumn;
+import dev.holdfast.sql.SqlDialect;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -182,7 +185,7 @@ public final class FencedTable {
       if (fence.getAsLong() > token) {
         throw new StaleTokenException(describeRow(key), "its fence", token, fence.getAsLong());
       }
-      if (attempt > 0 && fence.getAsLong() == token && Dialect.of(connection) == Dialect.MYSQL) {
+      if (attempt > 0 && fence.getAsLong() == token && SqlDialect.require(connection).isInnoDb()) {
         return true;
       }
     }
@@ -200,13 +203,13 @@ public final class FencedTable {
       }
       return statement.executeUpdate();
     } catch (SQLException e) {
-      throw Dialect.translate(e);
+      throw GuardTable.translate(e);
     }
   }
 
   private OptionalLong readFence(Connection connection, Object key) throws SQLException {
     String sql = "SELECT " + fenceColumn + " FROM " + table + " WHERE " + keyColumn + " = ?";
-    String lockingClause = Dialect.of(connection).lockingClause();
+    String lockingClause = SqlDialect.require(connection).forUpdate();
     try (PreparedStatement statement = connection.prepareStatement(sql + lockingClause)) {
       statement.setObject(1, key);
       try (ResultSet rows = statement.executeQuery()) {
@@ -221,7 +224,7 @@ public final class FencedTable {
         return OptionalLong.of(fence);
       }
     } catch (SQLException e) {
-      throw Dialect.translate(e);
+      throw GuardTable.translate(e);
     }
   }
 

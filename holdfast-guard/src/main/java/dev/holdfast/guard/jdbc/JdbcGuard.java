@@ -3,10 +3,17 @@ package dev.holdfast.guard.jdbc;
 import dev.holdfast.Lease;
 import dev.holdfast.guard.FencingTokens;
 import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.guard.fence.GuardTable;
+import dev.holdfast.sql.SqlDialect;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -49,17 +56,12 @@ public final class JdbcGuard {
 
   static final String DEFAULT_TABLE = "holdfast_guard";
 
-  /**
-   * Lower than any token: never raises a row's token, and a row created with it accepts any token.
-   */
-  private static final long NO_TOKEN = 0;
-
   private final String table;
-  private final TokenColumn tokenColumn;
+  private final GuardTable rows;
 
   private JdbcGuard(String table) {
     this.table = table;
-    this.tokenColumn = new TokenColumn(table, "token");
+    this.rows = new GuardTable(table);
   }
 
   /**
@@ -104,7 +106,7 @@ public final class JdbcGuard {
       throw new IllegalStateException(
           "Create the table with auto-commit on: some databases would commit your transaction");
     }
-    String sql = Dialect.of(connection).createTable(table);
+    String sql = definition(SqlDialect.require(connection), table);
     try {
       execute(connection, sql);
     } catch (SQLException e) {
@@ -113,6 +115,20 @@ public final class JdbcGuard {
       if (!tableExists(connection)) {
         throw e;
       }
+    }
+  }
+
+  /** Returns the DDL of a guard table. */
+  static String definition(SqlDialect dialect, String table) {
+    String product = dialect.isInnoDb() ? "mysql" : dialect.name().toLowerCase(Locale.ROOT);
+    String name = "guard-table-" + product + ".sql";
+    try (InputStream in = JdbcGuard.class.getResourceAsStream(name)) {
+      if (in == null) {
+        throw new IllegalStateException(name + " is missing");
+      }
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8).replace(DEFAULT_TABLE, table);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -164,8 +180,8 @@ public final class JdbcGuard {
               + "' was checked outside of a transaction: it protects what is written in the"
               + " same transaction, so begin one (auto-commit off) before the check");
     }
-    tokenColumn.requireFits(connection, token);
-    long accepted = row(connection, resource, tokenToRecord).raiseToken();
+    rows.requireFits(connection, token);
+    long accepted = rows.raiseToken(connection, resource, tokenToRecord);
     if (accepted > token) {
       throw new StaleTokenException(resource, "table " + table, token, accepted);
     }
@@ -188,7 +204,7 @@ public final class JdbcGuard {
    *     or not valid Unicode
    */
   public void checkReader(Connection connection, String resource, long token) throws SQLException {
-    check(connection, resource, token, NO_TOKEN);
+    check(connection, resource, token, GuardTable.NO_TOKEN);
   }
 
   /**
@@ -228,11 +244,7 @@ public final class JdbcGuard {
    */
   public OptionalLong acceptedToken(Connection connection, String resource) throws SQLException {
     ResourceNames.check(resource);
-    OptionalLong stored = row(connection, resource, NO_TOKEN).readWithoutLock();
-    return stored.orElse(NO_TOKEN) == NO_TOKEN ? OptionalLong.empty() : stored;
-  }
-
-  private GuardRow row(Connection connection, String resource, long token) throws SQLException {
-    return new GuardRow(Dialect.of(connection), connection, table, resource, token);
+    long stored = rows.storedToken(connection, resource);
+    return stored == GuardTable.NO_TOKEN ? OptionalLong.empty() : OptionalLong.of(stored);
   }
 }

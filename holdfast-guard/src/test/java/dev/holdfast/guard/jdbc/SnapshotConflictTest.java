@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.guard.spring.JdbcTemplateGuard;
+import dev.holdfast.sql.SqlDialect;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -29,7 +30,7 @@ class SnapshotConflictTest {
 
   @BeforeEach
   void beginWithAnOutdatedSnapshot() throws SQLException {
-    DATABASE.execute(Dialect.MYSQL.createTable(table));
+    DATABASE.execute(JdbcGuard.definition(SqlDialect.MYSQL, table));
     DATABASE.execute("INSERT INTO " + table + " VALUES ('r', 4, 1)");
     connection = DATABASE.begin();
     try (Statement statement = connection.createStatement()) {

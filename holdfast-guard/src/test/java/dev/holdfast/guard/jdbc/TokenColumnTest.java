@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.holdfast.sql.SqlDialect;
 import java.sql.Connection;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
@@ -109,7 +110,7 @@ class TokenColumnTest {
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#mysqlFamily")
   void guardTable_isRefusedUntilItsColumnIsWidened(TestDatabase database) throws SQLException {
-    database.execute(Dialect.MYSQL.createTable(table).replace("token BIGINT", "token INT"));
+    database.execute(JdbcGuard.definition(SqlDialect.MYSQL, table).replace("token BIGINT", "token INT"));
     JdbcGuard guard = JdbcGuard.inTable(table);
     try (Connection connection = connectWithoutStrictMode(database)) {
       connection.setAutoCommit(false);

@@ -2,18 +2,22 @@ package dev.holdfast.jdbc;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
-import dev.holdfast.jdbc.fence.FenceSettings;
 import dev.holdfast.jdbc.fence.LeaseFence;
-import dev.holdfast.jdbc.fence.LeaseFence.Grant;
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.sql.IdleTimeout;
+import dev.holdfast.sql.LockRow;
+import dev.holdfast.sql.LockRow.Grant;
+import dev.holdfast.sql.SqlBatch;
+import dev.holdfast.sql.SqlDialect;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +53,8 @@ public final class JdbcFence implements AutoCloseable {
 
   private final Connection connection;
   private final List<LeaseFence> locks;
-  private final OptionalLong idleTimeoutToRestore;
+  private final SqlDialect dialect;
+  private final AtomicBoolean batchesRefused = new AtomicBoolean();
   private boolean checked;
   private boolean ended;
   private boolean closed;
@@ -69,14 +74,17 @@ public final class JdbcFence implements AutoCloseable {
     this.locks =
         lease.members().stream()
             .map(member -> LeaseFence.of(member, exclusive).orElseThrow(() -> foreignLease(member)))
-            .sorted(LeaseFence.KEY_ORDER)
+            .sorted(LockRow.KEY_ORDER)
             .toList();
     Duration idle =
         idleTimeout == null
             ? Collections.min(locks.stream().map(LeaseFence::sessionTtl).toList())
             : idleTimeout;
-    this.idleTimeoutToRestore =
-        FenceSettings.limitIdleTime(connection, Collections.min(List.of(idle, IDLE_TIMEOUT_MAX)));
+    // Refuses a database that cannot be the store's.
+    Dialect.of(connection);
+    this.dialect = SqlDialect.require(connection);
+    Duration limit = Collections.min(List.of(idle, IDLE_TIMEOUT_MAX));
+    SqlBatch.run(connection, dialect, batchesRefused, batch -> IdleTimeout.limit(batch, limit));
   }
 
   /**
@@ -237,7 +245,19 @@ public final class JdbcFence implements AutoCloseable {
   private void lockRow(LeaseFence lock) throws SQLException {
     SQLException error = null;
     try {
-      Grant grant = lock.lock(connection);
+      AtomicReference<Grant> found = new AtomicReference<>(Grant.ABSENT);
+      SqlBatch.run(
+          connection,
+          dialect,
+          batchesRefused,
+          batch -> {
+            if (dialect == SqlDialect.POSTGRESQL) {
+              // Unlike InnoDB, PostgreSQL has no lock timeout by default.
+              batch.limitTime(lock.sessionTtl());
+            }
+            lock.lock(batch, found::set);
+          });
+      Grant grant = found.get();
       if (grant == Grant.VALID) {
         return;
       }
@@ -247,7 +267,7 @@ public final class JdbcFence implements AutoCloseable {
                 .formatted(lock.lease().name()));
       }
     } catch (SQLException failure) {
-      if (!Dialect.isContention(failure) && !isMissingTable(failure)) {
+      if (!SqlDialect.isConflict(failure) && !dialect.isLockTimeout(failure) && !dialect.isMissingTable(failure)) {
         throw failure;
       }
       error = failure;
@@ -255,7 +275,7 @@ public final class JdbcFence implements AutoCloseable {
     // Roll back before asking the store, which may need the rows that this transaction has locked.
     connection.rollback();
     lock.requireHeldInStore();
-    if (error != null && !isMissingTable(error)) {
+    if (error != null && !dialect.isMissingTable(error)) {
       throw error;
     }
     throw new IllegalStateException(
@@ -264,10 +284,6 @@ public final class JdbcFence implements AutoCloseable {
                 + " database, use a JdbcGuard")
             .formatted(lock.lease().name(), lock.table()),
         error);
-  }
-
-  private static boolean isMissingTable(SQLException error) {
-    return "42P01".equals(error.getSQLState()) || "42S02".equals(error.getSQLState());
   }
 
   private void rollBackAfter(Exception failure) {
@@ -301,9 +317,7 @@ public final class JdbcFence implements AutoCloseable {
       if (unchecked && !connection.getAutoCommit()) {
         connection.rollback();
       }
-      if (idleTimeoutToRestore.isPresent()) {
-        FenceSettings.restoreIdleTime(connection, idleTimeoutToRestore.getAsLong());
-      }
+      IdleTimeout.restore(connection, dialect);
     } catch (SQLException failure) {
       // An exception after a successful commit would invite a retry that writes twice.
       if (unchecked) {

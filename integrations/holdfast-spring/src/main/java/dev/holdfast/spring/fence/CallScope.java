@@ -44,7 +44,7 @@ final class CallScope implements AutoCloseable {
         manager.requireProxy(call);
         FencedConnection connection = manager.completedConnection();
         if (connection != null) {
-          connection.fence().commitPending();
+          connection.transaction().commitPending();
           completedConnections.add(connection);
         }
       }
@@ -77,7 +77,7 @@ final class CallScope implements AutoCloseable {
             || propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
             || propagation == TransactionDefinition.PROPAGATION_NESTED;
     for (FencedManager manager : call.setup.managers()) {
-      manager.beforeCall(!transactional && manager == call.setup.primary());
+      manager.beforeCall(call, !transactional && manager == call.setup.primary());
     }
   }
 
@@ -91,9 +91,9 @@ final class CallScope implements AutoCloseable {
 
   @Override
   public void close() {
-    for (ConnectionFence connection : List.copyOf(call.connections)) {
+    for (FencedTransaction connection : List.copyOf(call.connections)) {
       boolean calledFromCompletionCallback =
-          completedConnections.stream().anyMatch(it -> it.fence() == connection);
+          completedConnections.stream().anyMatch(it -> it.transaction() == connection);
       cleanupSteps.push(
           () -> connection.callEnded(call, calledFromCompletionCallback, returnedNormally));
     }

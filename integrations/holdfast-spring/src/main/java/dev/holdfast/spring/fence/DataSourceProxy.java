@@ -132,10 +132,12 @@ final class DataSourceProxy implements MethodInterceptor {
       return connection;
     }
     connection.close();
-    throw call.rejectAsUnfenceable(
-        ("its data source returns connections of %s, which cannot be proxied. Wrap the pool in a"
-                + " DelegatingDataSource, and declare only the wrapper as a bean")
-            .formatted(type),
-        null);
+    throw call.rejectAsUnfenceable(finalConnectionClass(type), null);
+  }
+
+  static String finalConnectionClass(Class<?> type) {
+    return ("its data source returns connections of %s, which cannot be proxied. Wrap the pool in a"
+            + " DelegatingDataSource, and declare only the wrapper as a bean")
+        .formatted(type);
   }
 }

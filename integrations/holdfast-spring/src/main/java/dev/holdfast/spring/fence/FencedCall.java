@@ -1,5 +1,9 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.guard.fence.Claim;
+import dev.holdfast.sql.LockRow;
+import dev.holdfast.spring.intercept.Warning;
+import org.springframework.dao.DataAccessResourceFailureException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
@@ -24,17 +28,12 @@ import org.springframework.transaction.TransactionException;
 /**
  * The state of one call of a fenced method ({@code @Locked(fenced = true)}): its lease, its
  * connections and the outcome of its transactions. Confined to its thread.
- *
- * <p>Each commit is checked against a row in the application's database. The lock's <em>guard
- * row</em>, in the {@link GuardTable}, stores the highest accepted fencing token, which must not
- * exceed the call's token. If the SQL store keeps the lock in the same database, its <em>lock
- * row</em> (a {@link LockRow}) must still show that the lock is granted to this call.
  */
-final class FencedCall {
+final class FencedCall extends Claim {
 
   /** JDBC work. */
   @FunctionalInterface
-  interface SqlCallable<T> {
+  interface SqlCallable<T extends @Nullable Object> {
     T run() throws SQLException;
   }
 
@@ -46,12 +45,7 @@ final class FencedCall {
 
   private static final ThreadLocal<@Nullable FencedCall> CURRENT = new ThreadLocal<>();
 
-  final Lease lease;
-  final boolean exclusive;
   final Fencing.Setup setup;
-
-  /** The longest wait for a guard row or a replica. */
-  final Duration maxWait;
 
   /**
    * This call and the fenced calls that enclose it or have joined the same transaction, oldest
@@ -60,21 +54,12 @@ final class FencedCall {
   final CallChain callChain;
 
   /** The open connections that the outermost call has used. Another thread may close one. */
-  final Set<ConnectionFence> connections;
+  final Set<FencedTransaction> connections;
 
   /**
    * The unfinished Spring transactions, innermost first. Shared by all calls in {@link #callChain}.
    */
   final Deque<FencedManager.OpenTransaction> openTransactions;
-
-  /** The guard row as this call last saw it in a writable database. */
-  GuardTable.@Nullable Row recordedRow;
-
-  /**
-   * Whether this call has found a writable database that contains all of its lock rows and needs no
-   * guard table. Checking those rows is then enough to fence a commit.
-   */
-  boolean lockRowsSuffice;
 
   /** Whether this call has joined its caller's transaction, and has since returned or thrown. */
   boolean returned;
@@ -101,12 +86,10 @@ final class FencedCall {
       Duration maxWait,
       Fencing.Setup setup,
       @Nullable FencedCall outer) {
+    super(lease, exclusive, maxWait);
     this.methodName = methodName;
-    this.lease = lease;
     this.store = store;
-    this.inSqlStore = LockRowCheck.isSqlStore(store);
-    this.exclusive = exclusive;
-    this.maxWait = maxWait;
+    this.inSqlStore = LockRows.isSqlStore(store);
     this.setup = setup;
     // Share the set of connections with the outer call. If there is none, share it with the last
     // call that joined a transaction that is now suspended, because that call may use the same
@@ -158,20 +141,21 @@ final class FencedCall {
     return callChain.find(held, exclusively) != null;
   }
 
-  /** The lock rows of the calls in {@link #callChain} that use the SQL store, in locking order. */
-  List<LockRow> lockRows() {
-    return lockRowsOf(callChain);
-  }
-
-  static List<LockRow> lockRowsOf(List<FencedCall> calls) {
-    return calls.stream().flatMap(call -> Stream.ofNullable(call.lockRow())).sorted().toList();
-  }
-
-  private @Nullable LockRow lockRow() {
+  @Override
+  public @Nullable LockRow lockRow() {
     if (lockRow == null && inSqlStore) {
-      lockRow = LockRow.of(this);
+      try {
+        lockRow = LockRows.of(lease, exclusive);
+      } catch (LockLostException lost) {
+        throw reject(lost);
+      }
     }
     return lockRow;
+  }
+
+  @Override
+  public void warnOfForeignToken(String table) {
+    Warning.FOREIGN_TOKEN.log(lease.name(), table);
   }
 
   /**
@@ -182,17 +166,19 @@ final class FencedCall {
     callChain.forEach(call -> call.mayHaveCommitted = true);
   }
 
-  /**
-   * Checks the leases for the last time in a transaction, whether or not the transaction has
-   * written.
-   */
-  void requireLeasesAtCommit() {
-    requireLeases();
+  /** Notes that a commit has checked the leases, so that a later loss does not fail the calls. */
+  void markReachedCommit() {
     callChain.forEach(call -> call.reachedCommit = true);
   }
 
+  /** Like {@link #requireLeases}, but rejects no call. */
+  boolean holdsLeases() {
+    return !callChain.get(0).hasRejection && callChain.stream().allMatch(it -> it.lease.isHeld());
+  }
+
   /** Throws unless all calls in {@link #callChain} hold their locks and none has been rejected. */
-  void requireLeases() {
+  @Override
+  public void requireLeases() {
     callChain.forEach(FencedCall::requireOwnLease);
   }
 
@@ -232,7 +218,8 @@ final class FencedCall {
    * call itself. Throwing is not enough, because Spring swallows exceptions in completion callbacks
    * and while it resets a connection.
    */
-  RuntimeException reject(RuntimeException cause) {
+  @Override
+  public RuntimeException reject(RuntimeException cause) {
     if (rejection == null) {
       rejection = cause;
       callChain.get(0).hasRejection = true;
@@ -240,8 +227,8 @@ final class FencedCall {
     return toCallerException(rejection);
   }
 
-  /** Rejects the call because it cannot be fenced. */
-  RuntimeException rejectAsUnfenceable(String reason, @Nullable Throwable cause) {
+  @Override
+  public RuntimeException rejectAsUnfenceable(String reason, @Nullable Throwable cause) {
     LockedDeclarationException refusal = FencedMethod.unfenceableError(methodName, reason);
     if (cause != null) {
       refusal.initCause(cause);
@@ -249,18 +236,39 @@ final class FencedCall {
     return reject(refusal);
   }
 
-  /** Rejects the call because {@link #maxWait} has passed. */
-  RuntimeException rejectAsTimedOut(String reason) {
+  @Override
+  public RuntimeException rejectAsTimedOut(String reason) {
     String message =
         "%s could not use lock '%s' within %s: %s"
             .formatted(methodName, lease.name(), DurationText.of(maxWait), reason);
     return reject(new LockNotAcquiredException(message, lease.name(), store, null));
   }
 
-  /** Rejects the call for a transient reason, so that its caller can retry. */
-  RuntimeException rejectAsRetryable(String reason) {
+  @Override
+  public RuntimeException rejectAsRetryable(String reason) {
     String message = "%s could not use lock '%s': %s".formatted(methodName, lease.name(), reason);
     return reject(new LockNotAcquiredException(message, lease.name(), store, null));
+  }
+
+  RuntimeException rejectAsIdle(Duration timeout, SQLException cause) {
+    return reject(
+        new DataAccessResourceFailureException(
+            ("The database has rolled back a transaction of %s, which was idle for more than %s."
+                    + " Move slow work out of the transaction, or raise holdfast.fencing.idle-timeout")
+                .formatted(methodName, DurationText.of(timeout)),
+            cause));
+  }
+
+  /**
+   * Runs a step whose failure rolls the transaction back. An SQL error rejects the call, because
+   * the application or Spring could catch it and continue.
+   */
+  void runOrReject(SqlAction step) {
+    try {
+      step.run();
+    } catch (SQLException error) {
+      throw reject(Fencing.translate("Check the fencing token", error));
+    }
   }
 
   private RuntimeException toCallerException(RuntimeException cause) {

@@ -1,5 +1,7 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.sql.SqlReset;
+import java.util.Set;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -20,8 +22,7 @@ import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * A connection proxy that reports statements and commits to its {@link ConnectionFence}, which
- * checks the lock's fencing token. Where data sources wrap each other, the innermost proxy reports
+ * A connection proxy that reports statements and commits to its {@link FencedTransaction}. Where data sources wrap each other, the innermost proxy reports
  * and the others only delegate. Like the connection, it is used by one thread at a time.
  */
 final class FencedConnection implements InvocationHandler {
@@ -32,16 +33,25 @@ final class FencedConnection implements InvocationHandler {
     Object holdfastHandler();
   }
 
+  /** These calls end a transaction that only emulates auto-commit. */
+  private static final Set<String> TRANSACTION_CONTROL =
+      Set.of(
+          "commit",
+          "rollback",
+          "setAutoCommit",
+          "setReadOnly",
+          "setSavepoint",
+          "setTransactionIsolation");
+
   final Connection target;
   private final DataSource source;
 
   /**
-   * Initially this proxy's own fence. If the first statement finds an inner proxy, that proxy's
-   * fence replaces it.
+   * Initially this proxy's own. If the first statement finds an inner proxy, that proxy's replaces it.
    */
-  private ConnectionFence fence;
+  private FencedTransaction transaction;
 
-  private boolean fenceResolved;
+  private boolean resolved;
   private boolean delegateOnly;
 
   /** Whether a transaction has ended on this connection and its manager has not yet reset it. */
@@ -52,7 +62,7 @@ final class FencedConnection implements InvocationHandler {
   private FencedConnection(Connection target, DataSource source) {
     this.target = target;
     this.source = source;
-    this.fence = new ConnectionFence(target, source);
+    this.transaction = new FencedTransaction(target, source);
   }
 
   static Connection create(Connection target, DataSource source) {
@@ -98,7 +108,7 @@ final class FencedConnection implements InvocationHandler {
 
   /** Records a read-only flag that was set before this proxy was created. */
   void markReadOnly() {
-    fence.checks.readOnly = true;
+    transaction.readOnly = true;
   }
 
   boolean isTransactionCompleted() {
@@ -106,11 +116,11 @@ final class FencedConnection implements InvocationHandler {
   }
 
   /**
-   * Returns the current fence. Unlike {@link #resolveFence}, this leaves a lazy connection
+   * Returns the current transaction. Unlike {@link #resolveTransaction}, this leaves a lazy connection
    * unopened.
    */
-  ConnectionFence fence() {
-    return fence;
+  FencedTransaction transaction() {
+    return transaction;
   }
 
   void onRelease(Runnable action) {
@@ -120,7 +130,8 @@ final class FencedConnection implements InvocationHandler {
   /** Called when the application has finished with the connection. */
   void markReleased() {
     if (!delegateOnly) {
-      fence.beforeClose();
+      // A failed commit has rejected the call. An exception here would leak the connection.
+      FencedTransaction.quietly(transaction::beforeClose);
     }
     Runnable action = onRelease;
     onRelease = null;
@@ -130,33 +141,33 @@ final class FencedConnection implements InvocationHandler {
   }
 
   /**
-   * Returns the innermost proxy's fence. This forces a lazy connection to choose its database, so
+   * Returns the innermost proxy's transaction. This forces a lazy connection to choose its database, so
    * call it only when a statement is about to run.
    */
-  ConnectionFence resolveFence() throws SQLException {
-    if (!fenceResolved) {
+  FencedTransaction resolveTransaction() throws SQLException {
+    if (!resolved) {
       FencedCall call = FencedCall.current();
       boolean routed =
           call != null
               && DataSourceProxy.isLazy(source)
-              && (fence.checks.readOnly
+              && (transaction.readOnly
                   || TransactionSynchronizationManager.isCurrentTransactionReadOnly());
       if (call != null && routed) {
         // The lazy data source may choose a read replica, where tokens cannot be written. Record
         // them on the primary first.
         call.requireLeases();
-        FencedCall.runUnfenced(() -> call.setup.commitCheck().beforeRouting(call, source));
+        FencedCall.runUnfenced(() -> Primaries.beforeRouting(call, source));
       }
       if (target.isWrapperFor(FencedProxy.class)) {
-        fence = require(target.unwrap(FencedProxy.class)).resolveFence();
+        transaction = require(target.unwrap(FencedProxy.class)).resolveTransaction();
         delegateOnly = true;
       }
       if (routed) {
-        fence.checks.routedBy = source;
+        transaction.routedBy = source;
       }
-      fenceResolved = true;
+      resolved = true;
     }
-    return fence;
+    return transaction;
   }
 
   @Override
@@ -183,7 +194,7 @@ final class FencedConnection implements InvocationHandler {
         return null;
       }
       case "createStatement", "prepareStatement", "prepareCall", "setSavepoint", "unwrap" ->
-          resolveFence();
+          resolveTransaction();
       default -> {}
     }
     return delegateOnly
@@ -197,47 +208,75 @@ final class FencedConnection implements InvocationHandler {
       @Nullable Object @Nullable [] args,
       @Nullable Object firstArgument)
       throws SQLException {
-    switch (method.getName()) {
+    String name = method.getName();
+    if (TRANSACTION_CONTROL.contains(name)) {
+      transaction.autoCommit.stop();
+    }
+    switch (name) {
       case "createStatement", "prepareStatement", "prepareCall" -> {
-        return FencedStatement.create(proxy, fence, method, args);
+        return FencedStatement.create(proxy, transaction, method, args);
+      }
+      case "getMetaData" -> {
+        if (transaction.currentCall() != null) {
+          return FencedStatement.create(proxy, transaction, method, args);
+        }
+      }
+      case "getAutoCommit" -> {
+        return transaction.autoCommit.isOn();
       }
       case "commit" -> {
-        fence.commit();
+        transaction.commit(true);
         return null;
       }
       case "rollback" -> {
         if (args == null) {
-          fence.rollback();
+          transaction.rollback();
           return null;
         }
-        fence.checks.rolledBackToSavepoint();
+        transaction.beforeRollbackToSavepoint();
       }
       case "setAutoCommit" -> {
         if (Boolean.TRUE.equals(firstArgument)) {
-          fence.enableAutoCommit();
+          // This commits the writes of completion callbacks. A failed check has rolled them back.
+          try (SqlReset unused = () -> target.setAutoCommit(true)) {
+            transaction.commitImplicitly();
+          }
           return null;
         }
       }
-      case "setReadOnly" -> fence.checks.setReadOnly(Boolean.TRUE.equals(firstArgument));
-      case "setSavepoint" -> fence.registerStatement(SqlKind.READ);
-      case "unwrap" -> {
-        // The application can write through the unwrapped connection without being intercepted, for
-        // example with PostgreSQL's COPY. Therefore count the unwrap as a possible write.
-        fence.registerStatement(SqlKind.FUNCTION_CALL);
-        FencedCall call = FencedCall.current();
-        if (call != null && target.getAutoCommit()) {
-          call.markMayHaveCommitted();
-        }
-      }
-      case "setCatalog" -> fence.ensureFenced(SqlKind.SCHEMA_SWITCH);
+      case "setReadOnly" -> beforeSetReadOnly(Boolean.TRUE.equals(firstArgument));
+      case "setSavepoint" -> transaction.beforeStatement(SqlKind.READ);
+      case "unwrap" -> beforeUnwrap(transaction);
+      case "setCatalog" -> transaction.beforeSchemaSwitch();
       case "setSchema" -> {
-        if (fenceResolved || !DataSourceProxy.isLazy(source)) {
-          fence.registerStatement(SqlKind.SCHEMA_SWITCH);
+        if (resolved || !DataSourceProxy.isLazy(source)) {
+          transaction.beforeStatement(SqlKind.SCHEMA_SWITCH);
         }
       }
       default -> {}
     }
     return invokeTarget(target, method, args);
+  }
+
+  private void beforeSetReadOnly(boolean flag) throws SQLException {
+    // If the flag is already set, the pool has set it. Some drivers need a round trip to tell, so
+    // outside a fenced call, assume that it has not.
+    transaction.readOnly =
+        flag && (transaction.readOnly || FencedCall.current() == null || !target.isReadOnly());
+    if (!flag) {
+      transaction.routedBy = null;
+    }
+    transaction.beforeServerMayChange();
+  }
+
+  /** The driver's own objects can write unseen, as with PostgreSQL's COPY. */
+  static void beforeUnwrap(FencedTransaction transaction) throws SQLException {
+    FencedCall call = FencedCall.current();
+    if (call != null && transaction.autoCommit.isOn()) {
+      transaction.autoCommit.expose(call);
+    } else {
+      transaction.beforeStatement(SqlKind.FUNCTION_CALL);
+    }
   }
 
   static boolean isProxyIdentityMethod(Object proxy, String name, @Nullable Object firstArgument) {

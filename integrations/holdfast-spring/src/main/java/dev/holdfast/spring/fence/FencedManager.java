@@ -1,5 +1,6 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.sql.SqlReset;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -35,9 +36,6 @@ final class FencedManager implements TransactionExecutionListener {
   /** The data source that the manager has after {@link #proxyConnections}. */
   private final DataSource attachedSource;
 
-  /** Whether only a wrapper's {@code isWrapperFor} says that its connections are fenced. */
-  final boolean reliesOnWrapper;
-
   final boolean jpa;
 
   /** Whether the application can use the data source without its proxy. */
@@ -55,7 +53,6 @@ final class FencedManager implements TransactionExecutionListener {
     this.jpa = !(transactionManager instanceof DataSourceTransactionManager);
     this.attachedSource = jpa ? original : source;
     this.proxyBypassable = !DataSourceProxy.isAlwaysFenced(source);
-    this.reliesOnWrapper = !proxyBypassable && !(original instanceof FencedDataSource);
     this.providerBypassesProxy = jpa && proxyBypassable && !(original instanceof FencedDataSource);
   }
 
@@ -75,19 +72,19 @@ final class FencedManager implements TransactionExecutionListener {
    *
    * @param expectsQueries whether the method may query this database outside a transaction
    */
-  void beforeCall(boolean expectsQueries) throws SQLException {
+  void beforeCall(FencedCall call, boolean expectsQueries) throws SQLException {
     if (!providerBypassesProxy || Jpa.isInTransaction(transactionManager) || routesLazily()) {
       return;
     }
     Connection bound = Jpa.boundConnection(transactionManager);
     if (bound != null) {
       FencedConnection proxy = FencedConnection.require(bound);
-      try (SqlDialect.Reset unused = proxy::markReleased) {
-        proxy.resolveFence().ensureFenced(SqlKind.READ);
+      try (SqlReset unused = proxy::markReleased) {
+        proxy.resolveTransaction().autoCommit.prove(call);
       }
     } else if (expectsQueries) {
       try (Connection ownConnection = source.getConnection()) {
-        FencedConnection.require(ownConnection).resolveFence().ensureFenced(SqlKind.READ);
+        FencedConnection.require(ownConnection).resolveTransaction().autoCommit.prove(call);
       }
     }
   }
@@ -114,7 +111,7 @@ final class FencedManager implements TransactionExecutionListener {
    * Records the tokens in the call's own transaction, before the call reads through {@code other},
    * the connection of its caller's suspended transaction.
    */
-  void recordTokensInOwnTransaction(FencedCall call, ConnectionFence other) throws SQLException {
+  void proveInOwnTransaction(FencedCall call, FencedTransaction other) throws SQLException {
     OpenTransaction openTransaction = call.openTransactions.peek();
     FencedConnection connection =
         openTransaction != null
@@ -123,8 +120,8 @@ final class FencedManager implements TransactionExecutionListener {
                 && !routesLazily()
             ? connection(call)
             : null;
-    if (connection != null && connection.resolveFence() != other) {
-      connection.resolveFence().ensureFenced(SqlKind.READ);
+    if (connection != null && connection.resolveTransaction() != other) {
+      connection.resolveTransaction().prove(call, SqlKind.SETTING);
     }
   }
 
@@ -199,13 +196,33 @@ final class FencedManager implements TransactionExecutionListener {
     if (failure != null) {
       openTransaction.call.openTransactions.remove(openTransaction);
       openTransaction.resumeBoundConnection();
-    } else if (proxyBypassable) {
+    } else if (proxyBypassable || jpa) {
       try {
-        fenceTransaction(openTransaction);
+        if (proxyBypassable) {
+          fenceTransaction(openTransaction);
+        } else {
+          requireObservedProvider(openTransaction.call);
+        }
       } catch (RuntimeException | Error rejected) {
         abort(openTransaction.status, rejected);
         throw rejected;
       }
+    }
+  }
+
+  /** The manager's data source has a proxy, but the JPA provider may have been given another. */
+  private void requireObservedProvider(FencedCall call) {
+    try {
+      if (TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder
+          && FencedConnection.of(holder.getConnection()) == null
+          && observedConnection() == null) {
+        throw call.rejectAsUnfenceable(
+            "its JPA provider uses a connection that has no proxy. Give the entity manager factory"
+                + " the same data source bean as its transaction manager",
+            null);
+      }
+    } catch (SQLException error) {
+      throw Fencing.translate("Inspect the transaction's connection", error);
     }
   }
 
@@ -226,8 +243,8 @@ final class FencedManager implements TransactionExecutionListener {
           connection.markReadOnly();
         }
         connection
-            .resolveFence()
-            .registerStatement(
+            .resolveTransaction()
+            .beforeStatement(
                 openTransaction.status.isReadOnly() ? SqlKind.FUNCTION_CALL : SqlKind.WRITE);
       } catch (SQLException error) {
         throw Fencing.translate("Record the fencing token", error);
@@ -287,10 +304,11 @@ final class FencedManager implements TransactionExecutionListener {
     if (openTransaction == null || openTransaction.status.isRollbackOnly()) {
       return;
     }
-    openTransaction.call.requireLeasesAtCommit();
+    openTransaction.call.requireLeases();
+    openTransaction.call.markReachedCommit();
     FencedConnection connection = providerBypassesProxy ? connection(openTransaction.call) : null;
     if (connection != null) {
-      flushAndCheck(openTransaction.status, () -> connection.resolveFence().beforeCommit());
+      flushAndCheck(openTransaction.status, () -> connection.resolveTransaction().beforeCommit());
     }
   }
 

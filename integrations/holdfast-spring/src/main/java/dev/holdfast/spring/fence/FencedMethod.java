@@ -1,5 +1,6 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.spring.intercept.OpenTransactions;
 import dev.holdfast.Lease;
 import dev.holdfast.spring.LockedDeclarationException;
 import java.lang.reflect.Method;
@@ -56,15 +57,6 @@ public final class FencedMethod {
     return new LockedDeclarationException(methodName + " cannot be fenced: " + reason);
   }
 
-  /**
-   * Whether a Spring transaction is open. Returns false in afterCompletion callbacks, although
-   * Spring still reports the transaction as active there.
-   */
-  static boolean isTransactionOpen() {
-    return TransactionSynchronizationManager.isActualTransactionActive()
-        && TransactionSynchronizationManager.isSynchronizationActive();
-  }
-
   /** Performs at startup the initialization that the first call would otherwise do. */
   public void prepare() {
     fencing.prepare(methodName);
@@ -106,7 +98,7 @@ public final class FencedMethod {
   }
 
   private boolean joinsCallersTransaction() {
-    return isTransactionOpen()
+    return OpenTransactions.isOpen()
         && propagation != TransactionDefinition.PROPAGATION_REQUIRES_NEW
         && propagation != TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
   }

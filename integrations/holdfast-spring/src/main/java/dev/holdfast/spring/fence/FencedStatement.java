@@ -4,81 +4,72 @@ import static dev.holdfast.spring.fence.FencedConnection.invokeProxyIdentityMeth
 import static dev.holdfast.spring.fence.FencedConnection.invokeTarget;
 import static dev.holdfast.spring.fence.FencedConnection.isProxyIdentityMethod;
 
+import dev.holdfast.spring.fence.FencedCall.SqlCallable;
+import dev.holdfast.sql.SqlDialect;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proxies a statement, so that the lock's fencing token is checked before the statement commits
- * anything. Like its connection, it is used by one thread at a time.
+ * Proxies a statement, so that its {@link FencedTransaction} sees each execution. Also proxies
+ * result sets and metadata, which would otherwise lead back to the driver's connection. Like its
+ * connection, it is used by one thread at a time.
  */
 final class FencedStatement implements InvocationHandler {
 
-  /** The call to the driver. */
-  @FunctionalInterface
-  private interface Execution {
-    @Nullable Object run() throws SQLException;
-  }
-
   private static final Set<String> ROW_WRITES = Set.of("updateRow", "insertRow", "deleteRow");
 
+  /** On PostgreSQL, binding a large object already writes to the database. */
+  private static final Set<String> WRITING_BINDS =
+      Set.of("setBlob", "setClob", "setObject", "setCharacterStream");
+
   private final Connection connectionProxy;
-  private final ConnectionFence fence;
-  private final Connection connection;
-  private final Statement statement;
-  private final boolean updatable;
+  private final FencedTransaction transaction;
+  private final Object target;
+
+  /** The proxy of the statement that has returned this result set. */
+  private final @Nullable Statement parent;
 
   /** The kind of the prepared SQL, and of everything that was added to the batch. */
   private SqlKind preparedKind;
 
   private FencedStatement(
       Connection proxy,
-      ConnectionFence fence,
-      Statement statement,
-      SqlKind preparedKind,
-      boolean updatable) {
+      FencedTransaction transaction,
+      Object target,
+      @Nullable Statement parent,
+      SqlKind preparedKind) {
     this.connectionProxy = proxy;
-    this.fence = fence;
-    this.connection = fence.connection;
-    this.statement = statement;
+    this.transaction = transaction;
+    this.target = target;
+    this.parent = parent;
     this.preparedKind = preparedKind;
-    this.updatable = updatable;
   }
 
-  /** Calls one of the connection's methods that create a statement. */
+  /** Calls one of the connection's methods that return a statement or the metadata. */
   static Object create(
-      Connection proxy, ConnectionFence fence, Method method, @Nullable Object @Nullable [] args)
+      Connection proxy,
+      FencedTransaction transaction,
+      Method method,
+      @Nullable Object @Nullable [] args)
       throws SQLException {
-    SqlKind kind = SqlKind.NONE;
-    int concurrencyIndex = 1;
-    if (args != null && args[0] instanceof String sql) {
-      kind = fence.kindOf(sql);
-      concurrencyIndex = 2;
-      // Record the fencing token now, not only at execution, because binding a large object to a
-      // parameter already writes to the database.
-      fence.ensureFenced(kind);
-    }
-    boolean updatable =
-        args != null
-            && args.length > concurrencyIndex
-            && Objects.equals(args[concurrencyIndex], ResultSet.CONCUR_UPDATABLE);
-    Statement statement =
-        (Statement) Objects.requireNonNull(invokeTarget(fence.connection, method, args));
-    return proxy(
-        method.getReturnType(), new FencedStatement(proxy, fence, statement, kind, updatable));
+    SqlKind kind =
+        args != null && args[0] instanceof String sql ? transaction.kindOf(sql) : SqlKind.NONE;
+    Object target = Objects.requireNonNull(invokeTarget(transaction.connection, method, args));
+    return new FencedStatement(proxy, transaction, target, null, kind).as(method.getReturnType());
   }
 
-  private static Object proxy(Class<?> type, InvocationHandler handler) {
+  private Object as(Class<?> type) {
     return Proxy.newProxyInstance(
-        FencedStatement.class.getClassLoader(), new Class<?>[] {type}, handler);
+        FencedStatement.class.getClassLoader(), new Class<?>[] {type}, this);
   }
 
   @Override
@@ -92,142 +83,75 @@ final class FencedStatement implements InvocationHandler {
     if (name.equals("getConnection")) {
       return connectionProxy;
     }
-    if (name.equals("addBatch") && firstArgument instanceof String sql) {
-      preparedKind = preparedKind.combine(fence.kindOf(sql));
+    if (name.equals("getStatement") && parent != null) {
+      return parent;
     }
-    Object result =
-        name.startsWith("execute")
-            ? execute(
-                firstArgument instanceof String sql
-                    ? preparedKind.combine(fence.kindOf(sql))
-                    : preparedKind,
-                () -> invokeTarget(statement, method, args))
-            : invokeTarget(statement, method, args);
-    return updatable && result instanceof ResultSet rows ? fenceRowWrites(rows) : result;
-  }
-
-  private Object fenceRowWrites(ResultSet rows) {
-    return proxy(
-        ResultSet.class,
-        new InvocationHandler() {
-          @Override
-          public @Nullable Object invoke(
-              Object self, Method method, @Nullable Object @Nullable [] args) throws SQLException {
-            Object firstArgument = args == null ? null : args[0];
-            if (isProxyIdentityMethod(self, method.getName(), firstArgument)) {
-              return invokeProxyIdentityMethod(self, method.getName(), firstArgument);
-            }
-            return ROW_WRITES.contains(method.getName())
-                ? execute(SqlKind.WRITE, () -> invokeTarget(rows, method, args))
-                : invokeTarget(rows, method, args);
-          }
-        });
-  }
-
-  private @Nullable Object execute(SqlKind kind, Execution execution) throws SQLException {
-    FencedCall call = FencedCall.current();
-    if (call != null && connection.getAutoCommit()) {
-      return executeInOwnTransaction(call, kind, execution);
+    if (name.equals("unwrap") && !(target instanceof DatabaseMetaData)) {
+      FencedConnection.beforeUnwrap(transaction);
+    } else if (name.equals("addBatch") && firstArgument instanceof String sql) {
+      preparedKind = preparedKind.combine(transaction.kindOf(sql));
+    } else if (WRITING_BINDS.contains(name) && !transaction.autoCommit.isOn()) {
+      transaction.beforeStatement(preparedKind);
     }
-    return executeInTransaction(kind, execution);
+    SqlCallable<@Nullable Object> execution = () -> invokeTarget(target, method, args);
+    if (parent != null && ROW_WRITES.contains(name)) {
+      return execute(SqlKind.WRITE, parent, execution);
+    }
+    Object result;
+    if (name.startsWith("execute")) {
+      SqlKind kind = firstArgument instanceof String sql ? transaction.kindOf(sql) : SqlKind.NONE;
+      result = execute(preparedKind.combine(kind), (Statement) target, execution);
+    } else {
+      result = execution.run();
+    }
+    return needsProxy(method, result)
+        ? new FencedStatement(
+                connectionProxy,
+                transaction,
+                Objects.requireNonNull(result),
+                self instanceof Statement statement ? statement : null,
+                SqlKind.NONE)
+            .as(method.getReturnType())
+        : result;
   }
 
-  private @Nullable Object executeInTransaction(SqlKind kind, Execution execution)
+  /** Outside fenced calls, only an updatable result set gets a proxy: a later call may use it. */
+  private boolean needsProxy(Method method, @Nullable Object result) throws SQLException {
+    Class<?> type = method.getReturnType();
+    return result != null
+        && (type == ResultSet.class || type == Statement.class)
+        && (transaction.currentCall() != null
+            || (target instanceof Statement statement
+                && statement.getResultSetConcurrency() == ResultSet.CONCUR_UPDATABLE));
+  }
+
+  private @Nullable Object execute(
+      SqlKind kind, Statement statement, SqlCallable<@Nullable Object> execution)
       throws SQLException {
-    fence.registerStatement(kind);
-    if (fence.currentCall() == null || !mayCommit(kind)) {
-      return execution.run();
+    FencedCall call = FencedCall.current();
+    if (call == null || kind.isSetting() || !transaction.autoCommit.isOn()) {
+      return executeInTransaction(kind, execution);
     }
-    fence.beforeCommitInSql();
-    try {
-      return execution.run();
-    } finally {
-      fence.afterCommitInSql();
-    }
+    return transaction.autoCommit.execute(
+        call, kind, statement, () -> executeInTransaction(kind, execution), execution);
+  }
+
+  private @Nullable Object executeInTransaction(
+      SqlKind kind, SqlCallable<@Nullable Object> execution) throws SQLException {
+    transaction.beforeStatement(kind);
+    return transaction.currentCall() != null && mayCommit(kind)
+        ? transaction.executeCommitting(execution)
+        : transaction.execute(execution);
   }
 
   private boolean mayCommit(SqlKind kind) throws SQLException {
-    if (kind != SqlKind.IMPLICIT_COMMIT && kind != SqlKind.BEGIN) {
+    if (kind != SqlKind.IMPLICIT_COMMIT && kind != SqlKind.BEGIN && kind != SqlKind.SETTING) {
       return kind == SqlKind.COMMIT;
     }
-    SqlDialect dialect = SqlDialect.of(connection);
-    return dialect != null && dialect.commitsImplicitly();
-  }
-
-  /**
-   * Runs an auto-commit statement. If it may write, it is wrapped in a transaction, so that it
-   * commits only after the check.
-   */
-  private @Nullable Object executeInOwnTransaction(
-      FencedCall call, SqlKind kind, Execution execution) throws SQLException {
-    if (kind == SqlKind.BEGIN) {
-      throw call.rejectAsUnfenceable(
-          "it begins a transaction in SQL. Use @Transactional, a TransactionTemplate or"
-              + " Connection.setAutoCommit(false)",
-          null);
-    }
-    fence.ensureFenced(kind);
-    SqlDialect dialect = SqlDialect.of(connection);
-    boolean postgres = dialect == SqlDialect.POSTGRESQL;
-    if (postgres && kind == SqlKind.READ && fence.checks.isWritable()) {
-      return readOnPrimary(execution);
-    }
-    if (!kind.mayWrite() || (fence.checks.isReplica() && !kind.writes() && !postgres)) {
-      return execution.run();
-    }
-    if (dialect == null) {
-      // This is a query on an unsupported database, which may have no transactions. Run it
-      // unchecked, and assume that it may have written.
-      call.markMayHaveCommitted();
-      return execution.run();
-    }
-    try (var unusedFetchSizeReset = disableCursor();
-        var unusedReadOnlyReset = dialect.matchAutoCommitWritability(connection);
-        var unusedAutoCommitReset = GuardTable.withAutoCommit(connection, false)) {
-      try {
-        Object result = executeInTransaction(kind, execution);
-        fence.commit();
-        return result;
-      } catch (SQLException | RuntimeException | Error failure) {
-        fence.rollBackQuietly();
-        throw failure;
-      }
-    } catch (SQLException error) {
-      if (SqlDialect.isCommitInProcedure(error)) {
-        throw call.rejectAsUnfenceable(
-            "it calls a procedure that commits, which cannot be checked", error);
-      }
-      if (kind == SqlKind.FUNCTION_CALL || !SqlDialect.needsAutoCommit(error)) {
-        throw error;
-      }
-    }
-    // The statement failed because it cannot run in a transaction, so run it again with
-    // auto-commit. It is a maintenance command such as VACUUM, which cannot overwrite a later
-    // holder's data. Checking the leases without the tokens is therefore enough.
-    call.requireLeases();
-    call.markMayHaveCommitted();
-    return execution.run();
-  }
-
-  /** Runs a query in a transaction, because a router may send a lone query to a lagging standby. */
-  private @Nullable Object readOnPrimary(Execution execution) throws SQLException {
-    try (var unusedFetchSizeReset = disableCursor();
-        var unusedAutoCommitReset = GuardTable.withAutoCommit(connection, false);
-        SqlDialect.Reset unusedRollback = connection::rollback) {
-      SqlDialect.POSTGRESQL.prepareTransaction(connection, Duration.ZERO).close();
-      Object result = execution.run();
-      connection.commit();
-      return result;
-    }
-  }
-
-  /** Fetches all rows at once, because the commit after the statement would close its cursor. */
-  private SqlDialect.Reset disableCursor() throws SQLException {
-    int fetchSize = statement.getFetchSize();
-    if (fetchSize == 0) {
-      return SqlDialect.NO_RESET;
-    }
-    statement.setFetchSize(0);
-    return () -> statement.setFetchSize(fetchSize);
+    SqlDialect dialect = SqlDialect.of(transaction.connection);
+    // Most of H2's settings commit too.
+    return kind == SqlKind.SETTING
+        ? dialect == SqlDialect.H2
+        : dialect != null && dialect.commitsImplicitly();
   }
 }

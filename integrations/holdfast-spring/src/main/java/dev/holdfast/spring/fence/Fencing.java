@@ -1,5 +1,8 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.guard.fence.Fencer;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.util.ObjectUtils;
 import dev.holdfast.LockClient;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.spring.JdbcTemplateGuard;
@@ -9,12 +12,9 @@ import dev.holdfast.spring.FencingTimeouts;
 import dev.holdfast.spring.intercept.Warning;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,7 +31,6 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -65,31 +64,12 @@ public final class Fencing {
       List<FencedManager> managers,
       @Nullable FencedManager primary,
       List<DataSource> bypassableSources,
-      CommitCheck commitCheck,
+      Fencer fencer,
       FencingTimeouts timeouts,
       TestTransactions testTransactions) {
 
     List<DataSource> sources() {
       return managers.stream().map(it -> it.source).distinct().toList();
-    }
-
-    /**
-     * The configured idle timeout; zero for none. If none is set and the call has {@linkplain
-     * LockRow lock rows}, returns the lock client's session TTL instead. Some limit is needed then,
-     * because nobody else can acquire the lock while an idle transaction keeps such a row locked.
-     */
-    Duration idleTimeout(List<LockRow> lockRows) {
-      Duration idle = timeouts.idleTimeout();
-      return idle.isZero() && !lockRows.isEmpty()
-          ? Collections.min(lockRows.stream().map(LockRow::sessionTtl).toList())
-          : idle;
-    }
-
-    SqlDialect.Reset limitIdleTime(Connection connection, List<LockRow> lockRows)
-        throws SQLException {
-      Duration idle = idleTimeout(lockRows);
-      SqlDialect dialect = idle.isZero() ? null : SqlDialect.of(connection);
-      return dialect == null ? SqlDialect.NO_RESET : dialect.limitIdleTime(connection, idle);
     }
   }
 
@@ -116,63 +96,53 @@ public final class Fencing {
   }
 
   /**
-   * Creates the guard table, which stores the fencing tokens, in the primary transaction manager's
-   * database, or warns that it is missing, so that a failure shows at startup. If all locks are in
-   * the SQL store and no guard bean is declared, {@code initialize-schema=always} does not create
-   * the table here: it is unnecessary if the locks are in the same database, and only a call can
-   * find that out.
+   * Probes the data sources, and creates the guard table in the primary transaction manager's
+   * database. If all locks are in the SQL store, {@code initialize-schema=always} leaves that to the
+   * first call, which knows whether the table is needed.
    */
   void prepare(String methodName) {
-    FencedManager primary = setup(methodName).primary();
+    Setup known = setup(methodName);
+    if (prepared.getAndSet(true)) {
+      return;
+    }
     InitializeSchema mode = schemaInitialization();
-    if (primary == null || prepared.getAndSet(true)) {
-      return;
-    }
-    if (primary.reliesOnWrapper && bypassesProxy(primary.source)) {
-      throw FencedMethod.unfenceableError(
-          methodName,
-          "its data source wraps a proxied bean, but returns connections that have no proxy. "
-              + PROXY_HINT);
-    }
     boolean needsTable = !usesOnlySqlStores() || declaresGuard();
-    if (!needsTable && mode != InitializeSchema.EMBEDDED) {
-      return;
+    StartupProbe probe = new StartupProbe(known.fencer(), needsTable);
+    Map<Object, DataSource> others = new LinkedHashMap<>();
+    known.sources().forEach(source -> addProxy(others, source));
+    singletons(DataSource.class).stream()
+        .filter(FencedDataSource.class::isInstance)
+        .forEach(source -> addProxy(others, source));
+    FencedManager primary = known.primary();
+    boolean create = mode == InitializeSchema.EMBEDDED || (mode == InitializeSchema.ALWAYS && needsTable);
+    if (primary != null && create) {
+      others.remove(TransactionSynchronizationUtils.unwrapResourceIfNecessary(primary.source));
+      initialize(probe, primary.source, methodName);
     }
+    probe.runInBackground(List.copyOf(others.values()));
+  }
+
+  private void initialize(StartupProbe probe, DataSource source, String methodName) {
+    String refusal = null;
     try {
-      Connection connection = primary.source.getConnection();
-      try (SqlDialect.Reset unusedClose =
-              () -> DataSourceUtils.doCloseConnection(connection, primary.source);
-          var unusedAutoCommitReset = GuardTable.withAutoCommit(connection, true)) {
-        GuardTable table = guardTable();
-        if (!table.create(connection) && needsTable && table.isMissing(connection)) {
-          Warning.GUARD_TABLE_MISSING.log(table.name(), connection.getCatalog());
-        }
-      }
+      refusal = probe.run(source, true);
     } catch (SQLException | RuntimeException failure) {
-      // Fail startup only for an SQL error with initialize-schema=always. An unchecked exception is
-      // expected from a routing data source, because no request has selected a database yet.
-      if (mode == InitializeSchema.ALWAYS && failure instanceof SQLException) {
+      // A routing data source may throw an unchecked exception, because no database is selected.
+      if (schemaInitialization() == InitializeSchema.ALWAYS && failure instanceof SQLException) {
         throw new DataAccessResourceFailureException(
             "Could not initialize the guard table (holdfast.jdbc.initialize-schema)", failure);
       }
       LOGGER.log(Level.DEBUG, "The first fenced call will initialize the guard table", failure);
     }
+    if (refusal != null) {
+      throw FencedMethod.unfenceableError(methodName, refusal);
+    }
   }
 
-  /** Whether a connection of the wrapper behind this proxy is seen to lack a proxy of its own. */
-  private static boolean bypassesProxy(DataSource proxy) {
-    try {
-      Connection connection = proxy.getConnection();
-      try (SqlDialect.Reset unusedClose =
-          () -> DataSourceUtils.doCloseConnection(connection, proxy)) {
-        return !FencedConnection.require(connection)
-            .target
-            .isWrapperFor(FencedConnection.FencedProxy.class);
-      }
-    } catch (SQLException | RuntimeException unavailable) {
-      LOGGER.log(Level.DEBUG, "Cannot probe the data source", unavailable);
-      return false;
-    }
+  private static void addProxy(Map<Object, DataSource> proxies, DataSource source) {
+    proxies.computeIfAbsent(
+        TransactionSynchronizationUtils.unwrapResourceIfNecessary(source),
+        key -> DataSourceProxy.of(source));
   }
 
   /** Whether every lock client uses the SQL store. Does not instantiate lazy client beans. */
@@ -184,7 +154,7 @@ public final class Fencing {
             .allMatch(
                 name ->
                     registry.getSingleton(name) instanceof LockClient client
-                        && LockRowCheck.isSqlStore(String.valueOf(client.store())));
+                        && LockRows.isSqlStore(String.valueOf(client.store())));
   }
 
   private boolean declaresGuard() {
@@ -200,18 +170,25 @@ public final class Fencing {
     return settings == null ? InitializeSchema.EMBEDDED : settings.initializeSchema();
   }
 
-  private GuardTable guardTable() {
-    return new GuardTable(
-        beans.getBeanProvider(JdbcGuard.class).getIfAvailable(JdbcGuard::create),
-        schemaInitialization());
+  private Fencer fencer(FencingTimeouts timeouts) {
+    Fencer.Creation creation =
+        switch (schemaInitialization()) {
+          case ALWAYS -> Fencer.Creation.ALWAYS;
+          case EMBEDDED -> Fencer.Creation.IN_MEMORY_H2;
+          case NEVER -> Fencer.Creation.NEVER;
+        };
+    JdbcGuard guard = beans.getBeanProvider(JdbcGuard.class).getIfAvailable(JdbcGuard::create);
+    return new Fencer(guard, declaresGuard(), creation, timeouts.idleTimeout());
   }
 
   private Setup attach(String methodName) {
     // Looking up beans may create them, so it happens outside the monitor.
     TransactionManager primary = beans.getBeanProvider(TransactionManager.class).getIfUnique();
     List<FencedManager> managers = new ArrayList<>();
-    for (ConfigurableTransactionManager manager : configurableManagers()) {
-      if (ensureListener(manager) instanceof FencedManager fenced) {
+    for (TransactionManager manager : singletons(TransactionManager.class)) {
+      if (!(manager instanceof ConfigurableTransactionManager configurable)) {
+        Warning.UNOBSERVABLE_MANAGER.log(manager.getClass());
+      } else if (ensureListener(configurable) instanceof FencedManager fenced) {
         managers.add(fenced);
       }
     }
@@ -220,13 +197,16 @@ public final class Fencing {
           methodName, "the application has no JDBC or JPA transaction manager with a data source");
     }
     managers.sort(Comparator.comparing(it -> it.transactionManager == primary));
+    proxyTemplates();
+    FencingTimeouts timeouts =
+        beans.getBeanProvider(FencingTimeouts.class).getIfAvailable(FencingTimeouts::defaults);
     Setup created =
         new Setup(
             managers,
             managers.stream().filter(it -> it.transactionManager == primary).findAny().orElse(null),
             bypassableSources(managers),
-            new LockRowCheck(guardTable(), declaresGuard()),
-            beans.getBeanProvider(FencingTimeouts.class).getIfAvailable(FencingTimeouts::defaults),
+            fencer(timeouts),
+            timeouts,
             beans.getBeanProvider(TestTransactions.class).getIfAvailable(() -> () -> false));
     synchronized (this) {
       if (setup == null) {
@@ -238,32 +218,34 @@ public final class Fencing {
 
   private List<DataSource> bypassableSources(List<FencedManager> managers) {
     Map<Object, DataSource> sources = new LinkedHashMap<>();
-    List<DataSource> candidates = new ArrayList<>();
-    managers.stream().filter(it -> it.proxyBypassable).forEach(it -> candidates.add(it.source));
+    managers.stream().filter(it -> it.proxyBypassable).forEach(it -> addProxy(sources, it.source));
     singletons(DataSource.class).stream()
-        .filter(it -> DataSourceProxy.needsProxy(it) && !DataSourceProxy.isAlwaysFenced(it))
-        .forEach(candidates::add);
-    for (DataSource source : candidates) {
-      sources.computeIfAbsent(
-          TransactionSynchronizationUtils.unwrapResourceIfNecessary(source),
-          key -> DataSourceProxy.of(source));
-    }
-    for (DataSource source : sources.values()) {
-      LOGGER.log(
-          Level.WARNING,
-          "A data source of {0} has no fencing proxy. Transactions and JdbcTemplate are fenced,"
-              + " but connections taken from it directly are not. {1}",
-          ((FencedDataSource) source).unfenced().getClass(),
-          PROXY_HINT);
-    }
+        .filter(Fencing::lacksProxy)
+        .forEach(it -> addProxy(sources, it));
+    sources.values().forEach(Fencing::warnOfMissingProxy);
     return List.copyOf(sources.values());
   }
 
-  private List<ConfigurableTransactionManager> configurableManagers() {
-    return singletons(TransactionManager.class).stream()
-        .filter(ConfigurableTransactionManager.class::isInstance)
-        .map(ConfigurableTransactionManager.class::cast)
-        .toList();
+  /** Finds the data sources that only a {@code JdbcTemplate} bean refers to. */
+  private void proxyTemplates() {
+    for (JdbcTemplate template : singletons(JdbcTemplate.class)) {
+      DataSource source = template.getDataSource();
+      if (source != null && lacksProxy(source)) {
+        DataSource proxy = DataSourceProxy.of(source);
+        template.setDataSource(proxy);
+        warnOfMissingProxy(proxy);
+      }
+    }
+  }
+
+  private static boolean lacksProxy(DataSource source) {
+    return DataSourceProxy.needsProxy(source) && !DataSourceProxy.isAlwaysFenced(source);
+  }
+
+  private static void warnOfMissingProxy(DataSource proxy) {
+    DataSource source = ((FencedDataSource) proxy).unfenced();
+    String key = ObjectUtils.identityToString(source);
+    Warning.UNPROXIED_DATA_SOURCE.logOnce(key, source.getClass(), PROXY_HINT);
   }
 
   private <T> List<T> singletons(Class<T> type) {

@@ -104,7 +104,7 @@ final class JoinedTransaction implements TransactionSynchronization {
   }
 
   private @Nullable String reasonNotToJoin() throws SQLException {
-    if (!connection.fence().hasRunStatements()) {
+    if (!connection.transaction().hasRunStatements()) {
       return null;
     }
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
@@ -115,13 +115,14 @@ final class JoinedTransaction implements TransactionSynchronization {
         ? "its caller's transaction has already run a statement at REPEATABLE READ or SERIALIZABLE,"
             + " so its snapshot may be older than the lock. "
             + Snapshots.ADVICE
+            + ". In a @Transactional test, add holdfast-spring-boot-starter-test"
         : null;
   }
 
   /** Adds the call to this transaction, so that the commit also checks the call's token. */
   void join(FencedCall call) {
     try {
-      connection.resolveFence().join(call);
+      connection.resolveTransaction().join(call);
     } catch (SQLException error) {
       throw Fencing.translate("Join the caller's transaction", error);
     }
@@ -138,7 +139,7 @@ final class JoinedTransaction implements TransactionSynchronization {
   }
 
   void checkTokens() throws SQLException {
-    connection.resolveFence().beforeCommit();
+    connection.resolveTransaction().beforeCommit();
   }
 
   @Override

@@ -28,7 +28,7 @@ public final class Snapshots {
     return !connections.isEmpty()
         && connections.stream()
             .map(FencedConnection::of)
-            .allMatch(it -> it != null && !it.fence().hasRunStatements());
+            .allMatch(it -> it != null && !it.transaction().hasRunStatements());
   }
 
   /** Whether the isolation level is above READ COMMITTED. May cost a round trip. */

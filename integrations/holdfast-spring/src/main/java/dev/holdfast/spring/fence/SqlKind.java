@@ -1,5 +1,6 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.guard.fence.TransactionFence.Work;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -22,13 +23,13 @@ enum SqlKind {
   SETTING,
   /** Selects another schema until the transaction ends. */
   LOCAL_SCHEMA_SWITCH,
-  /** Writes nothing. */
+  /** A query without a function call. Only a view or a policy can make it write. */
   READ,
   /** A query that calls a function, and so may write. */
   FUNCTION_CALL,
-  /** A write, or any statement that matches no other kind. */
+  /** A write that never commits. */
   WRITE,
-  /** DDL, a procedure or the like, which can commit on MariaDB, MySQL and H2. */
+  /** Any statement that matches no other kind. It can commit on MariaDB, MySQL and H2. */
   IMPLICIT_COMMIT,
   /** Commits without {@code Connection.commit}. */
   COMMIT,
@@ -45,8 +46,16 @@ enum SqlKind {
       Pattern.compile("(?i)^\\s*+set\\s++(?:(local)\\s++|session\\s++)?(?:schema|search_path)\\b");
   private static final Pattern TEMPORARY = Pattern.compile("(?i)\\s++temporary\\b");
   private static final Pattern AUTO_COMMIT = Pattern.compile("(?i)\\bautocommit\\b");
+  private static final Pattern COMMITTING_SETTING =
+      Pattern.compile(
+          "(?is)set\\s++(?:password|default\\s++role|statement\\b(?>.*?\\bfor\\s++)"
+              + "(?!select|with|insert|update|delete|replace))");
+  private static final Pattern SUBQUERY = Pattern.compile("(?i)\\bselect\\b");
   private static final Pattern COMMIT_AFTER_SEMICOLON =
-      Pattern.compile("(?i);\\s*+(?:commit|end|begin|start|create|alter|drop|truncate|call)\\b");
+      Pattern.compile(
+          "(?is);(?:\\s++|--[^\\n]*+|/\\*(?>.*?\\*/))*+(?:commit|end|begin|start|create|alter|drop"
+              + "|truncate|call|rename|grant|revoke|analyze|optimize|repair|check|flush|lock|unlock"
+              + "|execute|reset|install|uninstall|cache|load)\\b");
   private static final Pattern COMPOUND_STATEMENT = Pattern.compile("(?i)\\bnot\\s++atomic\\b");
   private static final Set<String> WRITE_WORDS =
       Set.of("insert", "update", "delete", "merge", "into", ";");
@@ -70,10 +79,10 @@ enum SqlKind {
   private static SqlKind ofFirstWord(String sql) {
     Matcher first = FIRST_WORD.matcher(sql);
     if (!first.lookingAt()) {
-      return WRITE;
+      return IMPLICIT_COMMIT;
     }
     return switch (first.group(1).toLowerCase(Locale.ROOT)) {
-      case "select", "with", "values", "table", "show", "explain", "describe" ->
+      case "select", "with", "values", "table", "show", "explain", "describe", "desc" ->
           ofQuery(sql, first.start(1));
       case "set" -> ofSetting(sql, first.start(1));
       case "use" -> ofQuery(sql, first.start(1)) == WRITE ? WRITE : SCHEMA_SWITCH;
@@ -81,24 +90,10 @@ enum SqlKind {
           TEMPORARY.matcher(sql).region(first.end(), sql.length()).lookingAt()
               ? WRITE
               : IMPLICIT_COMMIT;
-      case "alter",
-          "truncate",
-          "rename",
-          "grant",
-          "revoke",
-          "analyze",
-          "optimize",
-          "repair",
-          "check",
-          "flush",
-          "lock",
-          "unlock",
-          "call",
-          "execute" ->
-          IMPLICIT_COMMIT;
+      case "insert", "update", "delete", "merge", "replace", "do", "savepoint", "release", "rollback" -> WRITE;
       case "commit", "end" -> COMMIT;
       case "begin", "start" -> COMPOUND_STATEMENT.matcher(sql).find() ? IMPLICIT_COMMIT : BEGIN;
-      default -> WRITE;
+      default -> IMPLICIT_COMMIT;
     };
   }
 
@@ -106,7 +101,13 @@ enum SqlKind {
     if (AUTO_COMMIT.matcher(sql).find()) {
       return BEGIN;
     }
+    if (COMMITTING_SETTING.matcher(sql).region(start, sql.length()).lookingAt()) {
+      return IMPLICIT_COMMIT;
+    }
     SqlKind body = ofQuery(sql, start);
+    if (body == READ && SUBQUERY.matcher(sql).find()) {
+      return READ;
+    }
     Matcher schema = SCHEMA.matcher(sql).region(start, sql.length());
     if (body != READ || !schema.lookingAt()) {
       return body == READ ? SETTING : body;
@@ -158,6 +159,10 @@ enum SqlKind {
 
   boolean writes() {
     return compareTo(WRITE) >= 0;
+  }
+
+  Work work() {
+    return writes() ? Work.WRITES : mayWrite() ? Work.POSSIBLE_WRITES : Work.QUERIES;
   }
 
   /**

@@ -89,6 +89,28 @@ public enum Warning {
       "fence.Fencing",
       "The guard table {0} is missing in database ''{1}'', so fenced methods cannot write there."
           + " Create it with a migration, or set holdfast.jdbc.initialize-schema=always"),
+  UNPROXIED_DATA_SOURCE(
+      "fence.Fencing",
+      "A data source of {0} has no fencing proxy. Transaction manager beans and JdbcTemplate are"
+          + " fenced, but connections taken from it directly are not. {1}"),
+  UNOBSERVABLE_POOL("fence.Fencing", "A method that uses {0} cannot be fenced: {1}"),
+  UNOBSERVABLE_MANAGER(
+      "fence.Fencing",
+      "The transaction manager {0} accepts no listener, so its commits are fenced only if it uses"
+          + " a data source bean"),
+  UNSUPPORTED_DATABASE("fence.Fencing", "Fenced methods can read from {0}, but cannot write to it"),
+  QUERY_NOT_COMMITTED(
+      "fence.FencedTransaction",
+      "A fenced method calls a function in {0}, where commits cannot be fenced. Its queries there"
+          + " are rolled back, so the function must not write"),
+  CLOSED_WITH_WRITES(
+      "fence.FencedTransaction",
+      "A connection was closed with uncommitted writes under lock ''{0}''; they were rolled back."
+          + " Use a transaction if the pool has auto-commit off"),
+  FOREIGN_TOKEN(
+      "fence.FencedTransaction",
+      "Lock ''{0}'' is held, but its row in {1} has a higher token, which another lock store has"
+          + " issued. Stop the writers that use that store, then delete the row"),
 
   // Reactive calls.
 

@@ -27,7 +27,7 @@ class SqlKindTest {
           WRITE         | WITH gone AS (DELETE FROM account RETURNING id) SELECT * FROM gone
           WRITE         | SELECT 1; UPDATE account SET balance = 0
           WRITE         | SET x = 1; DELETE FROM account
-          WRITE         | /*! DELETE FROM account WHERE id IN */ (SELECT 1)
+          IMPLICIT_COMMIT | /*! DELETE FROM account WHERE id IN */ (SELECT 1)
           IMPLICIT_COMMIT | {? = call deposit(?)}
           WRITE         | SELECT * INTO copy FROM account
           WRITE         | CREATE TEMPORARY TABLE t (id INT)
@@ -41,6 +41,11 @@ class SqlKindTest {
           SCHEMA_SWITCH | USE tenant
           IMPLICIT_COMMIT | TRUNCATE account
           COMMIT        | commit
+          COMMIT        | DELETE FROM account; /* done */ RENAME TABLE a TO b
+          IMPLICIT_COMMIT | CACHE INDEX account IN hot
+          IMPLICIT_COMMIT | SET PASSWORD = 'x'
+          IMPLICIT_COMMIT | SET STATEMENT max_statement_time=1 FOR DROP TABLE t
+          READ          | SET @balance = (SELECT balance FROM account)
           BEGIN         | START TRANSACTION
           """)
   void statement_hasItsKind(SqlKind kind, String sql) {

@@ -213,7 +213,7 @@ enum ArchitectureRule {
           .that(resideInAPackage(Layer.GUARDS).and(not(resideInAPackage(Layer.SPRING_GUARDS))))
           .should()
           .onlyDependOnClassesThat(
-              resideInAnyPackage(Layer.API, Layer.GUARDS, "java..", "org.jspecify..")
+              resideInAnyPackage(Layer.API, Layer.GUARDS, Layer.SQL, "java..", "org.jspecify..")
                   .or(sharedParsers())),
       GuardDependingOnStore.class),
 

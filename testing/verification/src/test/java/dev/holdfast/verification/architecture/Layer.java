@@ -19,6 +19,9 @@ final class Layer {
   private static final Set<String> ENGINE_ENTRY_POINTS =
       Set.of("dev.holdfast.engine.ClientFactory", "dev.holdfast.engine.ClientOptions");
 
+  /** The SQL dialect that the guards, the SQL store and Spring share. */
+  static final String SQL = "dev.holdfast.sql..";
+
   static final String DEMOS = "dev.holdfast.demo..";
   static final String GUARDS = "dev.holdfast.guard..";
   static final String SPRING_GUARDS = "dev.holdfast.guard.spring..";
@@ -38,7 +41,7 @@ final class Layer {
   };
 
   /** The packages of holdfast-core. */
-  static final String[] CORE = {API, SPI, ENGINE, STORE_LAYER, "dev.holdfast.memory.."};
+  static final String[] CORE = {API, SPI, ENGINE, STORE_LAYER, SQL, "dev.holdfast.memory.."};
 
   private Layer() {}
 

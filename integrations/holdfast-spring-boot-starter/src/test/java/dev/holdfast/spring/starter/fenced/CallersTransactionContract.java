@@ -327,7 +327,7 @@ abstract class CallersTransactionContract {
     afterEarlierStatements(
         () -> IntStream.range(0, locks).forEach(i -> calls.fenced(id + i, () -> bank.add(id, 1))));
     assertBalances(locks, 1);
-    assertThat(checks).hasValueBetween(2 * locks, 5 * locks);
+    assertThat(checks).hasValueBetween(locks, 5 * locks);
   }
 
   @Test

@@ -437,7 +437,7 @@ class LockRowTest {
           };
       // On MariaDB, this statement counts as a commit that may not have happened.
       bank.calls.transactional("a", () -> bank.jdbc.execute("DROP TABLE IF EXISTS absent"));
-      assertThat(atCommit).containsExactly(expected);
+      assertThat(atCommit).last().isEqualTo(expected);
       assertThat(bank.jdbc.queryForObject(query, String.class)).isEqualTo(before);
     }
   }

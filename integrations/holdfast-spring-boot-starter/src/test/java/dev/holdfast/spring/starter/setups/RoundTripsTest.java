@@ -32,14 +32,14 @@ class RoundTripsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"REDIS, 13", "SQL, 12"})
+  @CsvSource({"REDIS, 7", "SQL, 7"})
   void fencedDeposit_onPostgresql_staysWithinItsLimit(Store store, int limit) {
     assertFencedDeposit(Setup.on(Topology.POSTGRESQL, store), limit);
   }
 
   @Tag("slow")
   @ParameterizedTest
-  @CsvSource({"MARIADB, REDIS, 19", "MARIADB, SQL, 18", "MYSQL, REDIS, 21", "MYSQL, SQL, 18"})
+  @CsvSource({"MARIADB, REDIS, 9", "MARIADB, SQL, 10", "MYSQL, REDIS, 11", "MYSQL, SQL, 14"})
   void fencedDeposit_onOtherDatabases_staysWithinItsLimit(Topology on, Store store, int limit) {
     assertFencedDeposit(Setup.on(on, store), limit);
   }

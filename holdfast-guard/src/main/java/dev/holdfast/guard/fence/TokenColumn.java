@@ -1,5 +1,6 @@
-package dev.holdfast.guard.jdbc;
+package dev.holdfast.guard.fence;
 
+import dev.holdfast.sql.SqlDialect;
 import java.math.BigInteger;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * stale tokens pass. MySQL and MariaDB clamp silently outside strict mode, and floating-point
  * columns round in every database.
  */
-final class TokenColumn {
+public final class TokenColumn {
 
   private static final String OUT_OF_RANGE = "22003";
   private static final int LONG_DIGITS = 19;
@@ -30,7 +31,7 @@ final class TokenColumn {
   /** Cached for the most recently used database. Racing threads only repeat the lookup. */
   private volatile @Nullable Capacity cached;
 
-  TokenColumn(String table, String column) {
+  public TokenColumn(String table, String column) {
     this.table = table;
     this.column = column;
   }
@@ -39,7 +40,7 @@ final class TokenColumn {
    * Throws if the column cannot store the token exactly. Call it before writing, because an
    * auto-commit write cannot be undone.
    */
-  void requireFits(Connection connection, long token) throws SQLException {
+  public void requireFits(Connection connection, long token) throws SQLException {
     // Include the catalog: on MariaDB and MySQL, one URL can serve several databases.
     String database = connection.getMetaData().getURL() + " " + connection.getCatalog();
     Capacity capacity = cached;
@@ -59,7 +60,7 @@ final class TokenColumn {
   private Capacity queryCapacity(Connection connection, String database) throws SQLException {
     String sql = "SELECT " + column + " FROM " + table + " WHERE 1 = 0";
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
-      if ("SQLite".equals(connection.getMetaData().getDatabaseProductName())) {
+      if (SqlDialect.of(connection) == SqlDialect.SQLITE) {
         // Do not execute the query: once a transaction has read, SQLite fails it instead of waiting
         // for another writer.
         String type = typeName(statement.getMetaData());

@@ -1,11 +1,11 @@
-package dev.holdfast.jdbc.fence;
+package dev.holdfast.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class FenceSettingsTest {
+class SqlDialectTest {
 
   @ParameterizedTest
   @CsvSource({
@@ -21,6 +21,6 @@ class FenceSettingsTest {
     "12.0.1-MariaDB, true"
   })
   void snapshotIsolation_isSwitchedOffOnlyWhereTheVariableExists(String version, boolean exists) {
-    assertThat(FenceSettings.hasSnapshotIsolation(version)).isEqualTo(exists);
+    assertThat(SqlDialect.hasSnapshotIsolation(version)).isEqualTo(exists);
   }
 }

@@ -1,0 +1,70 @@
+package dev.holdfast.guard.fence;
+
+import dev.holdfast.guard.fence.Session.Survey;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Obtains the {@link Proof} inside a transaction that has run statements, and so cannot be
+ * committed first: a claim has joined it, or it has switched to another schema. Its guard rows stay
+ * locked until it ends.
+ */
+final class LateOpening {
+
+  private LateOpening() {}
+
+  /**
+   * Proves the claims.
+   *
+   * @param earlier the proof of the first {@code proven} claims, whose list of lock rows is
+   *     extended. Repeating their statements would make a loop over many locks quadratic
+   */
+  static Proof run(Session session, List<Claim> claims, Use use, @Nullable Proof earlier, int proven)
+      throws SQLException {
+    Claim last = claims.get(claims.size() - 1);
+    List<Claim> added = claims.subList(proven, claims.size());
+    boolean wasGuarded = earlier != null && earlier.usesGuardTable();
+    List<Claim> lockRows = earlier == null ? new ArrayList<>() : earlier.lockRows();
+    boolean guarded = wasGuarded;
+    if (!wasGuarded || !session.lockTables(added).isEmpty()) {
+      Survey survey = session.survey(session.lockTables(added), false);
+      List<Claim> expected = session.withLockRowIn(survey.tables(), added);
+      Probe probe = new Probe(session);
+      session.run(batch -> probe.readGrants(batch, expected));
+      for (Claim claim : expected) {
+        if (probe.showsGrant(claim)) {
+          lockRows.add(claim);
+        } else {
+          Session.requireHeldInStore(claim);
+        }
+      }
+      guarded |= survey.tables().contains(session.table.name);
+      if (!guarded && session.lockRowsSuffice(lockRows.size(), claims)) {
+        return Proof.of(!survey.readOnlyServer() && !use.routed(), lockRows, false);
+      }
+      if (!guarded && !session.hasGuardTable(survey)) {
+        if (!expected.stream().allMatch(probe::showsGrant)) {
+          throw last.rejectAsUnfenceable(session.missingGuardTable(), null);
+        }
+        return Proof.none(session.missingGuardTable());
+      }
+    }
+    List<Claim> tokens = wasGuarded ? added : claims;
+    Probe probe = new Probe(session);
+    if ((use.readOnly() || use.routed()) && !use.isWrite()) {
+      session.run(batch -> probe.readTokens(batch, tokens));
+      if (!probe.showsTokens(tokens)) {
+        throw last.rejectAsUnfenceable(
+            "its read-only transaction has switched to a schema whose guard table lacks its token."
+                + " Select the schema with Connection.setSchema before the first statement, or give"
+                + " a JdbcGuard bean a schema-qualified table name",
+            null);
+      }
+      return Proof.of(false, lockRows, true);
+    }
+    Closing.raiseAndLock(session, tokens, last);
+    return Proof.of(true, lockRows, true);
+  }
+}

@@ -1,0 +1,330 @@
+package dev.holdfast.guard.fence;
+
+import dev.holdfast.guard.fence.Session.Survey;
+import dev.holdfast.sql.SqlBatch;
+import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.sql.SqlReset;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Obtains the {@link Proof} before a transaction's first statement, in short transactions of its
+ * own on the same connection. It commits the tokens, so that earlier holders can no longer commit
+ * and no row stays locked during the work. Used once.
+ */
+final class Opening {
+
+  private static final int MAX_ATTEMPTS = 3;
+
+  private static final String REPLICA_LAGS =
+      "the read replica has not caught up with the primary, so it could return data that is older"
+          + " than the lock";
+
+  private final Session session;
+  private final Connection connection;
+  private final List<Claim> claims;
+  private final Claim last;
+  private final Use use;
+  private final ReplicaWait wait;
+
+  /** Whether the last batch has also prepared the application's transaction. */
+  boolean prepared;
+
+  Opening(Session session, List<Claim> claims, Use use) {
+    this.session = session;
+    this.connection = session.connection;
+    this.claims = claims;
+    this.last = claims.get(claims.size() - 1);
+    this.use = use;
+    this.wait = new ReplicaWait(last);
+  }
+
+  /** With {@code prepare}, it may also {@linkplain Session#prepareTransaction prepare} the work. */
+  Proof run(boolean prepare) throws SQLException {
+    if (use.routed()) {
+      return discover(false);
+    }
+    if (!use.readOnly()) {
+      return onThisServer(prepare);
+    }
+    // The flag can select another server, as with a replication: URL. Record without it, and then
+    // require the server that answers with it to show the claims.
+    Proof proof;
+    connection.setReadOnly(false);
+    try (SqlReset unusedFlag = () -> connection.setReadOnly(true);
+        SqlReset unusedTimeout = session::restoreIdleTimeout) {
+      proof = rollBackOnFailure(() -> onThisServer(false));
+    }
+    if (proof.access() != Proof.Access.NONE) {
+      awaitShown(proof.usesGuardTable() ? List.of() : proof.lockRows(), REPLICA_LAGS, null);
+    }
+    return proof;
+  }
+
+  private Proof onThisServer(boolean prepare) throws SQLException {
+    // A pool's read-only flag usually marks a replica. MySQL's driver needs a round trip to report
+    // the flag, but enforces it.
+    boolean enforced = connection.getMetaData().getDriverName().startsWith("MySQL Connector");
+    Set<String> tables = session.hint.tables;
+    if (tables != null && (enforced || !connection.isReadOnly())) {
+      Proof proof = confirm(tables, prepare);
+      if (proof != null) {
+        prepared = prepare;
+        return proof;
+      }
+    }
+    return discover(!connection.isReadOnly());
+  }
+
+  /**
+   * The usual case, in one batch: a primary that has these tables and shows all claims. Returns
+   * null if anything else is found.
+   */
+  private @Nullable Proof confirm(Set<String> tables, boolean prepare) throws SQLException {
+    List<Claim> lockRows = session.withLockRowIn(tables, claims);
+    boolean guarded = tables.contains(session.table.name);
+    if (!guarded && !session.lockRowsSuffice(lockRows.size(), claims)) {
+      return null;
+    }
+    Set<String> absent = session.lockTables(claims);
+    absent.add(session.table.name);
+    absent.removeAll(tables);
+    // Reading a recorded token is enough, and does not wait for this holder's other transactions.
+    boolean record = guarded && !claims.stream().allMatch(it -> it.exclusive && it.isRecorded());
+    Probe probe = new Probe(session);
+    AtomicBoolean changed = new AtomicBoolean();
+    try {
+      session.run(
+          batch -> {
+            if (record) {
+              record(batch, probe, lockRows);
+            } else {
+              begin(batch, Duration.ZERO);
+              probe.readGrants(batch, lockRows);
+              probe.readTokens(batch, guarded ? claims : List.of());
+            }
+            absent.forEach(table -> batch.findTable(table, () -> changed.set(true)));
+            batch.commit();
+            if (prepare) {
+              session.prepareTransaction(batch, session.idleTimeout(lockRows));
+            }
+          });
+      if (!changed.get()
+          && probe.showsGrants(lockRows)
+          && (!record || probe.noteRecorded(claims))
+          && (!guarded || probe.showsTokens(claims))) {
+        last.lockRowsSuffice |= !guarded;
+        return Proof.of(true, lockRows, guarded);
+      }
+      connection.rollback();
+    } catch (SQLException error) {
+      // If the error has nothing to do with the hint, discover meets it again.
+      if (session.dialect.isLockTimeout(error) || !tryRollBack(error)) {
+        throw error;
+      }
+    }
+    session.restoreIdleTimeout();
+    return null;
+  }
+
+  /** Finds out step by step what the connection leads to. */
+  private Proof discover(boolean mayWrite) throws SQLException {
+    Survey survey = session.survey(session.lockTables(claims), true);
+    boolean writable = mayWrite && !survey.readOnlyServer();
+    List<Claim> expected = session.withLockRowIn(survey.tables(), claims);
+    Probe probe = read(expected, List.of());
+    List<Claim> lockRows = expected.stream().filter(probe::showsGrant).toList();
+    expected.stream().filter(it -> !probe.showsGrant(it)).forEach(Session::requireHeldInStore);
+    boolean listed = survey.tables().contains(session.table.name);
+    if (!listed && session.lockRowsSuffice(lockRows.size(), claims)) {
+      last.lockRowsSuffice |= writable;
+      remember(writable, survey.tables());
+      return Proof.of(writable, lockRows, false);
+    }
+    if (session.hasGuardTable(survey) || (writable && tryToCreateGuardTable())) {
+      boolean recorded = writable && record(lockRows);
+      Set<String> tables = new HashSet<>(survey.tables());
+      tables.add(session.table.name);
+      remember(recorded && lockRows.size() == expected.size(), tables);
+      return awaitTokens(recorded, lockRows);
+    }
+    connection.rollback();
+    if (use.routed() && last.isRecorded()) {
+      // The primary has the guard table, so this replica has yet to receive it.
+      return awaitTokens(false, lockRows);
+    }
+    boolean mayLag = lockRows.size() < expected.size() || (use.routed() && last.lockRowsSuffice);
+    if (!mayLag || use.primaries() == null || (writable && use.isWrite())) {
+      return Proof.none(session.missingGuardTable());
+    }
+    // MariaDB and MySQL replicas accept writes by default, so even a writable server may be one.
+    List<Claim> awaited = use.routed() && last.lockRowsSuffice ? claims : expected;
+    awaitShown(
+        awaited,
+        REPLICA_LAGS
+            + ". If this is not a replica of the lock's database, create the guard table there, for"
+            + " example with holdfast.jdbc.initialize-schema=always",
+        null);
+    return session.lockRowsSuffice(awaited.size(), claims)
+        ? Proof.of(writable, awaited, false)
+        : Proof.none(session.missingGuardTable());
+  }
+
+  private void remember(boolean usual, Set<String> tables) {
+    session.hint.tables = usual ? Set.copyOf(tables) : session.hint.tables;
+  }
+
+  private boolean tryToCreateGuardTable() throws SQLException {
+    if (!session.fencer.createsTable(connection)) {
+      return false;
+    }
+    try {
+      session.fencer.createTable(connection);
+      return true;
+    } catch (SQLException refused) {
+      System.getLogger(Opening.class.getName())
+          .log(System.Logger.Level.DEBUG, "Cannot create the guard table", refused);
+      return false;
+    }
+  }
+
+  /** Commits the tokens. Returns false if this user may not write them, and need not. */
+  private boolean record(List<Claim> lockRows) throws SQLException {
+    for (Claim claim : claims) {
+      session.table.requireFits(connection, claim.lease.fencingToken());
+    }
+    connection.rollback();
+    for (int attempt = 1; ; attempt++) {
+      Probe probe = new Probe(session);
+      try {
+        session.run(
+            batch -> {
+              record(batch, probe, lockRows);
+              batch.commit();
+            });
+        if (probe.noteRecorded(claims)) {
+          return true;
+        }
+      } catch (SQLException error) {
+        boolean denied = SqlDialect.isAccessError(error) && !use.isWrite();
+        boolean conflict =
+            SqlDialect.isConflict(error) || GuardTable.isLostInsertRace(session.dialect, error);
+        if (session.dialect.isLockTimeout(error) || !(denied || conflict) || !tryRollBack(error)) {
+          throw error;
+        }
+        if (denied) {
+          return false;
+        }
+      }
+      if (attempt == MAX_ATTEMPTS) {
+        throw last.rejectAsRetryable("its token was not stored in " + session.table.name);
+      }
+    }
+  }
+
+  private void record(SqlBatch batch, Probe probe, List<Claim> lockRows) {
+    // If the statements are sent one by one, this process can be paused with the row locked.
+    begin(batch, batch.isPipelined() ? Duration.ZERO : session.idleTimeout(lockRows));
+    batch.limitLockWait(last.maxWait);
+    probe.record(batch, claims);
+    probe.readGrants(batch, lockRows);
+    probe.readRecordedTokens(batch, claims);
+  }
+
+  private void begin(SqlBatch batch, Duration idle) {
+    if (session.dialect == SqlDialect.POSTGRESQL) {
+      // A query after a lock wait must see the commit that it has waited for.
+      batch.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+    }
+    session.prepareTransaction(batch, idle);
+  }
+
+  private Probe read(List<Claim> grants, List<Claim> tokens) throws SQLException {
+    Probe probe = new Probe(session);
+    if (!grants.isEmpty() || !tokens.isEmpty()) {
+      session.run(
+          batch -> {
+            begin(batch, Duration.ZERO);
+            probe.readGrants(batch, grants);
+            probe.readTokens(batch, tokens);
+            batch.commit();
+          });
+    }
+    return probe;
+  }
+
+  /** Waits until the server that answers queries shows the tokens, wherever they are recorded. */
+  private Proof awaitTokens(boolean recordedHere, List<Claim> lockRows) throws SQLException {
+    Use.Primaries primaries = use.primaries();
+    if (primaries == null) {
+      return Proof.of(recordedHere, lockRows, true);
+    }
+    if (!shows(List.of())) {
+      if (!recordedHere) {
+        primaries.record();
+      }
+      if (!last.isRecorded()) {
+        throw last.rejectAsUnfenceable(
+            "it reads from a database where it cannot write the guard table, and no transaction"
+                + " manager's data source can write it either. Grant INSERT and UPDATE on the"
+                + " table, or make the primary the default target of the router",
+            null);
+      }
+      awaitShown(List.of(), REPLICA_LAGS, recordedHere ? null : primaries);
+    }
+    return Proof.of(recordedHere, lockRows, true);
+  }
+
+  private void awaitShown(List<Claim> grants, String reason, Use.@Nullable Primaries primaries)
+      throws SQLException {
+    while (!shows(grants)) {
+      wait.pause(reason, primaries);
+    }
+  }
+
+  /** Whether the server shows these grants or, if there are none, all tokens. */
+  private boolean shows(List<Claim> grants) throws SQLException {
+    List<Claim> tokens = grants.isEmpty() ? claims : List.of();
+    try {
+      Probe probe = read(grants, tokens);
+      return probe.showsGrants(grants) && probe.showsTokens(tokens);
+    } catch (SQLException error) {
+      // A replica may lag behind the creation of the table.
+      if (session.dialect.isMissingTable(error) && tryRollBack(error)) {
+        return false;
+      }
+      throw error;
+    }
+  }
+
+  private interface Step {
+    Proof run() throws SQLException;
+  }
+
+  /** The read-only flag cannot change in an open transaction. */
+  private Proof rollBackOnFailure(Step step) throws SQLException {
+    try {
+      return step.run();
+    } catch (SQLException | RuntimeException failure) {
+      tryRollBack(failure);
+      throw failure;
+    }
+  }
+
+  private boolean tryRollBack(Exception cause) {
+    try {
+      connection.rollback();
+      return true;
+    } catch (SQLException broken) {
+      cause.addSuppressed(broken);
+      return false;
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package dev.holdfast.guard.fence;
+
+import dev.holdfast.guard.fence.GuardTable.Row;
+import dev.holdfast.sql.SqlBatch;
+import dev.holdfast.sql.SqlDialect;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The statements that ask a server to show claims, and their answers. A server that shows a claim
+ * has the commits of all earlier holders. Used for one batch.
+ */
+final class Probe {
+
+  private final Session session;
+  private final Set<Claim> granted = new HashSet<>();
+  private final Map<Claim, Row> locked = new HashMap<>();
+  private final Map<Claim, Row> seen = new HashMap<>();
+
+  Probe(Session session) {
+    this.session = session;
+  }
+
+  /** Adds a write of each token, which waits for an earlier holder that is committing. */
+  void record(SqlBatch batch, List<Claim> claims) {
+    for (Claim claim : claims) {
+      session.table.raise(batch, claim.lease.name(), claim.tokenToRecord(), false, () -> {});
+    }
+  }
+
+  void readGrants(SqlBatch batch, List<Claim> claims) {
+    for (Claim claim : claims) {
+      Session.lockRow(claim)
+          .read(
+              batch,
+              grant -> {
+                if (Session.isValid(claim, grant)) {
+                  granted.add(claim);
+                }
+              });
+    }
+  }
+
+  /**
+   * Adds the reads that follow {@link #record}. On InnoDB, they fail on a read-only server, where a
+   * privileged user's write would succeed and break replication: the sum then overflows.
+   */
+  void readRecordedTokens(SqlBatch batch, List<Claim> claims) {
+    SqlDialect dialect = session.dialect;
+    String requireWritable =
+        dialect.isInnoDb() ? ", " + Long.MAX_VALUE + " + (" + dialect.isReadOnlyServer() + ")" : "";
+    for (Claim claim : claims) {
+      session.table.read(
+          batch,
+          claim.lease.name(),
+          requireWritable,
+          dialect.forUpdate(),
+          row -> {
+            if (row.token() > claim.lease.fencingToken() && granted.contains(claim)) {
+              claim.warnOfForeignToken(session.table.name);
+            }
+            session.requireCurrent(claim, row);
+            locked.put(claim, row);
+            seen.put(claim, row);
+          });
+    }
+    if (dialect == SqlDialect.POSTGRESQL) {
+      // A router may send plain queries to another server than the locking ones.
+      readTokens(batch, claims);
+    }
+  }
+
+  /** Adds plain queries, which a router treats like the application's. */
+  void readTokens(SqlBatch batch, List<Claim> claims) {
+    for (Claim claim : claims) {
+      session.table.read(
+          batch,
+          claim.lease.name(),
+          "",
+          row -> {
+            session.requireCurrent(claim, row);
+            seen.put(claim, row);
+          });
+    }
+  }
+
+  /** Whether {@link #record} has stored every token. If so, notes the rows in the claims. */
+  boolean noteRecorded(List<Claim> claims) {
+    for (Claim claim : claims) {
+      Row row = locked.getOrDefault(claim, Row.MISSING);
+      if (!Closing.admits(row, claim)) {
+        return false;
+      }
+      claim.recorded = row;
+    }
+    return true;
+  }
+
+  boolean showsGrant(Claim claim) {
+    return granted.contains(claim);
+  }
+
+  boolean showsGrants(List<Claim> claims) {
+    return granted.containsAll(claims);
+  }
+
+  boolean showsTokens(List<Claim> claims) {
+    return claims.stream().allMatch(this::showsToken);
+  }
+
+  /** A reader stores no token, so the row must have reached the state that it had on the primary. */
+  private boolean showsToken(Claim claim) {
+    Row row = seen.getOrDefault(claim, Row.MISSING);
+    Row primary = claim.recorded;
+    return claim.exclusive
+        ? row.token() == claim.lease.fencingToken()
+        : primary != null && row.token() >= primary.token() && row.checks() >= primary.checks();
+  }
+}

@@ -1,0 +1,101 @@
+package dev.holdfast.spring.fence;
+
+import dev.holdfast.guard.fence.TransactionFence;
+import dev.holdfast.guard.fence.Use;
+import dev.holdfast.sql.SqlReset;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Records a call's tokens on the primaries that a replica may follow. A replica that shows a token
+ * then has the commits of all earlier holders. Runs on the calling thread.
+ *
+ * @param replica the data source of the connection that cannot record them
+ * @param router the lazy data source that has chosen that connection, if any
+ */
+record Primaries(FencedCall call, DataSource replica, @Nullable DataSource router)
+    implements Use.Primaries {
+
+  @Override
+  public void record() throws SQLException {
+    if (router == null || !call.isRecorded()) {
+      for (DataSource primary : candidates()) {
+        recordUnlessConnected(call, primary, call.isRecorded());
+      }
+    }
+    if (router != null && !call.isRecorded() && call.lockRowsSuffice()) {
+      // Unlike the primary that the call has used so far, this replica has a guard table, so it
+      // follows another one.
+      recordOn(call, router);
+    }
+  }
+
+  @Override
+  public void recordAgain() throws SQLException {
+    if (call.exclusive && hasSeveralPrimaries(call)) {
+      for (DataSource primary : router == null ? candidates() : List.of(router)) {
+        recordOn(call, primary);
+      }
+    }
+  }
+
+  /** Called before a lazy data source chooses the database for a read-only transaction. */
+  static void beforeRouting(FencedCall call, DataSource router) throws SQLException {
+    recordUnlessConnected(call, router, call.isRecorded() || call.lockRowsSuffice());
+  }
+
+  private static void recordUnlessConnected(FencedCall call, DataSource source, boolean proven)
+      throws SQLException {
+    // A second connection to a primary could deadlock the pool. With several primaries, the open
+    // one may not feed this replica. An exclusive holder notices that its token does not arrive,
+    // but a reader stores none.
+    boolean connected = proven && call.connections.stream().anyMatch(it -> it.onPrimary);
+    if (!connected || (!call.exclusive && hasSeveralPrimaries(call))) {
+      recordOn(call, source);
+    }
+  }
+
+  private static void recordOn(FencedCall call, DataSource source) throws SQLException {
+    // Routers commonly choose a replica by the thread's read-only flag.
+    boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+    TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
+    try (Connection connection = source.getConnection();
+        SqlReset unusedAutoCommit = SqlReset.autoCommit(connection, false);
+        TransactionFence fence = new TransactionFence(call.setup.fencer(), connection);
+        SqlReset unusedRollback = connection::rollback) {
+      fence.open(call.callChain, Use.RECORD_ONLY, false);
+    } finally {
+      TransactionSynchronizationManager.setCurrentTransactionReadOnly(readOnly);
+    }
+  }
+
+  private static boolean hasSeveralPrimaries(FencedCall call) {
+    List<DataSource> sources = call.setup.sources();
+    return sources.size() > 1 || sources.stream().anyMatch(DataSourceProxy::isRoutingDataSource);
+  }
+
+  /** The default target of each transaction manager's data source, except for the replica. */
+  private List<DataSource> candidates() {
+    return call.setup.sources().stream()
+        .flatMap(source -> Stream.ofNullable(defaultTarget(source)))
+        .filter(primary -> primary != replica)
+        .toList();
+  }
+
+  private static @Nullable DataSource defaultTarget(@Nullable DataSource source) {
+    if (source instanceof DelegatingDataSource wrapper) {
+      return defaultTarget(wrapper.getTargetDataSource());
+    }
+    if (source instanceof AbstractRoutingDataSource routing) {
+      return defaultTarget(routing.getResolvedDefaultDataSource());
+    }
+    return source instanceof FencedDataSource fenced ? fenced.unfenced() : source;
+  }
+}

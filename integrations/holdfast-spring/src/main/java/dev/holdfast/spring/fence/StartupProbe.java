@@ -1,0 +1,95 @@
+package dev.holdfast.spring.fence;
+
+import dev.holdfast.guard.fence.Fencer;
+import dev.holdfast.spring.intercept.Warning;
+import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.sql.SqlReset;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+
+/**
+ * Borrows a connection through the proxy that calls use, and warns of what would refuse them.
+ * Immutable.
+ *
+ * @param needsTable false if the SQL store may make the guard table unnecessary, which only a call
+ *     can find out
+ */
+record StartupProbe(Fencer fencer, boolean needsTable) {
+
+  private static final Logger LOGGER = System.getLogger(StartupProbe.class.getName());
+
+  /** How long startup waits for databases that it does not need. */
+  private static final int WAIT_SECONDS = 3;
+
+  /** Probes each data source on a daemon thread, which its pool's timeout ends at the latest. */
+  void runInBackground(List<DataSource> sources) {
+    CountDownLatch done = new CountDownLatch(sources.size());
+    for (DataSource source : sources) {
+      Runnable probe =
+          () -> {
+            try {
+              run(source, false);
+            } catch (SQLException | RuntimeException unavailable) {
+              LOGGER.log(Level.DEBUG, "Cannot probe a data source", unavailable);
+            } finally {
+              done.countDown();
+            }
+          };
+      Thread thread = new Thread(probe, "holdfast-fencing-probe");
+      thread.setDaemon(true);
+      thread.start();
+    }
+    try {
+      boolean unused = done.await(WAIT_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Probes a data source on the calling thread.
+   *
+   * @param create whether to create the guard table now, if the settings allow it
+   * @return the reason why no call can be fenced there, if any
+   */
+  @Nullable String run(DataSource proxy, boolean create) throws SQLException {
+    Connection connection = proxy.getConnection();
+    try (SqlReset unused = () -> DataSourceUtils.doCloseConnection(connection, proxy)) {
+      String refusal = unobservable(proxy, connection);
+      if (refusal != null) {
+        Warning.UNOBSERVABLE_POOL.log(((FencedDataSource) proxy).unfenced().getClass(), refusal);
+      } else if (SqlDialect.of(connection) == null) {
+        Warning.UNSUPPORTED_DATABASE.log(connection.getMetaData().getDatabaseProductName());
+      } else if (!fencer.createsTable(connection)) {
+        if (needsTable && !fencer.hasTable(connection)) {
+          Warning.GUARD_TABLE_MISSING.log(fencer.tableName(), connection.getCatalog());
+        }
+      } else if (create) {
+        fencer.createTable(connection);
+      }
+      return refusal;
+    }
+  }
+
+  private static @Nullable String unobservable(DataSource proxy, Connection connection)
+      throws SQLException {
+    FencedConnection handler = FencedConnection.of(connection);
+    if (handler == null) {
+      return DataSourceProxy.finalConnectionClass(connection.getClass());
+    }
+    DataSource wrapper = ((FencedDataSource) proxy).unfenced();
+    return DataSourceProxy.isAlwaysFenced(wrapper)
+            && !handler.target.isWrapperFor(FencedConnection.FencedProxy.class)
+        ? "its data source wraps a proxied bean, but returns connections that have no proxy. "
+            + Fencing.PROXY_HINT
+        : null;
+  }
+}
