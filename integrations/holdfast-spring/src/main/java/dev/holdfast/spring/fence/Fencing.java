@@ -111,7 +111,7 @@ public final class Fencing {
     Map<Object, DataSource> others = new LinkedHashMap<>();
     known.sources().forEach(source -> addProxy(others, source));
     singletons(DataSource.class).stream()
-        .filter(FencedDataSource.class::isInstance)
+        .filter(it -> it instanceof FencedDataSource || lacksProxy(it))
         .forEach(source -> addProxy(others, source));
     FencedManager primary = known.primary();
     boolean create = mode == InitializeSchema.EMBEDDED || (mode == InitializeSchema.ALWAYS && needsTable);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -15,7 +14,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.postgresql.PGConnection;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.TransactionDefinition;
 
@@ -78,18 +76,6 @@ class PostgresqlStatementsTest {
     assertThatThrownBy(() -> bank.calls.programmatic(id, () -> bank.jdbc.execute("CALL commits()")))
         .isInstanceOf(LockedDeclarationException.class);
     assertThat(bank.committedBalance(id)).isZero();
-  }
-
-  @Test
-  void unwrappingPgConnectionOutsideATransaction_countsAsACommit() {
-    Runnable work =
-        () -> {
-          bank.jdbc.execute((Connection connection) -> connection.unwrap(PGConnection.class));
-          bank.loseLock();
-          bank.add(id, 1);
-        };
-    assertThatThrownBy(() -> bank.calls.programmatic(id, work))
-        .isInstanceOf(PartialCommitException.class);
   }
 
   @Test

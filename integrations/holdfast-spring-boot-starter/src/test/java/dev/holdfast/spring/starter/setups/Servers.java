@@ -41,6 +41,7 @@ final class Servers implements AutoCloseable {
           shared("pgbouncer", PgBouncer.class, () -> PgBouncer.inFrontOf(primary)).port();
       case PGPOOL -> pgpool("");
       case PGPOOL_LIST -> pgpool("write_function_list = 'currval,lastval,nextval,setval'");
+      case PGPOOL_UNPINNED -> pgpool("disable_load_balance_on_write = off");
     };
   }
 

@@ -12,6 +12,7 @@ enum Topology {
   PGPOOL_LAGGING(DatabaseProgram.POSTGRESQL, Router.PGPOOL, Replica.LAGGING),
   PGPOOL_LIST(DatabaseProgram.POSTGRESQL, Router.PGPOOL_LIST, Replica.STREAMING),
   PGPOOL_LIST_LAGGING(DatabaseProgram.POSTGRESQL, Router.PGPOOL_LIST, Replica.LAGGING),
+  PGPOOL_UNPINNED_LAGGING(DatabaseProgram.POSTGRESQL, Router.PGPOOL_UNPINNED, Replica.LAGGING),
   MARIADB_REPLICATION(DatabaseProgram.MARIADB, Router.DRIVER, Replica.LAGGING),
   MARIADB_REPLICATION_WRITABLE(DatabaseProgram.MARIADB, Router.DRIVER, Replica.LAGGING_WRITABLE),
   MYSQL_REPLICATION(DatabaseProgram.MYSQL, Router.DRIVER, Replica.LAGGING),
@@ -25,6 +26,8 @@ enum Topology {
     PGPOOL,
     /** With a {@code write_function_list}, it sends all other functions to the standby. */
     PGPOOL_LIST,
+    /** It sends queries to the standby even after a write in their transaction. */
+    PGPOOL_UNPINNED,
     /** A {@code replication:} URL, with which the driver changes servers on {@code setReadOnly}. */
     DRIVER
   }

@@ -1,0 +1,264 @@
+package dev.holdfast.spring.starter.fenced;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.starter.fenced.Bank.Access;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.postgresql.PGConnection;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.incrementer.MySQLMaxValueIncrementer;
+
+/** Tests writes that neither the SQL's words nor the JDBC calls reveal, and the explanations. */
+@Tag("slow")
+@ExtendWith(OutputCaptureExtension.class)
+class PositiveProofTest {
+
+  private static final String WRITING_QUERY = "SELECT * FROM pay";
+
+  /** Creates a view whose function adds 1 to every account. */
+  private static void createWritingView(Database database, Bank bank) {
+    String update = "UPDATE account SET balance = balance + 1";
+    bank.externalJdbc.execute(
+        database.isPostgresql()
+            ? "CREATE FUNCTION paid() RETURNS int LANGUAGE sql AS '" + update + " RETURNING 1'"
+            : "CREATE FUNCTION paid() RETURNS INT DETERMINISTIC BEGIN " + update + "; RETURN 1; END");
+    bank.externalJdbc.execute("CREATE VIEW pay AS SELECT paid() AS done");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"POSTGRESQL, MEMORY", "POSTGRESQL, SQL", "MARIADB, MEMORY", "MARIADB, SQL", "MYSQL, MEMORY"})
+  void viewThatWrites_isFenced(Database database, Store store) {
+    try (Bank bank = new Bank.Setup(database.create(), Access.JDBC).store(store).start()) {
+      createWritingView(database, bank);
+      String id = bank.openAccount();
+      bank.calls.transactional(id, () -> bank.jdbc.queryForList(WRITING_QUERY));
+      bank.calls.programmatic(id, () -> bank.jdbc.queryForList(WRITING_QUERY));
+      Runnable stale =
+          () -> {
+            bank.jdbc.queryForList(WRITING_QUERY);
+            bank.recordHigherToken(id);
+          };
+      assertThatThrownBy(() -> bank.calls.transactional(id, stale))
+          .isInstanceOf(FencedRollbackException.class);
+      assertThat(bank.committedBalance(id)).isEqualTo(2);
+      bank.assertNothingLeaks();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
+  void queryThatWrites_isRefusedWithoutAGuardTable(Database database) {
+    Bank.Setup setup =
+        new Bank.Setup(database.create(), Access.JDBC).with("holdfast.jdbc.initialize-schema=never");
+    try (Bank bank = setup.start()) {
+      createWritingView(database, bank);
+      String id = bank.openAccount();
+      for (String sql : List.of(WRITING_QUERY, "SELECT paid()")) {
+        Runnable query = () -> bank.jdbc.queryForList(sql);
+        for (Runnable call :
+            List.<Runnable>of(
+                () -> bank.calls.transactional(id, query),
+                () -> bank.calls.programmatic(id, query))) {
+          assertThatThrownBy(call::run)
+              .isInstanceOf(LockedDeclarationException.class)
+              .hasMessageContaining("holdfast_guard is missing");
+        }
+      }
+      bank.calls.programmatic(id, () -> assertThat(bank.balance(id)).isZero());
+      bank.add(id, 10);
+      assertThat(bank.committedBalance(id)).isEqualTo(10);
+      bank.assertNothingLeaks();
+    }
+  }
+
+  @Test
+  void autoCommitWritesPastTheStatementProxy_areFenced() {
+    try (Bank bank = new Bank.Setup(Database.POSTGRESQL.create(), Access.JDBC).start()) {
+      for (boolean stale : List.of(false, true)) {
+        for (String way : List.of("copy", "result set", "metadata")) {
+          String id = way + stale;
+          Runnable takeOver = stale ? () -> bank.recordHigherToken(id) : () -> {};
+          ConnectionCallback<Boolean> insert = connection -> insert(connection, way, id, takeOver);
+          Runnable call = () -> bank.calls.programmatic(id, () -> bank.jdbc.execute(insert));
+          if (stale) {
+            assertThatThrownBy(call::run).as(way).isInstanceOf(FencedRollbackException.class);
+          } else {
+            call.run();
+          }
+          bank.assertNothingLeaks();
+        }
+      }
+      assertThat(bank.externalJdbc.queryForList("SELECT id FROM account", String.class))
+          .containsExactlyInAnyOrder("copyfalse", "result setfalse", "metadatafalse");
+    }
+  }
+
+  private static boolean insert(Connection connection, String way, String id, Runnable before)
+      throws SQLException {
+    String sql = "INSERT INTO account VALUES ('" + id + "', 1)";
+    if (way.equals("copy")) {
+      PGConnection driver = connection.unwrap(PGConnection.class);
+      assertThat(connection.getAutoCommit()).isTrue();
+      before.run();
+      try {
+        return driver.getCopyAPI().copyIn("COPY account FROM STDIN", new StringReader(id + "\t1")) > 0;
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    Connection found = way.equals("metadata") ? connection.getMetaData().getConnection() : connection;
+    try (Statement statement = found.createStatement();
+        ResultSet rows = statement.executeQuery("SELECT 1")) {
+      before.run();
+      return rows.getStatement().execute(sql);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"MARIADB", "MYSQL"})
+  void queryOutsideATransaction_stillStreams(Database database) {
+    try (Bank bank = new Bank.Setup(database.create(), Access.JDBC).start()) {
+      List<String> ids = List.of(bank.openAccount(), bank.openAccount(), bank.openAccount());
+      JdbcTemplate streaming = new JdbcTemplate(bank.jdbc.getDataSource());
+      streaming.setFetchSize(database == Database.MYSQL ? Integer.MIN_VALUE : 1);
+      bank.calls.programmatic(
+          "all",
+          () ->
+              assertThat(
+                      streaming.query(
+                          "SELECT id FROM account",
+                          (row, index) -> {
+                            assertThat(row.getStatement().getFetchSize()).isNotZero();
+                            return row.getString(1);
+                          }))
+                  .hasSameElementsAs(ids));
+      bank.assertNothingLeaks();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "POSTGRESQL, ''",
+    "MARIADB, ''",
+    "MARIADB, &sessionVariables=idle_transaction_timeout=600",
+    "MARIADB, &sessionVariables=idle_write_transaction_timeout=600",
+    "MYSQL, ''"
+  })
+  void healthyCallThatIsIdleTooLong_isEnded_andLearnsOfTheSetting(Database database, String option) {
+    Bank.Setup setup =
+        new Bank.Setup(database.create() + option, Access.JDBC)
+            .with("holdfast.fencing.idle-timeout=1s", "logging.level.root=off");
+    try (Bank bank = setup.start()) {
+      String id = bank.openAccount();
+      Runnable slow =
+          () -> {
+            bank.deposit(id, 1);
+            // This waits for the row lock, which the database releases with the session.
+            bank.externalJdbc.update("UPDATE account SET balance = balance + 10 WHERE id = ?", id);
+            await().pollDelay(Duration.ofMillis(50)).until(() -> true);
+          };
+      for (Runnable work : List.<Runnable>of(slow, () -> { slow.run(); bank.balance(id); })) {
+        assertThatThrownBy(() -> bank.calls.transactional(id, work))
+            .isInstanceOf(DataAccessResourceFailureException.class)
+            .hasMessageContainingAll("idle for more than 1s", "holdfast.fencing.idle-timeout");
+      }
+      assertThat(bank.committedBalance(id)).isEqualTo(20);
+      bank.assertNothingLeaks();
+    }
+  }
+
+  @Test
+  void commitOfATableIdGenerator_doesNotMakeARollbackPartial() {
+    try (Bank bank = new Bank.Setup(Database.MARIADB.create(), Access.JDBC).start()) {
+      bank.externalJdbc.execute("CREATE TABLE ids AS SELECT 0 AS last");
+      var ids = new MySQLMaxValueIncrementer(bank.jdbc.getDataSource(), "ids", "last");
+      String id = bank.openAccount();
+      Runnable work =
+          () -> {
+            bank.deposit(id, ids.nextIntValue());
+            bank.recordHigherToken(id);
+          };
+      assertThatThrownBy(() -> bank.calls.transactional(id, work))
+          .isInstanceOf(FencedRollbackException.class);
+      assertThat(bank.committedBalance(id)).isZero();
+      assertThat(bank.externalJdbc.queryForObject("SELECT last FROM ids", Integer.class)).isOne();
+    }
+  }
+
+  @Test
+  void serverThatBecomesReadOnly_isNotWrittenByAPrivilegedUser() {
+    try (Bank bank = new Bank.Setup(Database.MARIADB.create(), Access.JDBC).with("holdfast.fencing.max-wait=100ms").start()) {
+      String id = bank.openAccount();
+      bank.calls.transactional(id, () -> bank.deposit(id, 1));
+      long token = bank.currentToken(id);
+      bank.externalJdbc.execute("SET GLOBAL read_only = ON");
+      try {
+        assertThatThrownBy(() -> bank.calls.transactional(id, () -> bank.balance(id)))
+            .isInstanceOf(LockedDeclarationException.class)
+            .hasMessageContaining("cannot write the guard table");
+      } finally {
+        bank.externalJdbc.execute("SET GLOBAL read_only = OFF");
+      }
+      assertThat(bank.currentToken(id)).isEqualTo(token);
+    }
+  }
+
+  @Test
+  void templateOnADataSourceThatIsNoBean_isNamedAndFenced(CapturedOutput output) {
+    String url = Database.POSTGRESQL.create();
+    JdbcTemplate template = Database.jdbc(url);
+    try (Bank bank = new Bank.Setup(url, Access.JDBC).beans(template).start()) {
+      assertThat(output).contains("DriverManagerDataSource has no fencing proxy");
+      String id = bank.openAccount();
+      bank.recordHigherToken(id);
+      assertThatThrownBy(
+              () -> bank.calls.programmatic(id, () -> template.update("UPDATE account SET balance = 5")))
+          .isInstanceOf(FencedRollbackException.class);
+      assertThat(bank.committedBalance(id)).isZero();
+    }
+  }
+
+  @Test
+  void startup_probesEveryDataSource_andToleratesOneThatIsDown(CapturedOutput output) {
+    String second = Database.MARIADB.create();
+    String name = second.replaceAll(".*/(\\w+)\\?.*", "$1");
+    DataSource down =
+        new DriverManagerDataSource() {
+          @Override
+          public Connection getConnection() throws SQLException {
+            throw new SQLException("refused", "08001");
+          }
+        };
+    Bank.Setup setup =
+        new Bank.Setup(Database.H2.create(), Access.JDBC)
+            .with("holdfast.jdbc.initialize-schema=never")
+            .beans(new DriverManagerDataSource(second), down);
+    try (Bank unused = setup.start()) {
+      await().until(() -> output.getAll().contains("is missing in database '" + name + "'"));
+    }
+  }
+}
