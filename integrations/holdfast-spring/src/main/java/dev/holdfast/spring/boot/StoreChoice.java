@@ -181,6 +181,18 @@ final class StoreChoice {
               ? null
               : bundles.getObject().getBundle(bundle.strip()));
     }
+    Store store = applicationRedis();
+    rejectIf(
+        store.ssl() == null
+            && !store.url().matches("(?is)\\s*(rediss|valkeys).*")
+            && hasText(properties.ssl().bundle()),
+        "holdfast.ssl.bundle",
+        "spring.data.redis.* without TLS",
+        "It applies only to holdfast.url. Set that, or spring.data.redis.ssl.bundle.");
+    return store;
+  }
+
+  private Store applicationRedis() {
     RedisDetails applicationRedis = redis.getIfAvailable();
     if (applicationRedis != null) {
       return Store.of(applicationRedis.address());
@@ -223,7 +235,7 @@ final class StoreChoice {
       return withSqlLogin(address).withSecrets();
     }
     if (password == null) {
-      return url;
+      return withUser(url, address);
     }
     if (!address.user().isEmpty() || address.password().isPresent()) {
       throw new HoldfastConfigurationException(
@@ -232,6 +244,26 @@ final class StoreChoice {
     }
     return address
         .withLogin(Objects.requireNonNullElse(properties.username(), ""), password)
+        .withSecrets();
+  }
+
+  /** Adds a user without a password, which a store refuses unless it has a credentials supplier. */
+  private String withUser(String url, StoreAddress address) {
+    String user = Objects.requireNonNullElse(properties.username(), "");
+    String scheme = address.scheme();
+    boolean redisDefault = scheme.startsWith("red") && address.user().isEmpty();
+    if (user.isEmpty()
+        || scheme.equals("memory")
+        || user.equals(redisDefault ? "default" : address.user())) {
+      return url;
+    }
+    rejectIf(
+        !address.user().isEmpty(),
+        "holdfast.username",
+        "a user in holdfast.url",
+        "Remove one of them.");
+    return new StoreAddress(
+            scheme, user, address.password(), address.hosts(), address.path(), address.options())
         .withSecrets();
   }
 

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.StoreChoice.Store;
@@ -184,6 +185,26 @@ class StoreChoiceTest {
                 assertThat(TestContexts.analysis(context).getDescription())
                     .contains("holdfast.password")
                     .doesNotContain("other"));
+  }
+
+  @Test
+  void usernameWithoutAPassword_reachesTheStore() {
+    OFFLINE
+        .withPropertyValues("holdfast.username=u", "holdfast.url=redis://h:7")
+        .run(context -> assertThat(store(context).url()).isEqualTo("redis://u@h:7"));
+    OFFLINE
+        .withPropertyValues("holdfast.username=default", "holdfast.url=redis://h:7")
+        .run(context -> assertThat(store(context).url()).isEqualTo("redis://h:7"));
+  }
+
+  @Test
+  void sslBundle_besideAPlainApplicationRedis_isRefused() {
+    OFFLINE
+        .withPropertyValues("holdfast.url=", "holdfast.ssl.bundle=mine", "spring.data.redis.host=h")
+        .run(
+            context ->
+                assertThatThrownBy(() -> store(context))
+                    .hasStackTraceContaining("holdfast.ssl.bundle cannot be combined"));
   }
 
   private static Store store(AssertableApplicationContext context) {
