@@ -76,6 +76,8 @@ public final class SqlBatch {
   private static boolean isSyntaxRefusal(SQLException error) {
     return (error.getSQLState() == null && !(error.getCause() instanceof SQLException))
         || SqlDialect.hasState(error, "42601")
+        // The driver's cleanupSavepoints option did not expect a commit inside an earlier batch.
+        || SqlDialect.hasState(error, "3B001")
         || error.getErrorCode() == 1064
         || error.getErrorCode() == 1295;
   }
@@ -204,7 +206,11 @@ public final class SqlBatch {
       if (queryTimeout != null) {
         statement.setQueryTimeout(SqlDialect.seconds(queryTimeout));
       }
-      for (int i = 0; i < answered.size(); i++) {
+      if (part.size() == 1 && !part.get(0).isQuery() && part.get(0).result() != null) {
+        // Before a write with execute(), MySQL's driver asks the server whether it is read-only.
+        results.add(new long[] {statement.executeUpdate()});
+      }
+      for (int i = results.size(); i < answered.size(); i++) {
         boolean hasRows = i == 0 ? statement.execute() : statement.getMoreResults();
         if (!hasRows && answered.get(i).isQuery()) {
           throw new SQLException("The driver has not returned the result of each statement");
@@ -222,7 +228,7 @@ public final class SqlBatch {
 
   private static String join(List<Step> part, List<Step> answered) {
     for (Step step : part) {
-      if (!answered.isEmpty() && answered.get(answered.size() - 1).equals(COMMIT)) {
+      if (!answered.isEmpty() && answered.get(answered.size() - 1).equals(COMMIT) && !step.sql().startsWith("BEGIN")) {
         // PostgreSQL's driver sends BEGIN only before the whole string.
         answered.add(new Step("BEGIN", false, null, List.of()));
       }

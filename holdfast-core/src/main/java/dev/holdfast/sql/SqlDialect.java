@@ -112,6 +112,18 @@ public enum SqlDialect {
     };
   }
 
+  /** A query whose numbers differ between servers, and between the schemas of one. */
+  public String locationQuery() {
+    return switch (this) {
+      case POSTGRESQL ->
+          "SELECT CAST(extract(epoch FROM pg_postmaster_start_time()) * 1000000 AS bigint),"
+              + " hashtext(concat(current_database(), '.', current_schema()))";
+      case MARIADB, MYSQL -> "SELECT @@server_id, CRC32(DATABASE())";
+      case H2 -> "SELECT ORA_HASH(CONCAT(DATABASE(), '.', CURRENT_SCHEMA))";
+      case SQLITE -> "SELECT 0";
+    };
+  }
+
   public boolean isLockTimeout(SQLException error) {
     return switch (this) {
       case POSTGRESQL -> "55P03".equals(error.getSQLState());

@@ -7,9 +7,9 @@ import dev.holdfast.sql.SqlDialect;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /**
@@ -24,7 +24,7 @@ final class Closing {
   private final Proof proof;
 
   /** The claims whose guard rows have been locked and have admitted them. */
-  private final Set<Claim> admitted = new HashSet<>();
+  private final Map<Claim, Row> admitted = new HashMap<>();
 
   private boolean guardTableIsAbsent;
 
@@ -57,7 +57,7 @@ final class Closing {
       if (tokens.isEmpty() && !guardTableIsAbsent && session.answersForGuardTable()) {
         throw guardTableWasCreated();
       }
-      List<Claim> undecided = tokens.stream().filter(it -> !admitted.contains(it)).toList();
+      List<Claim> undecided = tokens.stream().filter(it -> !admitted.containsKey(it)).toList();
       if (!undecided.isEmpty() && !mayWrite) {
         throw last.rejectAsRetryable("its row in " + session.table.name + " has disappeared");
       }
@@ -70,13 +70,13 @@ final class Closing {
   private void lockGuardRow(SqlBatch batch, Claim claim, Predicate<Claim> counts) {
     String name = claim.lease.name();
     if (claim.exclusive && counts.test(claim)) {
-      session.table.raise(batch, name, claim.tokenToRecord(), true, () -> admitted.add(claim));
+      session.table.raise(batch, name, claim.tokenToRecord(), true, () -> admitted.put(claim, new Row(claim.tokenToRecord(), 1)));
     } else {
       readLocked(session, batch, claim, admitted);
     }
   }
 
-  private static void readLocked(Session session, SqlBatch batch, Claim claim, Set<Claim> admitted) {
+  private static void readLocked(Session session, SqlBatch batch, Claim claim, Map<Claim, Row> admitted) {
     session.table.read(
         batch,
         claim.lease.name(),
@@ -84,7 +84,7 @@ final class Closing {
         row -> {
           session.requireCurrent(claim, row);
           if (admits(row, claim)) {
-            admitted.add(claim);
+            admitted.put(claim, row);
           }
         });
   }
@@ -94,24 +94,25 @@ final class Closing {
     return row.checks() > 0 && row.token() >= claim.tokenToRecord();
   }
 
-  /** Records the tokens in the open transaction, and so locks their rows. */
-  static void raiseAndLock(Session session, List<Claim> claims, Claim last) throws SQLException {
+  /** Records the tokens in the open transaction, and returns the rows that this locks. */
+  static Map<Claim, Row> raiseAndLock(Session session, List<Claim> claims, Claim last) throws SQLException {
     if (claims.isEmpty()) {
-      return;
+      return Map.of();
     }
     for (Claim claim : claims) {
       session.table.requireFits(session.connection, claim.lease.fencingToken());
     }
-    Set<Claim> admitted = new HashSet<>();
+    Map<Claim, Row> admitted = new HashMap<>();
     session.run(
         batch -> {
           batch.limitLockWait(last.maxWait);
           new Probe(session).record(batch, claims);
           claims.forEach(claim -> readLocked(session, batch, claim, admitted));
         });
-    if (!admitted.containsAll(claims)) {
+    if (!admitted.keySet().containsAll(claims)) {
       throw last.rejectAsRetryable("its token was not stored in " + session.table.name);
     }
+    return admitted;
   }
 
   private static void lockLockRow(SqlBatch batch, Claim claim) {

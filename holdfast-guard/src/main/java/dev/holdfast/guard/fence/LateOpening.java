@@ -1,9 +1,12 @@
 package dev.holdfast.guard.fence;
 
+import dev.holdfast.guard.fence.GuardTable.Row;
+import java.sql.Connection;
 import dev.holdfast.guard.fence.Session.Survey;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +67,16 @@ final class LateOpening {
       }
       return Proof.of(false, lockRows, true);
     }
-    Closing.raiseAndLock(session, tokens, last);
+    if (session.dialect.isInnoDb()) {
+      session.run(batch -> probe.readTokens(batch, tokens));
+    }
+    Map<Claim, Row> locked = Closing.raiseAndLock(session, tokens, last);
+    // Unlike the other databases, InnoDB does not fail if a lock wait outdates the snapshot.
+    if (session.dialect.isInnoDb()
+        && !tokens.stream().allMatch(it -> probe.isOnlyRaisedSince(it, locked.get(it)))
+        && session.connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED) {
+      throw last.rejectAsRetryable("an earlier holder has committed since its snapshot was taken");
+    }
     return Proof.of(true, lockRows, true);
   }
 }

@@ -139,7 +139,7 @@ final class Opening {
     Survey survey = session.survey(session.lockTables(claims), true);
     boolean writable = mayWrite && !survey.readOnlyServer();
     List<Claim> expected = session.withLockRowIn(survey.tables(), claims);
-    Probe probe = read(expected, List.of());
+    Probe probe = findGrants(expected, writable);
     List<Claim> lockRows = expected.stream().filter(probe::showsGrant).toList();
     expected.stream().filter(it -> !probe.showsGrant(it)).forEach(Session::requireHeldInStore);
     boolean listed = survey.tables().contains(session.table.name);
@@ -177,8 +177,46 @@ final class Opening {
         : Proof.none(session.missingGuardTable());
   }
 
-  private void remember(boolean usual, Set<String> tables) {
-    session.hint.tables = usual ? Set.copyOf(tables) : session.hint.tables;
+  private Probe findGrants(List<Claim> expected, boolean writable) throws SQLException {
+    Probe plain = read(expected, List.of());
+    if (plain.showsGrants(expected) || !writable || session.dialect != SqlDialect.POSTGRESQL) {
+      return plain;
+    }
+    // A router may have sent the plain queries to a lagging standby, but not the locking ones.
+    Probe locking = new Probe(session);
+    session.run(
+        batch -> {
+          begin(batch, session.idleTimeout(expected));
+          batch.limitLockWait(last.maxWait);
+          locking.lockGrants(batch, expected);
+          batch.commit();
+        });
+    List<Claim> granted = expected.stream().filter(locking::showsGrant).toList();
+    if (!granted.isEmpty() && use.primaries() != null) {
+      awaitShown(granted, REPLICA_LAGS, null);
+    }
+    return locking;
+  }
+
+  private void remember(boolean usual, Set<String> tables) throws SQLException {
+    if (usual) {
+      if (session.hint.tables == null && session.dialect == SqlDialect.POSTGRESQL) {
+        testCommitInBatch();
+      }
+      session.hint.tables = Set.copyOf(tables);
+    }
+  }
+
+  /** A driver that rejects it may fail only the next statement, which must not be the application's. */
+  private void testCommitInBatch() throws SQLException {
+    try (SqlReset unused = connection::rollback) {
+      session.run(batch -> begin(batch, Duration.ZERO));
+      session.run(batch -> batch.query("SELECT 1", row -> {}));
+    } catch (SQLException error) {
+      if (!session.hint.batchesRefused.get()) {
+        throw error;
+      }
+    }
   }
 
   private boolean tryToCreateGuardTable() throws SQLException {
@@ -239,9 +277,10 @@ final class Opening {
   }
 
   private void begin(SqlBatch batch, Duration idle) {
-    if (session.dialect == SqlDialect.POSTGRESQL) {
-      // A query after a lock wait must see the commit that it has waited for.
-      batch.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+    if (session.dialect == SqlDialect.POSTGRESQL && batch.isPipelined()) {
+      // Avoids serialization failures. SET TRANSACTION would fail after the driver's autosave.
+      batch.commit();
+      batch.execute("BEGIN ISOLATION LEVEL READ COMMITTED");
     }
     session.prepareTransaction(batch, idle);
   }

@@ -1,6 +1,8 @@
 package dev.holdfast.guard.fence;
 
+import org.jspecify.annotations.Nullable;
 import dev.holdfast.guard.fence.GuardTable.Row;
+import dev.holdfast.sql.LockRow;
 import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.sql.SqlDialect;
 import java.util.HashMap;
@@ -32,15 +34,19 @@ final class Probe {
   }
 
   void readGrants(SqlBatch batch, List<Claim> claims) {
-    for (Claim claim : claims) {
-      Session.lockRow(claim)
-          .read(
-              batch,
-              grant -> {
-                if (Session.isValid(claim, grant)) {
-                  granted.add(claim);
-                }
-              });
+    claims.forEach(claim -> Session.lockRow(claim).read(batch, grant -> note(claim, grant)));
+  }
+
+  void lockGrants(SqlBatch batch, List<Claim> claims) {
+    claims.forEach(claim -> Session.lockRow(claim).lock(batch, grant -> note(claim, grant)));
+  }
+
+  private void note(Claim claim, LockRow.Grant grant) {
+    if (grant == LockRow.Grant.SUPERSEDED) {
+      throw claim.reject(Session.lockRow(claim).lost());
+    }
+    if (grant == LockRow.Grant.VALID) {
+      granted.add(claim);
     }
   }
 
@@ -97,6 +103,12 @@ final class Probe {
       claim.recorded = row;
     }
     return true;
+  }
+
+  /** Whether recording the claim's token accounts for all changes since the row was read. */
+  boolean isOnlyRaisedSince(Claim claim, @Nullable Row now) {
+    Row before = seen.getOrDefault(claim, Row.MISSING);
+    return now != null && now.checks() == before.checks() + (Closing.admits(before, claim) ? 0 : 1);
   }
 
   boolean showsGrant(Claim claim) {

@@ -165,14 +165,6 @@ final class Session {
     }
   }
 
-  /** Whether the row shows the grant. Rejects the claim if a later grant has replaced it. */
-  static boolean isValid(Claim claim, LockRow.Grant grant) {
-    if (grant == LockRow.Grant.SUPERSEDED) {
-      throw claim.reject(lockRow(claim).lost());
-    }
-    return grant == LockRow.Grant.VALID;
-  }
-
   /** A row lacks the grant in another database, on a lagging replica, and for a lost lease. */
   static void requireHeldInStore(Claim claim) {
     try {

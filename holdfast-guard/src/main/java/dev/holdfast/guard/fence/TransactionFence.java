@@ -1,5 +1,6 @@
 package dev.holdfast.guard.fence;
 
+import java.util.Arrays;
 import dev.holdfast.guard.fence.Proof.Access;
 import dev.holdfast.sql.SqlDialect;
 import java.sql.Connection;
@@ -126,11 +127,21 @@ public final class TransactionFence implements AutoCloseable {
       openUnsupported(claims);
       return;
     }
+    if (readOnlyEnforced) {
+      // Nothing was written, and only a new transaction can write.
+      readOnlyEnforced = false;
+      connection.commit();
+      open(claims, use, true);
+      prepare(true);
+      return;
+    }
     Proof earlier = extendsEarlier && isOnPrimary() ? proof : null;
     int count = earlier == null ? 0 : proven.size();
     try {
       Proof late =
           LateOpening.run(session, Collections.unmodifiableList(claims), use, earlier, count);
+      // The first lock row brings an idle timeout.
+      prepared &= !idleTimeout.isZero() || late.lockRows().isEmpty();
       proof = late;
       proven = claims;
       locksGuardRows |= late.usesGuardTable() && late.access() == Access.WRITABLE;
@@ -139,9 +150,26 @@ public final class TransactionFence implements AutoCloseable {
     }
   }
 
+  /** Whether both transactions are on one server and in one schema. Costs each a round trip. */
+  public boolean isInSamePlace(TransactionFence other) throws SQLException {
+    if (session == null || other.session == null || session.dialect != other.session.dialect) {
+      return false;
+    }
+    List<long[]> answers = new ArrayList<>();
+    for (Session each : List.of(session, other.session)) {
+      each.run(
+          batch -> {
+            each.prepareTransaction(batch, Duration.ZERO);
+            batch.query(each.dialect.locationQuery(), answers::add);
+          });
+    }
+    return Arrays.equals(answers.get(0), answers.get(answers.size() - 1));
+  }
+
   /** Allows only reads, because the caller knows that no earlier holder can commit. */
   public void openForReading(List<? extends Claim> claims, String reasonNotToWrite) {
     accept(claims, Proof.none(reasonNotToWrite));
+    prepared = false;
   }
 
   private void openUnsupported(List<? extends Claim> claims) throws SQLException {
@@ -181,13 +209,16 @@ public final class TransactionFence implements AutoCloseable {
       return;
     }
     Proof known = requireProof();
-    if (known.access() != Access.NONE) {
+    if (known.access() != Access.NONE || !session.dialect.isInnoDb()) {
       // An idle transaction on a replica blocks no other holder.
-      Duration idle = session.idleTimeout(isOnPrimary() ? known.lockRows() : List.of());
+      Duration idle =
+          known.access() == Access.NONE
+              ? Duration.ZERO
+              : session.idleTimeout(isOnPrimary() ? known.lockRows() : List.of());
       session.run(batch -> session.prepareTransaction(batch, idle));
       idleTimeout = idle;
       prepared = true;
-    } else if (isFirst && session.dialect.isInnoDb() && !readOnlyEnforced) {
+    } else if (isFirst && !readOnlyEnforced) {
       // InnoDB cannot tell afterwards whether a query has written.
       session.run(batch -> batch.execute("START TRANSACTION READ ONLY"));
       readOnlyEnforced = true;
@@ -204,6 +235,9 @@ public final class TransactionFence implements AutoCloseable {
   public Verdict check(Work work, boolean readOnly, Predicate<Claim> hasOtherSnapshot)
       throws SQLException {
     if (session == null) {
+      if (work == Work.WRITES) {
+        requireWritable(null);
+      }
       return Verdict.DISCARD;
     }
     Proof known = requireProof();

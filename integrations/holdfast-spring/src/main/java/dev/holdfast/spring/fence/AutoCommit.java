@@ -1,5 +1,7 @@
 package dev.holdfast.spring.fence;
 
+import java.util.HashSet;
+import java.util.Set;
 import dev.holdfast.spring.fence.FencedCall.SqlCallable;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
@@ -23,6 +25,9 @@ final class AutoCommit {
 
   /** Whether the application has the driver's own objects, whose statements we cannot see. */
   private boolean exposed;
+
+  /** The statements whose results a commit would close. The transaction ends after the last. */
+  private final Set<Object> streaming = new HashSet<>();
 
   AutoCommit(FencedTransaction transaction) {
     this.transaction = transaction;
@@ -52,7 +57,6 @@ final class AutoCommit {
               + " Connection.setAutoCommit(false)",
           null);
     }
-    finish();
     SqlDialect dialect = SqlDialect.of(connection);
     if (dialect == null && !kind.writes() && !connection.getMetaData().supportsTransactions()) {
       // There is no commit to withhold.
@@ -66,7 +70,7 @@ final class AutoCommit {
         throw call.rejectAsUnfenceable(
             "it calls a procedure that commits, which cannot be checked", error);
       }
-      if (!kind.writes() || !SqlDialect.hasState(error, "25001")) {
+      if (kind != SqlKind.DDL || !SqlDialect.hasState(error, "25001")) {
         throw error;
       }
       // A maintenance command such as VACUUM refuses to run in a transaction. It cannot overwrite
@@ -74,10 +78,29 @@ final class AutoCommit {
       result = runWithoutTransaction(call, kind, unfenced);
     } finally {
       if (exposed && !isEmulated()) {
-        FencedTransaction.quietly(() -> expose(call));
+        exposeAgain(call);
       }
     }
     return result;
+  }
+
+  /** The statement has committed, so a failure here must not be reported as its own. */
+  private void exposeAgain(FencedCall call) {
+    try {
+      expose(call);
+    } catch (SQLException | RuntimeException failure) {
+      // No check is possible now, so keep what the driver's objects write from committing.
+      FencedTransaction.quietly(() -> connection.setAutoCommit(false));
+      RuntimeException unused =
+          call.reject(
+              failure instanceof SQLException error
+                  ? Fencing.translate("Record the fencing token", error)
+                  : (RuntimeException) failure);
+      reset = () -> {
+        connection.rollback();
+        connection.setAutoCommit(true);
+      };
+    }
   }
 
   private static @Nullable Object runWithoutTransaction(
@@ -97,17 +120,23 @@ final class AutoCommit {
       SqlCallable<@Nullable Object> execution)
       throws SQLException {
     int fetchSize = statement.getFetchSize();
-    // A commit closes the cursor. Where a query can stream with auto-commit, commit at the
-    // connection's next use instead. Elsewhere, fetch all rows at once.
-    boolean streams =
-        !kind.mayWrite() && (dialect == null || dialect == SqlDialect.SQLITE || (dialect.isInnoDb() && fetchSize != 0));
-    try (SqlReset unused = streams || fetchSize == 0 ? SqlReset.NONE : () -> statement.setFetchSize(fetchSize)) {
-      if (!streams && fetchSize != 0) {
+    boolean streams = streams(kind, dialect, fetchSize);
+    if (!streams || streaming.isEmpty()) {
+      finish();
+    }
+    // Fetch all rows at once, because the commit would close the cursor.
+    boolean buffer = !streams && fetchSize != 0;
+    try (SqlReset unused = buffer ? () -> statement.setFetchSize(fetchSize) : SqlReset.NONE) {
+      if (buffer) {
         statement.setFetchSize(0);
       }
-      begin(call, kind);
+      if (!isEmulated()) {
+        begin(call, kind);
+      }
       Object result = execution.run();
-      if (!streams && (dialect != null || kind.writes())) {
+      if (streams) {
+        streaming.add(statement);
+      } else {
         transaction.commit(kind.mayWrite());
         restore();
       }
@@ -118,13 +147,27 @@ final class AutoCommit {
     }
   }
 
+  /** Whether the query would read its rows lazily with auto-commit. */
+  private static boolean streams(SqlKind kind, @Nullable SqlDialect dialect, int fetchSize) {
+    return dialect == null
+        ? !kind.writes()
+        : !kind.mayWrite() && (dialect == SqlDialect.SQLITE || (dialect.isInnoDb() && fetchSize != 0));
+  }
+
+  /** Called when a statement or its result set has been closed. */
+  void resultClosed(Object statement) {
+    if (streaming.remove(statement) && streaming.isEmpty() && !exposed) {
+      finish();
+    }
+  }
+
   /** Keeps a transaction open from now on, because the application can bypass the proxy. */
   void expose(FencedCall call) throws SQLException {
     finish();
     exposed = true;
     try {
       begin(call, SqlKind.FUNCTION_CALL);
-      transaction.beforeStatement(SqlKind.FUNCTION_CALL);
+      transaction.beforeUnseenStatements();
     } catch (SQLException | RuntimeException | Error failure) {
       abort();
       throw failure;
@@ -179,6 +222,7 @@ final class AutoCommit {
   }
 
   private void finish() {
+    streaming.clear();
     if (isEmulated()) {
       try {
         transaction.commitImplicitly();
@@ -191,6 +235,7 @@ final class AutoCommit {
   }
 
   private void abort() {
+    streaming.clear();
     if (isEmulated()) {
       FencedTransaction.quietly(
           () -> {

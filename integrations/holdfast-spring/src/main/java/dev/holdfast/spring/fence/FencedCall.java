@@ -113,7 +113,7 @@ final class FencedCall extends Claim {
   }
 
   /** Runs Holdfast's own SQL, which the connection proxies must not treat as the application's. */
-  static <T> T callUnfenced(SqlCallable<T> work) throws SQLException {
+  static <T extends @Nullable Object> T callUnfenced(SqlCallable<T> work) throws SQLException {
     FencedCall call = current();
     setCurrent(null);
     try {

@@ -275,7 +275,7 @@ final class FencedConnection implements InvocationHandler {
     if (call != null && transaction.autoCommit.isOn()) {
       transaction.autoCommit.expose(call);
     } else {
-      transaction.beforeStatement(SqlKind.FUNCTION_CALL);
+      transaction.beforeUnseenStatements();
     }
   }
 

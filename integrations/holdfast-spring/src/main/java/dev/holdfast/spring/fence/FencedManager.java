@@ -36,6 +36,12 @@ final class FencedManager implements TransactionExecutionListener {
   /** The data source that the manager has after {@link #proxyConnections}. */
   private final DataSource attachedSource;
 
+  /**
+   * Whether only a wrapper's {@code isWrapperFor} says that its connections are fenced. Cleared by
+   * the first thread that sees such a connection.
+   */
+  volatile boolean reliesOnWrapper;
+
   final boolean jpa;
 
   /** Whether the application can use the data source without its proxy. */
@@ -53,6 +59,7 @@ final class FencedManager implements TransactionExecutionListener {
     this.jpa = !(transactionManager instanceof DataSourceTransactionManager);
     this.attachedSource = jpa ? original : source;
     this.proxyBypassable = !DataSourceProxy.isAlwaysFenced(source);
+    this.reliesOnWrapper = !proxyBypassable && !(original instanceof FencedDataSource);
     this.providerBypassesProxy = jpa && proxyBypassable && !(original instanceof FencedDataSource);
   }
 
@@ -89,8 +96,16 @@ final class FencedManager implements TransactionExecutionListener {
     }
   }
 
-  /** Rejects the call if the application has given the manager a data source without a proxy. */
-  void requireProxy(FencedCall call) {
+  /** Rejects the call if the manager's data source has lost or bypasses its proxy. */
+  void requireProxy(FencedCall call) throws SQLException {
+    if (reliesOnWrapper) {
+      // The database was down at startup, or the probe has found a fault.
+      String refusal = FencedCall.callUnfenced(() -> StartupProbe.observe(source, unused -> {}));
+      if (refusal != null) {
+        throw call.rejectAsUnfenceable(refusal, null);
+      }
+      reliesOnWrapper = false;
+    }
     DataSource current =
         transactionManager instanceof DataSourceTransactionManager jdbc
             ? jdbc.getDataSource()

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.fence;
 
+import java.util.regex.Pattern;
 import static dev.holdfast.spring.fence.FencedConnection.invokeProxyIdentityMethod;
 import static dev.holdfast.spring.fence.FencedConnection.invokeTarget;
 import static dev.holdfast.spring.fence.FencedConnection.isProxyIdentityMethod;
@@ -30,6 +31,9 @@ final class FencedStatement implements InvocationHandler {
   /** On PostgreSQL, binding a large object already writes to the database. */
   private static final Set<String> WRITING_BINDS =
       Set.of("setBlob", "setClob", "setObject", "setCharacterStream");
+
+  private static final Pattern PREVIOUS_RESULT =
+      Pattern.compile("(?i)(?<![\\w.])(?:found_rows|row_count)\\(\\)");
 
   private final Connection connectionProxy;
   private final FencedTransaction transaction;
@@ -62,9 +66,24 @@ final class FencedStatement implements InvocationHandler {
       @Nullable Object @Nullable [] args)
       throws SQLException {
     SqlKind kind =
-        args != null && args[0] instanceof String sql ? transaction.kindOf(sql) : SqlKind.NONE;
+        args != null && args[0] instanceof String sql ? classify(transaction, sql) : SqlKind.NONE;
     Object target = Objects.requireNonNull(invokeTarget(transaction.connection, method, args));
     return new FencedStatement(proxy, transaction, target, null, kind).as(method.getReturnType());
+  }
+
+  private static SqlKind classify(FencedTransaction transaction, String sql) throws SQLException {
+    SqlKind kind = transaction.kindOf(sql);
+    FencedCall call = FencedCall.current();
+    if (call != null
+        && kind == SqlKind.FUNCTION_CALL
+        && transaction.autoCommit.isOn()
+        && PREVIOUS_RESULT.matcher(sql).find()) {
+      throw call.rejectAsUnfenceable(
+          "it calls FOUND_ROWS or ROW_COUNT outside a transaction, where they would describe the"
+              + " fencing check. Run both statements in one transaction",
+          null);
+    }
+    return kind;
   }
 
   private Object as(Class<?> type) {
@@ -99,10 +118,13 @@ final class FencedStatement implements InvocationHandler {
     }
     Object result;
     if (name.startsWith("execute")) {
-      SqlKind kind = firstArgument instanceof String sql ? transaction.kindOf(sql) : SqlKind.NONE;
-      result = execute(preparedKind.combine(kind), (Statement) target, execution);
+      SqlKind kind = firstArgument instanceof String sql ? classify(transaction, sql) : SqlKind.NONE;
+      result = execute(preparedKind.combine(kind), (Statement) self, execution);
     } else {
       result = execution.run();
+    }
+    if (name.equals("close")) {
+      transaction.autoCommit.resultClosed(parent == null ? self : parent);
     }
     return needsProxy(method, result)
         ? new FencedStatement(
@@ -145,13 +167,15 @@ final class FencedStatement implements InvocationHandler {
   }
 
   private boolean mayCommit(SqlKind kind) throws SQLException {
-    if (kind != SqlKind.IMPLICIT_COMMIT && kind != SqlKind.BEGIN && kind != SqlKind.SETTING) {
-      return kind == SqlKind.COMMIT;
-    }
-    SqlDialect dialect = SqlDialect.of(transaction.connection);
-    // Most of H2's settings commit too.
-    return kind == SqlKind.SETTING
-        ? dialect == SqlDialect.H2
-        : dialect != null && dialect.commitsImplicitly();
+    return switch (kind) {
+      case COMMIT -> true;
+      case DDL, IMPLICIT_COMMIT, BEGIN -> {
+        SqlDialect dialect = SqlDialect.of(transaction.connection);
+        yield dialect != null && dialect.commitsImplicitly();
+      }
+      // Most of H2's settings commit too.
+      case SETTING -> SqlDialect.of(transaction.connection) == SqlDialect.H2;
+      default -> false;
+    };
   }
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.sql.SqlDialect;
+import java.util.List;
 import dev.holdfast.guard.fence.Claim;
 import dev.holdfast.guard.fence.TransactionFence;
 import dev.holdfast.guard.fence.TransactionFence.Verdict;
@@ -142,6 +144,13 @@ final class FencedTransaction {
     kind = kind.combine(next);
   }
 
+  /** Called before the application gets the driver's own objects. */
+  void beforeUnseenStatements() throws SQLException {
+    // An unsupported database would roll their writes back unnoticed, so refuse them.
+    boolean unsupported = currentCall() != null && SqlDialect.of(connection) == null;
+    beforeStatement(unsupported ? SqlKind.WRITE : SqlKind.FUNCTION_CALL);
+  }
+
   /**
    * Whether the transaction belongs to the fenced method's caller. The call has suspended it, but
    * can still use it by lazily loading an entity.
@@ -158,6 +167,10 @@ final class FencedTransaction {
     }
     for (FencedManager manager : call.setup.managers()) {
       manager.proveInOwnTransaction(call, this);
+    }
+    if (!call.isRecorded() && !call.lockRowsSuffice() && !locksGuardRowOf(call)) {
+      // The call has no transaction of its own.
+      FencedCall.runUnfenced(() -> Primaries.recordOn(call, source));
     }
     state = owner == null ? state : State.OPEN;
   }
@@ -209,7 +222,12 @@ final class FencedTransaction {
       return open;
     }
     Use use = new Use(readOnly, routedBy != null, next.writes(), new Primaries(call, source, routedBy));
-    if (wouldWaitForOwnTransaction(call, next)) {
+    FencedCall locking = lockingCall(call, next, open);
+    if (locking != null) {
+      List<FencedCall> others = call.callChain.stream().filter(it -> !locking.covers(it.lease)).toList();
+      if (!others.isEmpty()) {
+        openOrRollBack(() -> open.open(others, use, false));
+      }
       // The other transaction's row lock keeps earlier holders out. It cannot protect a write: the
       // database could end that transaction alone.
       open.openForReading(
@@ -243,14 +261,28 @@ final class FencedTransaction {
     trackingCall = call.callChain.get(0);
   }
 
-  private boolean wouldWaitForOwnTransaction(FencedCall call, SqlKind next) {
+  /** The call of another transaction on this thread, for whose guard row this one would wait. */
+  private @Nullable FencedCall lockingCall(FencedCall call, SqlKind next, TransactionFence own)
+      throws SQLException {
     // A transaction that was checked before a statement that may commit may have released its rows
     // since. Then give up only if this one is not meant to write.
     boolean onlyReads = !next.writes() && (readOnly || autoCommit.isEmulated());
-    return !DataSourceProxy.isRoutingDataSource(source)
-        && call.connections.stream()
-            .filter(it -> it != this && it.source == source && (it.joinedCall != null || onlyReads))
-            .anyMatch(it -> it.locksGuardRowOf(call));
+    for (FencedTransaction other : call.connections) {
+      if (other != this
+          && other.source == source
+          && !hasRunStatements()
+          && (other.joinedCall != null || onlyReads)
+          && other.locksGuardRowOf(call)) {
+        TransactionFence locking = Objects.requireNonNull(other.fence);
+        boolean same = FencedCall.callUnfenced(() -> own.isInSamePlace(locking));
+        // SET TRANSACTION may follow.
+        connection.commit();
+        if (same) {
+          return other.provenCall;
+        }
+      }
+    }
+    return null;
   }
 
   private boolean locksGuardRowOf(FencedCall call) {
@@ -468,12 +500,13 @@ final class FencedTransaction {
     if (trackingCall == call) {
       trackingCall = null;
     }
+    if (autoCommit.isEmulated() && (owner == call || owner == null)) {
+      autoCommit.stop();
+    }
     if (owner != call) {
       return;
     }
-    if (autoCommit.isEmulated()) {
-      autoCommit.stop();
-    } else if (returnedNormally && (inCallback || !kind.writes())) {
+    if (returnedNormally && (inCallback || !kind.writes())) {
       // Such queries ran outside a Spring transaction on a pool with auto-commit off.
       commitImplicitly();
     } else {

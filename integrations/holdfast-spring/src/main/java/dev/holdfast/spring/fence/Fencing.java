@@ -31,6 +31,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.SmartDataSource;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -107,12 +108,14 @@ public final class Fencing {
     }
     InitializeSchema mode = schemaInitialization();
     boolean needsTable = !usesOnlySqlStores() || declaresGuard();
-    StartupProbe probe = new StartupProbe(known.fencer(), needsTable);
+    StartupProbe probe = new StartupProbe(known.fencer(), needsTable, known.managers());
     Map<Object, DataSource> others = new LinkedHashMap<>();
     known.sources().forEach(source -> addProxy(others, source));
-    singletons(DataSource.class).stream()
-        .filter(it -> it instanceof FencedDataSource || lacksProxy(it))
+    singletons(JdbcTemplate.class).stream()
+        .flatMap(template -> Stream.ofNullable(template.getDataSource()))
         .forEach(source -> addProxy(others, source));
+    // Such a data source may hand out a connection that the application is using.
+    others.values().removeIf(SmartDataSource.class::isInstance);
     FencedManager primary = known.primary();
     boolean create = mode == InitializeSchema.EMBEDDED || (mode == InitializeSchema.ALWAYS && needsTable);
     if (primary != null && create) {

@@ -62,7 +62,7 @@ record Primaries(FencedCall call, DataSource replica, @Nullable DataSource route
     }
   }
 
-  private static void recordOn(FencedCall call, DataSource source) throws SQLException {
+  static void recordOn(FencedCall call, DataSource source) throws SQLException {
     // Routers commonly choose a replica by the thread's read-only flag.
     boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
     TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);

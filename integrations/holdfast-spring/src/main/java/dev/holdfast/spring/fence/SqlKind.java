@@ -29,7 +29,9 @@ enum SqlKind {
   FUNCTION_CALL,
   /** A write that never commits. */
   WRITE,
-  /** Any statement that matches no other kind. It can commit on MariaDB, MySQL and H2. */
+  /** DDL or a maintenance command. It can commit on MariaDB, MySQL and H2. */
+  DDL,
+  /** Any statement that matches no other kind, such as a procedure call. It can commit too. */
   IMPLICIT_COMMIT,
   /** Commits without {@code Connection.commit}. */
   COMMIT,
@@ -89,7 +91,8 @@ enum SqlKind {
       case "create", "drop" ->
           TEMPORARY.matcher(sql).region(first.end(), sql.length()).lookingAt()
               ? WRITE
-              : IMPLICIT_COMMIT;
+              : DDL;
+      case "alter", "vacuum", "reindex", "cluster", "discard" -> DDL;
       case "insert", "update", "delete", "merge", "replace", "do", "savepoint", "release", "rollback" -> WRITE;
       case "commit", "end" -> COMMIT;
       case "begin", "start" -> COMPOUND_STATEMENT.matcher(sql).find() ? IMPLICIT_COMMIT : BEGIN;
@@ -170,6 +173,7 @@ enum SqlKind {
    * that contains both.
    */
   SqlKind combine(SqlKind other) {
-    return compareTo(other) >= 0 ? this : other;
+    SqlKind higher = compareTo(other) >= 0 ? this : other;
+    return higher == DDL && this != NONE && other != NONE ? IMPLICIT_COMMIT : higher;
   }
 }

@@ -22,7 +22,13 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
  * @param needsTable false if the SQL store may make the guard table unnecessary, which only a call
  *     can find out
  */
-record StartupProbe(Fencer fencer, boolean needsTable) {
+record StartupProbe(Fencer fencer, boolean needsTable, List<FencedManager> managers) {
+
+  /** A step on a borrowed connection. */
+  interface Inspection {
+    void run(Connection connection) throws SQLException;
+  }
+
 
   private static final Logger LOGGER = System.getLogger(StartupProbe.class.getName());
 
@@ -61,19 +67,38 @@ record StartupProbe(Fencer fencer, boolean needsTable) {
    * @return the reason why no call can be fenced there, if any
    */
   @Nullable String run(DataSource proxy, boolean create) throws SQLException {
+    String refusal =
+        observe(
+            proxy,
+            connection -> {
+              managers.stream().filter(it -> it.source == proxy).forEach(it -> it.reliesOnWrapper = false);
+              inspectDatabase(connection, create);
+            });
+    if (refusal != null) {
+      Warning.UNOBSERVABLE_POOL.log(((FencedDataSource) proxy).unfenced().getClass(), refusal);
+    }
+    return refusal;
+  }
+
+  private void inspectDatabase(Connection connection, boolean create) throws SQLException {
+    if (SqlDialect.of(connection) == null) {
+      Warning.UNSUPPORTED_DATABASE.log(connection.getMetaData().getDatabaseProductName());
+    } else if (!fencer.createsTable(connection)) {
+      if (needsTable && !fencer.hasTable(connection)) {
+        Warning.GUARD_TABLE_MISSING.log(fencer.tableName(), connection.getCatalog());
+      }
+    } else if (create) {
+      fencer.createTable(connection);
+    }
+  }
+
+  /** Inspects a connection if its statements can be observed. Otherwise returns the reason. */
+  static @Nullable String observe(DataSource proxy, Inspection inspection) throws SQLException {
     Connection connection = proxy.getConnection();
     try (SqlReset unused = () -> DataSourceUtils.doCloseConnection(connection, proxy)) {
       String refusal = unobservable(proxy, connection);
-      if (refusal != null) {
-        Warning.UNOBSERVABLE_POOL.log(((FencedDataSource) proxy).unfenced().getClass(), refusal);
-      } else if (SqlDialect.of(connection) == null) {
-        Warning.UNSUPPORTED_DATABASE.log(connection.getMetaData().getDatabaseProductName());
-      } else if (!fencer.createsTable(connection)) {
-        if (needsTable && !fencer.hasTable(connection)) {
-          Warning.GUARD_TABLE_MISSING.log(fencer.tableName(), connection.getCatalog());
-        }
-      } else if (create) {
-        fencer.createTable(connection);
+      if (refusal == null) {
+        inspection.run(connection);
       }
       return refusal;
     }

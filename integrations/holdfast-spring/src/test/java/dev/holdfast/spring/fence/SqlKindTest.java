@@ -40,6 +40,7 @@ class SqlKindTest {
           LOCAL_SCHEMA_SWITCH | set local search_path to tenant
           SCHEMA_SWITCH | USE tenant
           IMPLICIT_COMMIT | TRUNCATE account
+          DDL           | VACUUM account
           COMMIT        | commit
           COMMIT        | DELETE FROM account; /* done */ RENAME TABLE a TO b
           IMPLICIT_COMMIT | CACHE INDEX account IN hot

@@ -341,7 +341,7 @@ abstract class CallersTransactionContract {
       // It commits only when the call is about to wait for its guard row.
       bank.spy.listener =
           (sql, connection) -> {
-            if (sql.startsWith("INSERT INTO holdfast_guard")) {
+            if (sql.contains("INSERT INTO holdfast_guard")) {
               earlier.commit();
             }
           };

@@ -4,6 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.guard.jdbc.JdbcGuard;
+import java.sql.DatabaseMetaData;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.framework.ProxyFactory;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
@@ -39,6 +51,27 @@ class PositiveProofTest {
 
   private static final String WRITING_QUERY = "SELECT * FROM pay";
 
+  /** Unlike the shared one, this server can store functions. */
+  private static DatabaseServer mariadb;
+
+  @BeforeAll
+  static void start() {
+    mariadb = DatabaseServer.startWithLogins(DatabaseProgram.MARIADB);
+  }
+
+  @AfterAll
+  static void stop() {
+    mariadb.close();
+  }
+
+  private static String withFunctions(Database database) {
+    if (database != Database.MARIADB) {
+      return database.create();
+    }
+    String name = "t" + UUID.randomUUID().toString().replace("-", "");
+    return mariadb.jdbcUrl().replace("/holdfast?", "/" + name + "?");
+  }
+
   /** Creates a view whose function adds 1 to every account. */
   private static void createWritingView(Database database, Bank bank) {
     String update = "UPDATE account SET balance = balance + 1";
@@ -52,7 +85,7 @@ class PositiveProofTest {
   @ParameterizedTest
   @CsvSource({"POSTGRESQL, MEMORY", "POSTGRESQL, SQL", "MARIADB, MEMORY", "MARIADB, SQL", "MYSQL, MEMORY"})
   void viewThatWrites_isFenced(Database database, Store store) {
-    try (Bank bank = new Bank.Setup(database.create(), Access.JDBC).store(store).start()) {
+    try (Bank bank = new Bank.Setup(withFunctions(database), Access.JDBC).store(store).start()) {
       createWritingView(database, bank);
       String id = bank.openAccount();
       bank.calls.transactional(id, () -> bank.jdbc.queryForList(WRITING_QUERY));
@@ -73,7 +106,7 @@ class PositiveProofTest {
   @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
   void queryThatWrites_isRefusedWithoutAGuardTable(Database database) {
     Bank.Setup setup =
-        new Bank.Setup(database.create(), Access.JDBC).with("holdfast.jdbc.initialize-schema=never");
+        new Bank.Setup(withFunctions(database), Access.JDBC).with("holdfast.jdbc.initialize-schema=never");
     try (Bank bank = setup.start()) {
       createWritingView(database, bank);
       String id = bank.openAccount();
@@ -191,6 +224,104 @@ class PositiveProofTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"conservative", "always", "always&cleanupSavepoints=true"})
+  void driverWithAutosave_isFencedAboveReadCommitted(String autosave) {
+    Bank.Setup setup =
+        new Bank.Setup(Database.POSTGRESQL.create() + "&autosave=" + autosave, Access.JDBC)
+            .with("spring.datasource.hikari.transaction-isolation=TRANSACTION_REPEATABLE_READ");
+    try (Bank bank = setup.start()) {
+      String id = bank.openAccount();
+      for (int i = 0; i < 3; i++) {
+        bank.calls.transactional(id, () -> bank.deposit(id, 1));
+        bank.calls.programmatic(id, () -> bank.add(id, 10));
+      }
+      bank.recordHigherToken(id);
+      assertThatThrownBy(() -> bank.calls.programmatic(id, () -> bank.add(id, 100)))
+          .isInstanceOf(FencedRollbackException.class);
+      assertThat(bank.committedBalance(id)).isEqualTo(33);
+    }
+  }
+
+  @Test
+  void schemaSwitch_canWriteAfterAnUnguardedRead_butNotWithAnOutdatedSnapshot() {
+    for (String mode : List.of("never", "always")) {
+      try (Bank tenant = new Bank.Setup(Database.MARIADB.create(), Access.JDBC).start();
+          Bank bank =
+              new Bank.Setup(Database.MARIADB.create(), Access.JDBC)
+                  .with("holdfast.jdbc.initialize-schema=" + mode)
+                  .start()) {
+        String id = tenant.openAccount();
+        String home = bank.externalJdbc.queryForObject("SELECT DATABASE()", String.class);
+        String other = tenant.externalJdbc.queryForObject("SELECT DATABASE()", String.class);
+        ConnectionCallback<Boolean> earlierHolder =
+            connection -> {
+              connection.setAutoCommit(false);
+              JdbcGuard.create().check(connection, id, 1);
+              try (Statement update = connection.createStatement()) {
+                update.execute("UPDATE account SET balance = 10");
+              }
+              connection.commit();
+              return true;
+            };
+        Runnable work =
+            () -> {
+              bank.jdbc.queryForList("SELECT * FROM account");
+              tenant.externalJdbc.execute(earlierHolder);
+              bank.jdbc.execute("USE " + other);
+              bank.deposit(id, 1);
+              bank.jdbc.execute("USE " + home);
+            };
+        if (mode.equals("never")) {
+          bank.calls.transactional(id, work);
+          assertThat(tenant.committedBalance(id)).isEqualTo(11);
+        } else {
+          assertThatThrownBy(() -> bank.calls.transactional(id, work))
+              .isInstanceOf(LockNotAcquiredException.class)
+              .hasMessageContaining("snapshot");
+          assertThat(tenant.committedBalance(id)).isEqualTo(10);
+        }
+      }
+    }
+  }
+
+  /** H2 stands in for a product that Holdfast does not know. */
+  @Test
+  void unsupportedDatabase_canBeRead_andRefusesACallersWrite() {
+    try (Bank bank = new Bank.Setup(Database.H2.create(), Access.JDBC).wrapped(pool -> (DataSource) renamed(pool, DataSource.class)).start()) {
+      String id = bank.openAccount();
+      bank.calls.programmatic(id, () -> assertThat(bank.balance(id)).isZero());
+      bank.calls.transactional(id, () -> assertThat(bank.balance(id)).isZero());
+      JoiningCalls joining = bank.context.getBean(JoiningCalls.class);
+      Runnable caller =
+          () -> {
+            bank.add(id, 1);
+            joining.fenced(id, () -> bank.balance(id));
+          };
+      assertThatThrownBy(() -> bank.transaction(caller))
+          .isInstanceOf(LockedDeclarationException.class)
+          .hasMessageContaining("writes to Other");
+      assertThat(bank.committedBalance(id)).isZero();
+      bank.assertNothingLeaks();
+    }
+  }
+
+  private static Object renamed(Object target, Class<?> type) {
+    MethodInterceptor rename =
+        call -> {
+          Class<?> returned = call.getMethod().getReturnType();
+          if (call.getMethod().getName().equals("getDatabaseProductName")) {
+            return "Other";
+          }
+          return returned == Connection.class || returned == DatabaseMetaData.class
+              ? renamed(call.proceed(), returned)
+              : call.proceed();
+        };
+    ProxyFactory factory = new ProxyFactory(type, rename);
+    factory.setTarget(target);
+    return factory.getProxy();
+  }
+
   @Test
   void commitOfATableIdGenerator_doesNotMakeARollbackPartial() {
     try (Bank bank = new Bank.Setup(Database.MARIADB.create(), Access.JDBC).start()) {
@@ -256,7 +387,7 @@ class PositiveProofTest {
     Bank.Setup setup =
         new Bank.Setup(Database.H2.create(), Access.JDBC)
             .with("holdfast.jdbc.initialize-schema=never")
-            .beans(new DriverManagerDataSource(second), down);
+            .beans(new DataSourceTransactionManager(new DriverManagerDataSource(second)), new JdbcTemplate(down));
     try (Bank unused = setup.start()) {
       await().until(() -> output.getAll().contains("is missing in database '" + name + "'"));
     }
