@@ -228,7 +228,9 @@ public final class SqlBatch {
 
   private static String join(List<Step> part, List<Step> answered) {
     for (Step step : part) {
-      if (!answered.isEmpty() && answered.get(answered.size() - 1).equals(COMMIT) && !step.sql().startsWith("BEGIN")) {
+      if (!answered.isEmpty()
+          && answered.get(answered.size() - 1).equals(COMMIT)
+          && !step.sql().startsWith("BEGIN")) {
         // PostgreSQL's driver sends BEGIN only before the whole string.
         answered.add(new Step("BEGIN", false, null, List.of()));
       }

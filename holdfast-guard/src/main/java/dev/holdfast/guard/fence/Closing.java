@@ -70,13 +70,19 @@ final class Closing {
   private void lockGuardRow(SqlBatch batch, Claim claim, Predicate<Claim> counts) {
     String name = claim.lease.name();
     if (claim.exclusive && counts.test(claim)) {
-      session.table.raise(batch, name, claim.tokenToRecord(), true, () -> admitted.put(claim, new Row(claim.tokenToRecord(), 1)));
+      session.table.raise(
+          batch,
+          name,
+          claim.tokenToRecord(),
+          true,
+          () -> admitted.put(claim, new Row(claim.tokenToRecord(), 1)));
     } else {
       readLocked(session, batch, claim, admitted);
     }
   }
 
-  private static void readLocked(Session session, SqlBatch batch, Claim claim, Map<Claim, Row> admitted) {
+  private static void readLocked(
+      Session session, SqlBatch batch, Claim claim, Map<Claim, Row> admitted) {
     session.table.read(
         batch,
         claim.lease.name(),
@@ -95,7 +101,8 @@ final class Closing {
   }
 
   /** Records the tokens in the open transaction, and returns the rows that this locks. */
-  static Map<Claim, Row> raiseAndLock(Session session, List<Claim> claims, Claim last) throws SQLException {
+  static Map<Claim, Row> raiseAndLock(Session session, List<Claim> claims, Claim last)
+      throws SQLException {
     if (claims.isEmpty()) {
       return Map.of();
     }

@@ -1,8 +1,8 @@
 package dev.holdfast.guard.fence;
 
 import dev.holdfast.guard.fence.GuardTable.Row;
-import java.sql.Connection;
 import dev.holdfast.guard.fence.Session.Survey;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,8 @@ final class LateOpening {
    * @param earlier the proof of the first {@code proven} claims, whose list of lock rows is
    *     extended. Repeating their statements would make a loop over many locks quadratic
    */
-  static Proof run(Session session, List<Claim> claims, Use use, @Nullable Proof earlier, int proven)
+  static Proof run(
+      Session session, List<Claim> claims, Use use, @Nullable Proof earlier, int proven)
       throws SQLException {
     Claim last = claims.get(claims.size() - 1);
     List<Claim> added = claims.subList(proven, claims.size());

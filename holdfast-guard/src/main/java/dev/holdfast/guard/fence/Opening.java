@@ -11,7 +11,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -207,7 +206,9 @@ final class Opening {
     }
   }
 
-  /** A driver that rejects it may fail only the next statement, which must not be the application's. */
+  /**
+   * A driver that rejects it may fail only the next statement, which must not be the application's.
+   */
   private void testCommitInBatch() throws SQLException {
     try (SqlReset unused = connection::rollback) {
       session.run(batch -> begin(batch, Duration.ZERO));

@@ -1,6 +1,5 @@
 package dev.holdfast.guard.fence;
 
-import org.jspecify.annotations.Nullable;
 import dev.holdfast.guard.fence.GuardTable.Row;
 import dev.holdfast.sql.LockRow;
 import dev.holdfast.sql.SqlBatch;
@@ -10,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The statements that ask a server to show claims, and their answers. A server that shows a claim
@@ -123,7 +123,9 @@ final class Probe {
     return claims.stream().allMatch(this::showsToken);
   }
 
-  /** A reader stores no token, so the row must have reached the state that it had on the primary. */
+  /**
+   * A reader stores no token, so the row must have reached the state that it had on the primary.
+   */
   private boolean showsToken(Claim claim) {
     Row row = seen.getOrDefault(claim, Row.MISSING);
     Row primary = claim.recorded;

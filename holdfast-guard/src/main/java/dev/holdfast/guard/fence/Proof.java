@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param lockRows the claims whose lock rows are in this database
  * @param refusal why the transaction must not write; null unless {@code access} is {@code NONE}
  */
-record Proof(Access access, List<Claim> lockRows, boolean usesGuardTable, @Nullable String refusal) {
+record Proof(
+    Access access, List<Claim> lockRows, boolean usesGuardTable, @Nullable String refusal) {
 
   enum Access {
     /** A primary that shows the claims. */

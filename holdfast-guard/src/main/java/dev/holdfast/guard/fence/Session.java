@@ -100,7 +100,8 @@ final class Session {
   /**
    * Whether the guard table exists.
    *
-   * @throws SQLException an access error if InnoDB hides it from this user, whether or not it exists
+   * @throws SQLException an access error if InnoDB hides it from this user, whether or not it
+   *     exists
    */
   boolean hasGuardTable(Survey survey) throws SQLException {
     return survey.tables().contains(table.name)

@@ -1,12 +1,12 @@
 package dev.holdfast.guard.fence;
 
-import java.util.Arrays;
 import dev.holdfast.guard.fence.Proof.Access;
 import dev.holdfast.sql.SqlDialect;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -174,7 +174,8 @@ public final class TransactionFence implements AutoCloseable {
 
   private void openUnsupported(List<? extends Claim> claims) throws SQLException {
     String product = connection.getMetaData().getDatabaseProductName();
-    openForReading(claims, "it writes to " + product + ", but only " + SqlDialect.NAMES + " can be fenced");
+    openForReading(
+        claims, "it writes to " + product + ", but only " + SqlDialect.NAMES + " can be fenced");
   }
 
   private void accept(List<? extends Claim> claims, Proof obtained) {
@@ -251,7 +252,9 @@ public final class TransactionFence implements AutoCloseable {
       if (known.access() != Access.NONE) {
         prepare(false);
         new Closing(session, List.copyOf(proven), known)
-            .run(it -> changes && writeIntended && !hasOtherSnapshot.test(it), changes || writeIntended);
+            .run(
+                it -> changes && writeIntended && !hasOtherSnapshot.test(it),
+                changes || writeIntended);
         rowsLocked = true;
         locksGuardRows |= known.usesGuardTable();
       } else if (!rowsLocked) {

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param isWrite whether the pending statement is a write
  * @param primaries null if the connection only serves to record tokens, and will not be read from
  */
-public record Use(boolean readOnly, boolean routed, boolean isWrite, @Nullable Primaries primaries) {
+public record Use(
+    boolean readOnly, boolean routed, boolean isWrite, @Nullable Primaries primaries) {
 
   /** Records the tokens if the connection leads to a primary. */
   public static final Use RECORD_ONLY = new Use(false, false, false, null);

@@ -110,7 +110,8 @@ class TokenColumnTest {
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#mysqlFamily")
   void guardTable_isRefusedUntilItsColumnIsWidened(TestDatabase database) throws SQLException {
-    database.execute(JdbcGuard.definition(SqlDialect.MYSQL, table).replace("token BIGINT", "token INT"));
+    database.execute(
+        JdbcGuard.definition(SqlDialect.MYSQL, table).replace("token BIGINT", "token INT"));
     JdbcGuard guard = JdbcGuard.inTable(table);
     try (Connection connection = connectWithoutStrictMode(database)) {
       connection.setAutoCommit(false);

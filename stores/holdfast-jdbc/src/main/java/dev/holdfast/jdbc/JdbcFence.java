@@ -267,7 +267,9 @@ public final class JdbcFence implements AutoCloseable {
                 .formatted(lock.lease().name()));
       }
     } catch (SQLException failure) {
-      if (!SqlDialect.isConflict(failure) && !dialect.isLockTimeout(failure) && !dialect.isMissingTable(failure)) {
+      if (!SqlDialect.isConflict(failure)
+          && !dialect.isLockTimeout(failure)
+          && !dialect.isMissingTable(failure)) {
         throw failure;
       }
       error = failure;

@@ -1,7 +1,5 @@
 package dev.holdfast.spring.fence;
 
-import java.util.HashSet;
-import java.util.Set;
 import dev.holdfast.spring.fence.FencedCall.SqlCallable;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
@@ -9,6 +7,8 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +20,9 @@ final class AutoCommit {
   private final FencedTransaction transaction;
   private final Connection connection;
 
-  /** Restores the connection. Not null while auto-commit is off without the application's knowledge. */
+  /**
+   * Restores the connection. Not null while auto-commit is off without the application's knowledge.
+   */
   private @Nullable SqlReset reset;
 
   /** Whether the application has the driver's own objects, whose statements we cannot see. */
@@ -96,10 +98,11 @@ final class AutoCommit {
               failure instanceof SQLException error
                   ? Fencing.translate("Record the fencing token", error)
                   : (RuntimeException) failure);
-      reset = () -> {
-        connection.rollback();
-        connection.setAutoCommit(true);
-      };
+      reset =
+          () -> {
+            connection.rollback();
+            connection.setAutoCommit(true);
+          };
     }
   }
 
@@ -151,7 +154,8 @@ final class AutoCommit {
   private static boolean streams(SqlKind kind, @Nullable SqlDialect dialect, int fetchSize) {
     return dialect == null
         ? !kind.writes()
-        : !kind.mayWrite() && (dialect == SqlDialect.SQLITE || (dialect.isInnoDb() && fetchSize != 0));
+        : !kind.mayWrite()
+            && (dialect == SqlDialect.SQLITE || (dialect.isInnoDb() && fetchSize != 0));
   }
 
   /** Called when a statement or its result set has been closed. */

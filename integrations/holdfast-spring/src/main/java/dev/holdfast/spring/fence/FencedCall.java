@@ -1,16 +1,15 @@
 package dev.holdfast.spring.fence;
 
-import dev.holdfast.guard.fence.Claim;
-import dev.holdfast.sql.LockRow;
-import dev.holdfast.spring.intercept.Warning;
-import org.springframework.dao.DataAccessResourceFailureException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.guard.fence.Claim;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.PartialCommitException;
+import dev.holdfast.spring.intercept.Warning;
+import dev.holdfast.sql.LockRow;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -23,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.transaction.TransactionException;
 
 /**

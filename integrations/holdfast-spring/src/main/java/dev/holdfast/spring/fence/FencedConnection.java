@@ -1,7 +1,6 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.sql.SqlReset;
-import java.util.Set;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -13,6 +12,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +22,9 @@ import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * A connection proxy that reports statements and commits to its {@link FencedTransaction}. Where data sources wrap each other, the innermost proxy reports
- * and the others only delegate. Like the connection, it is used by one thread at a time.
+ * A connection proxy that reports statements and commits to its {@link FencedTransaction}. Where
+ * data sources wrap each other, the innermost proxy reports and the others only delegate. Like the
+ * connection, it is used by one thread at a time.
  */
 final class FencedConnection implements InvocationHandler {
 
@@ -47,7 +48,8 @@ final class FencedConnection implements InvocationHandler {
   private final DataSource source;
 
   /**
-   * Initially this proxy's own. If the first statement finds an inner proxy, that proxy's replaces it.
+   * Initially this proxy's own. If the first statement finds an inner proxy, that proxy's replaces
+   * it.
    */
   private FencedTransaction transaction;
 
@@ -116,8 +118,8 @@ final class FencedConnection implements InvocationHandler {
   }
 
   /**
-   * Returns the current transaction. Unlike {@link #resolveTransaction}, this leaves a lazy connection
-   * unopened.
+   * Returns the current transaction. Unlike {@link #resolveTransaction}, this leaves a lazy
+   * connection unopened.
    */
   FencedTransaction transaction() {
     return transaction;
@@ -141,8 +143,8 @@ final class FencedConnection implements InvocationHandler {
   }
 
   /**
-   * Returns the innermost proxy's transaction. This forces a lazy connection to choose its database, so
-   * call it only when a statement is about to run.
+   * Returns the innermost proxy's transaction. This forces a lazy connection to choose its
+   * database, so call it only when a statement is about to run.
    */
   FencedTransaction resolveTransaction() throws SQLException {
     if (!resolved) {

@@ -1,8 +1,8 @@
 package dev.holdfast.spring.fence;
 
-import dev.holdfast.spring.intercept.OpenTransactions;
 import dev.holdfast.Lease;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.intercept.OpenTransactions;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Collections;

@@ -1,6 +1,5 @@
 package dev.holdfast.spring.fence;
 
-import java.util.regex.Pattern;
 import static dev.holdfast.spring.fence.FencedConnection.invokeProxyIdentityMethod;
 import static dev.holdfast.spring.fence.FencedConnection.invokeTarget;
 import static dev.holdfast.spring.fence.FencedConnection.isProxyIdentityMethod;
@@ -17,6 +16,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,7 +118,8 @@ final class FencedStatement implements InvocationHandler {
     }
     Object result;
     if (name.startsWith("execute")) {
-      SqlKind kind = firstArgument instanceof String sql ? classify(transaction, sql) : SqlKind.NONE;
+      SqlKind kind =
+          firstArgument instanceof String sql ? classify(transaction, sql) : SqlKind.NONE;
       result = execute(preparedKind.combine(kind), (Statement) self, execution);
     } else {
       result = execution.run();

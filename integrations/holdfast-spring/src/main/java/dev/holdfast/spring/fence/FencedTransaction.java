@@ -1,18 +1,18 @@
 package dev.holdfast.spring.fence;
 
-import dev.holdfast.sql.SqlDialect;
-import java.util.List;
 import dev.holdfast.guard.fence.Claim;
 import dev.holdfast.guard.fence.TransactionFence;
 import dev.holdfast.guard.fence.TransactionFence.Verdict;
 import dev.holdfast.guard.fence.Use;
 import dev.holdfast.spring.intercept.OpenTransactions;
 import dev.holdfast.spring.intercept.Warning;
+import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -216,15 +216,18 @@ final class FencedTransaction {
   /** Obtains the proof for the call's reads, unless the transaction has it. */
   TransactionFence prove(FencedCall call, SqlKind next) throws SQLException {
     track(call);
-    TransactionFence open = fence == null ? new TransactionFence(call.setup.fencer(), connection) : fence;
+    TransactionFence open =
+        fence == null ? new TransactionFence(call.setup.fencer(), connection) : fence;
     fence = open;
     if (open.covers(call.callChain)) {
       return open;
     }
-    Use use = new Use(readOnly, routedBy != null, next.writes(), new Primaries(call, source, routedBy));
+    Use use =
+        new Use(readOnly, routedBy != null, next.writes(), new Primaries(call, source, routedBy));
     FencedCall locking = lockingCall(call, next, open);
     if (locking != null) {
-      List<FencedCall> others = call.callChain.stream().filter(it -> !locking.covers(it.lease)).toList();
+      List<FencedCall> others =
+          call.callChain.stream().filter(it -> !locking.covers(it.lease)).toList();
       if (!others.isEmpty()) {
         openOrRollBack(() -> open.open(others, use, false));
       }
@@ -236,7 +239,8 @@ final class FencedTransaction {
               + " locked. Acquire the lock before the first transaction's first statement");
     } else if (hasRunStatements()) {
       boolean extendsEarlier = provenCall != null && call.callChain.includes(provenCall);
-      call.runOrReject(() -> FencedCall.runUnfenced(() -> open.openLate(call.callChain, use, extendsEarlier)));
+      call.runOrReject(
+          () -> FencedCall.runUnfenced(() -> open.openLate(call.callChain, use, extendsEarlier)));
     } else {
       openOrRollBack(() -> open.open(call.callChain, use, !next.isSetting()));
     }

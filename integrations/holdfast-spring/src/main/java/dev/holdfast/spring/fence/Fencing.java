@@ -1,9 +1,7 @@
 package dev.holdfast.spring.fence;
 
-import dev.holdfast.guard.fence.Fencer;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.util.ObjectUtils;
 import dev.holdfast.LockClient;
+import dev.holdfast.guard.fence.Fencer;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.spring.JdbcTemplateGuard;
 import dev.holdfast.spring.FencingSettings;
@@ -30,6 +28,7 @@ import org.springframework.beans.factory.config.SingletonBeanRegistry;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.SmartDataSource;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
@@ -40,6 +39,7 @@ import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
+import org.springframework.util.ObjectUtils;
 
 /**
  * Attaches fencing, the check of a lock's fencing token before each commit, to an application's
@@ -98,8 +98,8 @@ public final class Fencing {
 
   /**
    * Probes the data sources, and creates the guard table in the primary transaction manager's
-   * database. If all locks are in the SQL store, {@code initialize-schema=always} leaves that to the
-   * first call, which knows whether the table is needed.
+   * database. If all locks are in the SQL store, {@code initialize-schema=always} leaves that to
+   * the first call, which knows whether the table is needed.
    */
   void prepare(String methodName) {
     Setup known = setup(methodName);
@@ -117,7 +117,8 @@ public final class Fencing {
     // Such a data source may hand out a connection that the application is using.
     others.values().removeIf(SmartDataSource.class::isInstance);
     FencedManager primary = known.primary();
-    boolean create = mode == InitializeSchema.EMBEDDED || (mode == InitializeSchema.ALWAYS && needsTable);
+    boolean create =
+        mode == InitializeSchema.EMBEDDED || (mode == InitializeSchema.ALWAYS && needsTable);
     if (primary != null && create) {
       others.remove(TransactionSynchronizationUtils.unwrapResourceIfNecessary(primary.source));
       initialize(probe, primary.source, methodName);

@@ -89,11 +89,18 @@ enum SqlKind {
       case "set" -> ofSetting(sql, first.start(1));
       case "use" -> ofQuery(sql, first.start(1)) == WRITE ? WRITE : SCHEMA_SWITCH;
       case "create", "drop" ->
-          TEMPORARY.matcher(sql).region(first.end(), sql.length()).lookingAt()
-              ? WRITE
-              : DDL;
+          TEMPORARY.matcher(sql).region(first.end(), sql.length()).lookingAt() ? WRITE : DDL;
       case "alter", "vacuum", "reindex", "cluster", "discard" -> DDL;
-      case "insert", "update", "delete", "merge", "replace", "do", "savepoint", "release", "rollback" -> WRITE;
+      case "insert",
+          "update",
+          "delete",
+          "merge",
+          "replace",
+          "do",
+          "savepoint",
+          "release",
+          "rollback" ->
+          WRITE;
       case "commit", "end" -> COMMIT;
       case "begin", "start" -> COMPOUND_STATEMENT.matcher(sql).find() ? IMPLICIT_COMMIT : BEGIN;
       default -> IMPLICIT_COMMIT;

@@ -29,7 +29,6 @@ record StartupProbe(Fencer fencer, boolean needsTable, List<FencedManager> manag
     void run(Connection connection) throws SQLException;
   }
 
-
   private static final Logger LOGGER = System.getLogger(StartupProbe.class.getName());
 
   /** How long startup waits for databases that it does not need. */
@@ -71,7 +70,9 @@ record StartupProbe(Fencer fencer, boolean needsTable, List<FencedManager> manag
         observe(
             proxy,
             connection -> {
-              managers.stream().filter(it -> it.source == proxy).forEach(it -> it.reliesOnWrapper = false);
+              managers.stream()
+                  .filter(it -> it.source == proxy)
+                  .forEach(it -> it.reliesOnWrapper = false);
               inspectDatabase(connection, create);
             });
     if (refusal != null) {

@@ -48,7 +48,8 @@ final class Exemptions {
 
   /** Class name to reason. */
   static final Map<String, String> MAY_USE_STORE_INTERNALS =
-      Map.of("dev.holdfast.spring.fence.LockRows", "It shares the SQL of the check with JdbcFence.");
+      Map.of(
+          "dev.holdfast.spring.fence.LockRows", "It shares the SQL of the check with JdbcFence.");
 
   private Exemptions() {}
 

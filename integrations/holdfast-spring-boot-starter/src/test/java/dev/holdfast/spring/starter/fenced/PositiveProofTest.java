@@ -6,41 +6,41 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.jdbc.JdbcGuard;
-import java.sql.DatabaseMetaData;
-import org.aopalliance.intercept.MethodInterceptor;
-import org.springframework.aop.framework.ProxyFactory;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import dev.holdfast.testing.server.DatabaseProgram;
-import dev.holdfast.testing.server.DatabaseServer;
-import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.incrementer.MySQLMaxValueIncrementer;
 
@@ -78,12 +78,20 @@ class PositiveProofTest {
     bank.externalJdbc.execute(
         database.isPostgresql()
             ? "CREATE FUNCTION paid() RETURNS int LANGUAGE sql AS '" + update + " RETURNING 1'"
-            : "CREATE FUNCTION paid() RETURNS INT DETERMINISTIC BEGIN " + update + "; RETURN 1; END");
+            : "CREATE FUNCTION paid() RETURNS INT DETERMINISTIC BEGIN "
+                + update
+                + "; RETURN 1; END");
     bank.externalJdbc.execute("CREATE VIEW pay AS SELECT paid() AS done");
   }
 
   @ParameterizedTest
-  @CsvSource({"POSTGRESQL, MEMORY", "POSTGRESQL, SQL", "MARIADB, MEMORY", "MARIADB, SQL", "MYSQL, MEMORY"})
+  @CsvSource({
+    "POSTGRESQL, MEMORY",
+    "POSTGRESQL, SQL",
+    "MARIADB, MEMORY",
+    "MARIADB, SQL",
+    "MYSQL, MEMORY"
+  })
   void viewThatWrites_isFenced(Database database, Store store) {
     try (Bank bank = new Bank.Setup(withFunctions(database), Access.JDBC).store(store).start()) {
       createWritingView(database, bank);
@@ -106,7 +114,8 @@ class PositiveProofTest {
   @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
   void queryThatWrites_isRefusedWithoutAGuardTable(Database database) {
     Bank.Setup setup =
-        new Bank.Setup(withFunctions(database), Access.JDBC).with("holdfast.jdbc.initialize-schema=never");
+        new Bank.Setup(withFunctions(database), Access.JDBC)
+            .with("holdfast.jdbc.initialize-schema=never");
     try (Bank bank = setup.start()) {
       createWritingView(database, bank);
       String id = bank.openAccount();
@@ -158,12 +167,14 @@ class PositiveProofTest {
       assertThat(connection.getAutoCommit()).isTrue();
       before.run();
       try {
-        return driver.getCopyAPI().copyIn("COPY account FROM STDIN", new StringReader(id + "\t1")) > 0;
+        return driver.getCopyAPI().copyIn("COPY account FROM STDIN", new StringReader(id + "\t1"))
+            > 0;
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
     }
-    Connection found = way.equals("metadata") ? connection.getMetaData().getConnection() : connection;
+    Connection found =
+        way.equals("metadata") ? connection.getMetaData().getConnection() : connection;
     try (Statement statement = found.createStatement();
         ResultSet rows = statement.executeQuery("SELECT 1")) {
       before.run();
@@ -201,7 +212,8 @@ class PositiveProofTest {
     "MARIADB, &sessionVariables=idle_write_transaction_timeout=600",
     "MYSQL, ''"
   })
-  void healthyCallThatIsIdleTooLong_isEnded_andLearnsOfTheSetting(Database database, String option) {
+  void healthyCallThatIsIdleTooLong_isEnded_andLearnsOfTheSetting(
+      Database database, String option) {
     Bank.Setup setup =
         new Bank.Setup(database.create() + option, Access.JDBC)
             .with("holdfast.fencing.idle-timeout=1s", "logging.level.root=off");
@@ -214,7 +226,13 @@ class PositiveProofTest {
             bank.externalJdbc.update("UPDATE account SET balance = balance + 10 WHERE id = ?", id);
             await().pollDelay(Duration.ofMillis(50)).until(() -> true);
           };
-      for (Runnable work : List.<Runnable>of(slow, () -> { slow.run(); bank.balance(id); })) {
+      for (Runnable work :
+          List.<Runnable>of(
+              slow,
+              () -> {
+                slow.run();
+                bank.balance(id);
+              })) {
         assertThatThrownBy(() -> bank.calls.transactional(id, work))
             .isInstanceOf(DataAccessResourceFailureException.class)
             .hasMessageContainingAll("idle for more than 1s", "holdfast.fencing.idle-timeout");
@@ -288,7 +306,10 @@ class PositiveProofTest {
   /** H2 stands in for a product that Holdfast does not know. */
   @Test
   void unsupportedDatabase_canBeRead_andRefusesACallersWrite() {
-    try (Bank bank = new Bank.Setup(Database.H2.create(), Access.JDBC).wrapped(pool -> (DataSource) renamed(pool, DataSource.class)).start()) {
+    try (Bank bank =
+        new Bank.Setup(Database.H2.create(), Access.JDBC)
+            .wrapped(pool -> (DataSource) renamed(pool, DataSource.class))
+            .start()) {
       String id = bank.openAccount();
       bank.calls.programmatic(id, () -> assertThat(bank.balance(id)).isZero());
       bank.calls.transactional(id, () -> assertThat(bank.balance(id)).isZero());
@@ -342,7 +363,10 @@ class PositiveProofTest {
 
   @Test
   void serverThatBecomesReadOnly_isNotWrittenByAPrivilegedUser() {
-    try (Bank bank = new Bank.Setup(Database.MARIADB.create(), Access.JDBC).with("holdfast.fencing.max-wait=100ms").start()) {
+    try (Bank bank =
+        new Bank.Setup(Database.MARIADB.create(), Access.JDBC)
+            .with("holdfast.fencing.max-wait=100ms")
+            .start()) {
       String id = bank.openAccount();
       bank.calls.transactional(id, () -> bank.deposit(id, 1));
       long token = bank.currentToken(id);
@@ -367,7 +391,9 @@ class PositiveProofTest {
       String id = bank.openAccount();
       bank.recordHigherToken(id);
       assertThatThrownBy(
-              () -> bank.calls.programmatic(id, () -> template.update("UPDATE account SET balance = 5")))
+              () ->
+                  bank.calls.programmatic(
+                      id, () -> template.update("UPDATE account SET balance = 5")))
           .isInstanceOf(FencedRollbackException.class);
       assertThat(bank.committedBalance(id)).isZero();
     }
@@ -387,7 +413,9 @@ class PositiveProofTest {
     Bank.Setup setup =
         new Bank.Setup(Database.H2.create(), Access.JDBC)
             .with("holdfast.jdbc.initialize-schema=never")
-            .beans(new DataSourceTransactionManager(new DriverManagerDataSource(second)), new JdbcTemplate(down));
+            .beans(
+                new DataSourceTransactionManager(new DriverManagerDataSource(second)),
+                new JdbcTemplate(down));
     try (Bank unused = setup.start()) {
       await().until(() -> output.getAll().contains("is missing in database '" + name + "'"));
     }
