@@ -5,6 +5,7 @@ import dev.holdfast.sql.SqlDialect;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -167,7 +168,7 @@ public final class GuardTable {
       throws SQLException {
     AtomicReference<Row> row = new AtomicReference<>(Row.MISSING);
     run(connection, batch -> read(batch, resource, lockingClause, row::set));
-    return row.get();
+    return Objects.requireNonNull(row.get());
   }
 
   private static void run(Connection connection, Consumer<SqlBatch> builder) throws SQLException {

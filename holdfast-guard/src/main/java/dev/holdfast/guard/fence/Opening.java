@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,6 @@ final class Opening {
   private final List<Claim> claims;
   private final Claim last;
   private final Use use;
-  private final ReplicaWait wait;
 
   /** Whether the last batch has also prepared the application's transaction. */
   boolean prepared;
@@ -42,7 +42,6 @@ final class Opening {
     this.claims = claims;
     this.last = claims.get(claims.size() - 1);
     this.use = use;
-    this.wait = new ReplicaWait(last);
   }
 
   /** With {@code prepare}, it may also {@linkplain Session#prepareTransaction prepare} the work. */
@@ -62,7 +61,7 @@ final class Opening {
       proof = rollBackOnFailure(() -> onThisServer(false));
     }
     if (proof.access() != Proof.Access.NONE) {
-      awaitShown(proof.usesGuardTable() ? List.of() : proof.lockRows(), REPLICA_LAGS, null);
+      awaitShown(proof.usesGuardTable() ? List.of() : proof.lockRows(), REPLICA_LAGS);
     }
     return proof;
   }
@@ -160,7 +159,7 @@ final class Opening {
       return awaitTokens(false, lockRows);
     }
     boolean mayLag = lockRows.size() < expected.size() || (use.routed() && last.lockRowsSuffice);
-    if (!mayLag || use.primaries() == null || (writable && use.isWrite())) {
+    if (!mayLag || use.replicas() == null || (writable && use.isWrite())) {
       return Proof.none(session.missingGuardTable());
     }
     // MariaDB and MySQL replicas accept writes by default, so even a writable server may be one.
@@ -169,8 +168,7 @@ final class Opening {
         awaited,
         REPLICA_LAGS
             + ". If this is not a replica of the lock's database, create the guard table there, for"
-            + " example with holdfast.jdbc.initialize-schema=always",
-        null);
+            + " example with holdfast.jdbc.initialize-schema=always");
     return session.lockRowsSuffice(awaited.size(), claims)
         ? Proof.of(writable, awaited, false)
         : Proof.none(session.missingGuardTable());
@@ -191,8 +189,8 @@ final class Opening {
           batch.commit();
         });
     List<Claim> granted = expected.stream().filter(locking::showsGrant).toList();
-    if (!granted.isEmpty() && use.primaries() != null) {
-      awaitShown(granted, REPLICA_LAGS, null);
+    if (!granted.isEmpty() && use.replicas() != null) {
+      awaitShown(granted, REPLICA_LAGS);
     }
     return locking;
   }
@@ -302,13 +300,13 @@ final class Opening {
 
   /** Waits until the server that answers queries shows the tokens, wherever they are recorded. */
   private Proof awaitTokens(boolean recordedHere, List<Claim> lockRows) throws SQLException {
-    Use.Primaries primaries = use.primaries();
-    if (primaries == null) {
+    Use.Replicas replicas = use.replicas();
+    if (replicas == null) {
       return Proof.of(recordedHere, lockRows, true);
     }
     if (!shows(List.of())) {
       if (!recordedHere) {
-        primaries.record();
+        replicas.recordOnPrimaries();
       }
       if (!last.isRecorded()) {
         throw last.rejectAsUnfenceable(
@@ -317,15 +315,14 @@ final class Opening {
                 + " table, or make the primary the default target of the router",
             null);
       }
-      awaitShown(List.of(), REPLICA_LAGS, recordedHere ? null : primaries);
+      awaitShown(List.of(), REPLICA_LAGS);
     }
     return Proof.of(recordedHere, lockRows, true);
   }
 
-  private void awaitShown(List<Claim> grants, String reason, Use.@Nullable Primaries primaries)
-      throws SQLException {
+  private void awaitShown(List<Claim> grants, String reason) throws SQLException {
     while (!shows(grants)) {
-      wait.pause(reason, primaries);
+      Objects.requireNonNull(use.replicas()).pause(reason);
     }
   }
 

@@ -10,21 +10,20 @@ import org.jspecify.annotations.Nullable;
  * @param routed whether a router has chosen the connection for reading. It may then lead to a
  *     replica, which must not be written to even if it accepts writes
  * @param isWrite whether the pending statement is a write
- * @param primaries null if the connection only serves to record tokens, and will not be read from
+ * @param replicas null if the connection only serves to record tokens, and will not be read from
  */
-public record Use(
-    boolean readOnly, boolean routed, boolean isWrite, @Nullable Primaries primaries) {
+public record Use(boolean readOnly, boolean routed, boolean isWrite, @Nullable Replicas replicas) {
 
   /** Records the tokens if the connection leads to a primary. */
   public static final Use RECORD_ONLY = new Use(false, false, false, null);
 
-  /** Records the tokens through other connections, for a connection that cannot. */
-  public interface Primaries {
+  /** What a connection needs if its server may be a replica. */
+  public interface Replicas {
 
-    /** Records them on the servers that this connection's server may follow. */
-    void record() throws SQLException;
+    /** Records the tokens, through other connections, on the servers that this one may follow. */
+    void recordOnPrimaries() throws SQLException;
 
-    /** Called once if the tokens do not arrive: they may have gone to another primary. */
-    void recordAgain() throws SQLException;
+    /** Waits before the next poll, or rejects the claims for this reason if their time is up. */
+    void pause(String reason) throws SQLException;
   }
 }

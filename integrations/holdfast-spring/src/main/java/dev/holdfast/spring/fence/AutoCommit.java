@@ -1,6 +1,6 @@
 package dev.holdfast.spring.fence;
 
-import dev.holdfast.spring.fence.FencedCall.SqlCallable;
+import dev.holdfast.spring.fence.FencedCall.Execution;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
 import java.sql.Connection;
@@ -47,11 +47,7 @@ final class AutoCommit {
 
   /** Runs a statement that is not a setting. {@code execution} registers and sends it. */
   @Nullable Object execute(
-      FencedCall call,
-      SqlKind kind,
-      Statement statement,
-      SqlCallable<@Nullable Object> execution,
-      SqlCallable<@Nullable Object> unfenced)
+      FencedCall call, SqlKind kind, Statement statement, Execution execution, Execution unfenced)
       throws SQLException {
     if (kind == SqlKind.BEGIN) {
       throw call.rejectAsUnfenceable(
@@ -107,7 +103,7 @@ final class AutoCommit {
   }
 
   private static @Nullable Object runWithoutTransaction(
-      FencedCall call, SqlKind kind, SqlCallable<@Nullable Object> unfenced) throws SQLException {
+      FencedCall call, SqlKind kind, Execution unfenced) throws SQLException {
     call.requireLeases();
     if (kind.mayWrite()) {
       call.markMayHaveCommitted();
@@ -120,7 +116,7 @@ final class AutoCommit {
       SqlKind kind,
       @Nullable SqlDialect dialect,
       Statement statement,
-      SqlCallable<@Nullable Object> execution)
+      Execution execution)
       throws SQLException {
     int fetchSize = statement.getFetchSize();
     boolean streams = streams(kind, dialect, fetchSize);

@@ -33,8 +33,14 @@ final class FencedCall extends Claim {
 
   /** JDBC work. */
   @FunctionalInterface
-  interface SqlCallable<T extends @Nullable Object> {
+  interface SqlCallable<T> {
     T run() throws SQLException;
+  }
+
+  /** A call to the driver. */
+  @FunctionalInterface
+  interface Execution {
+    @Nullable Object run() throws SQLException;
   }
 
   /** JDBC work without a result. */
@@ -113,7 +119,7 @@ final class FencedCall extends Claim {
   }
 
   /** Runs Holdfast's own SQL, which the connection proxies must not treat as the application's. */
-  static <T extends @Nullable Object> T callUnfenced(SqlCallable<T> work) throws SQLException {
+  static <T> T callUnfenced(SqlCallable<T> work) throws SQLException {
     FencedCall call = current();
     setCurrent(null);
     try {

@@ -158,7 +158,7 @@ final class FencedConnection implements InvocationHandler {
         // The lazy data source may choose a read replica, where tokens cannot be written. Record
         // them on the primary first.
         call.requireLeases();
-        FencedCall.runUnfenced(() -> Primaries.beforeRouting(call, source));
+        FencedCall.runUnfenced(() -> Replication.beforeRouting(call, source));
       }
       if (target.isWrapperFor(FencedProxy.class)) {
         transaction = require(target.unwrap(FencedProxy.class)).resolveTransaction();

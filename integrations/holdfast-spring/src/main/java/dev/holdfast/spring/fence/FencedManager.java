@@ -100,7 +100,7 @@ final class FencedManager implements TransactionExecutionListener {
   void requireProxy(FencedCall call) throws SQLException {
     if (reliesOnWrapper) {
       // The database was down at startup, or the probe has found a fault.
-      String refusal = FencedCall.callUnfenced(() -> StartupProbe.observe(source, unused -> {}));
+      String refusal = StartupProbe.observe(source, unused -> {});
       if (refusal != null) {
         throw call.rejectAsUnfenceable(refusal, null);
       }

@@ -4,7 +4,7 @@ import static dev.holdfast.spring.fence.FencedConnection.invokeProxyIdentityMeth
 import static dev.holdfast.spring.fence.FencedConnection.invokeTarget;
 import static dev.holdfast.spring.fence.FencedConnection.isProxyIdentityMethod;
 
-import dev.holdfast.spring.fence.FencedCall.SqlCallable;
+import dev.holdfast.spring.fence.FencedCall.Execution;
 import dev.holdfast.sql.SqlDialect;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -112,7 +112,7 @@ final class FencedStatement implements InvocationHandler {
     } else if (WRITING_BINDS.contains(name) && !transaction.autoCommit.isOn()) {
       transaction.beforeStatement(preparedKind);
     }
-    SqlCallable<@Nullable Object> execution = () -> invokeTarget(target, method, args);
+    Execution execution = () -> invokeTarget(target, method, args);
     if (parent != null && ROW_WRITES.contains(name)) {
       return execute(SqlKind.WRITE, parent, execution);
     }
@@ -148,8 +148,7 @@ final class FencedStatement implements InvocationHandler {
                 && statement.getResultSetConcurrency() == ResultSet.CONCUR_UPDATABLE));
   }
 
-  private @Nullable Object execute(
-      SqlKind kind, Statement statement, SqlCallable<@Nullable Object> execution)
+  private @Nullable Object execute(SqlKind kind, Statement statement, Execution execution)
       throws SQLException {
     FencedCall call = FencedCall.current();
     if (call == null || kind.isSetting() || !transaction.autoCommit.isOn()) {
@@ -159,8 +158,8 @@ final class FencedStatement implements InvocationHandler {
         call, kind, statement, () -> executeInTransaction(kind, execution), execution);
   }
 
-  private @Nullable Object executeInTransaction(
-      SqlKind kind, SqlCallable<@Nullable Object> execution) throws SQLException {
+  private @Nullable Object executeInTransaction(SqlKind kind, Execution execution)
+      throws SQLException {
     transaction.beforeStatement(kind);
     return transaction.currentCall() != null && mayCommit(kind)
         ? transaction.executeCommitting(execution)

@@ -170,7 +170,7 @@ final class FencedTransaction {
     }
     if (!call.isRecorded() && !call.lockRowsSuffice() && !locksGuardRowOf(call)) {
       // The call has no transaction of its own.
-      FencedCall.runUnfenced(() -> Primaries.recordOn(call, source));
+      FencedCall.runUnfenced(() -> Replication.recordOn(call, source));
     }
     state = owner == null ? state : State.OPEN;
   }
@@ -223,7 +223,7 @@ final class FencedTransaction {
       return open;
     }
     Use use =
-        new Use(readOnly, routedBy != null, next.writes(), new Primaries(call, source, routedBy));
+        new Use(readOnly, routedBy != null, next.writes(), new Replication(call, source, routedBy));
     FencedCall locking = lockingCall(call, next, open);
     if (locking != null) {
       List<FencedCall> others =
@@ -333,7 +333,7 @@ final class FencedTransaction {
   }
 
   /** Sends a statement that {@link #beforeStatement} has registered. */
-  <T extends @Nullable Object> T execute(FencedCall.SqlCallable<T> statement) throws SQLException {
+  @Nullable Object execute(FencedCall.Execution statement) throws SQLException {
     TransactionFence open = fence;
     if (open == null || owner == null) {
       return statement.run();
@@ -347,8 +347,7 @@ final class FencedTransaction {
   }
 
   /** Like {@link #execute}, for a statement that may commit without a JDBC call. */
-  <T extends @Nullable Object> T executeCommitting(FencedCall.SqlCallable<T> statement)
-      throws SQLException {
+  @Nullable Object executeCommitting(FencedCall.Execution statement) throws SQLException {
     FencedCall call = owner;
     if (call == null) {
       return statement.run();
@@ -371,12 +370,12 @@ final class FencedTransaction {
       if (state == State.OPEN && !kind.isSetting()) {
         // A call that has joined may have run no statement yet.
         TransactionFence proven = prove(call, SqlKind.NONE);
-        Verdict found =
+        Object found =
             execute(
                 () ->
                     FencedCall.callUnfenced(
                         () -> proven.check(kind.work(), readOnly, this::hasOtherSnapshot)));
-        verdict = verdict == Verdict.NO_CHANGE ? found : verdict;
+        verdict = verdict == Verdict.NO_CHANGE ? (Verdict) Objects.requireNonNull(found) : verdict;
       }
       // With the rows locked, this rejects a holder whose successor has recorded nothing yet.
       call.requireLeases();

@@ -16,8 +16,8 @@ final class IdleWatch {
   private long lastAnswerNanos;
 
   /** Runs a step of the call's transaction, whose idle timeout is zero if it has none. */
-  <T extends @Nullable Object> T run(
-      FencedCall call, Duration timeout, FencedCall.SqlCallable<T> step) throws SQLException {
+  @Nullable Object run(FencedCall call, Duration timeout, FencedCall.Execution step)
+      throws SQLException {
     boolean overdue =
         started && !timeout.isZero() && System.nanoTime() - lastAnswerNanos >= timeout.toNanos();
     try {

@@ -14,17 +14,36 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Records a call's tokens on the primaries that a replica may follow. A replica that shows a token
- * then has the commits of all earlier holders. Runs on the calling thread.
- *
- * @param replica the data source of the connection that cannot record them
- * @param router the lazy data source that has chosen that connection, if any
+ * Records a call's tokens on the primaries that a replica may follow, and paces the wait for them.
+ * A replica that shows a token has the commits of all earlier holders. Confined to the call's
+ * thread, and used for one transaction.
  */
-record Primaries(FencedCall call, DataSource replica, @Nullable DataSource router)
-    implements Use.Primaries {
+final class Replication implements Use.Replicas {
+
+  // The pause starts at 1 ms and doubles. When it reaches the first value, the token may have gone
+  // to a primary that does not feed this replica.
+  private static final long RECORD_AGAIN_AT_MILLIS = 16;
+  private static final long MAX_PAUSE_MILLIS = 50;
+
+  private final FencedCall call;
+  private final DataSource replica;
+
+  /** The lazy data source that has chosen the replica's connection, if any. */
+  private final @Nullable DataSource router;
+
+  private final long startNanos = System.nanoTime();
+  private long pauseMillis = 1;
+  private boolean recordedElsewhere;
+
+  Replication(FencedCall call, DataSource replica, @Nullable DataSource router) {
+    this.call = call;
+    this.replica = replica;
+    this.router = router;
+  }
 
   @Override
-  public void record() throws SQLException {
+  public void recordOnPrimaries() throws SQLException {
+    recordedElsewhere = true;
     if (router == null || !call.isRecorded()) {
       for (DataSource primary : candidates()) {
         recordUnlessConnected(call, primary, call.isRecorded());
@@ -38,12 +57,24 @@ record Primaries(FencedCall call, DataSource replica, @Nullable DataSource route
   }
 
   @Override
-  public void recordAgain() throws SQLException {
-    if (call.exclusive && hasSeveralPrimaries(call)) {
+  public void pause(String reason) throws SQLException {
+    if (System.nanoTime() - startNanos >= call.maxWait.toNanos()) {
+      throw call.rejectAsTimedOut(reason);
+    }
+    try {
+      Thread.sleep(pauseMillis);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw call.rejectAsTimedOut("it was interrupted while it waited for the read replica");
+    }
+    boolean suspect = recordedElsewhere && pauseMillis == RECORD_AGAIN_AT_MILLIS;
+    if (suspect && call.exclusive && hasSeveralPrimaries(call)) {
       for (DataSource primary : router == null ? candidates() : List.of(router)) {
         recordOn(call, primary);
       }
     }
+    pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);
+    call.requireLeases();
   }
 
   /** Called before a lazy data source chooses the database for a read-only transaction. */
