@@ -76,6 +76,11 @@ final class DataSourceCopier {
     if (pool != null) {
       return PoolSettings.Dbcp2.copy(pool, this);
     }
+    // A pool that is marked for Holdfast is used as it is.
+    pool = trusted ? null : unwrap(source, "com.alibaba.druid.pool.DruidDataSource");
+    if (pool != null && PoolSettings.Druid.isReadable(pool)) {
+      return PoolSettings.Druid.copy(pool, this);
+    }
     DataSource driverBased = unwrap(source, SPRING_JDBC + "AbstractDriverBasedDataSource");
     if (driverBased != null && isFromSpring(trusted ? source : driverBased)) {
       return DriverBased.copy(driverBased, this);

@@ -6,6 +6,7 @@ import dev.holdfast.spring.boot.UnpooledDataSource.Login;
 import dev.holdfast.spring.boot.UnpooledDataSource.Opener;
 import dev.holdfast.spring.boot.UnpooledDataSource.Setup;
 import java.lang.reflect.Method;
+import java.util.Collection;
 import java.util.List;
 import java.util.Properties;
 import javax.sql.DataSource;
@@ -18,7 +19,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Copies the connection settings of the pools that Spring Boot configures. Each pool has its own
+ * Copies the connection settings of the common pools. Each pool has its own
  * class, which is loaded only if the application uses that pool.
  */
 final class PoolSettings {
@@ -118,6 +119,43 @@ final class PoolSettings {
               config.getDefaultCatalog(),
               config.getDefaultSchema(),
               List.copyOf(config.getConnectionInitSqls())));
+    }
+  }
+
+  /** Calls Druid's public getters by reflection, because Spring Boot does not manage its version. */
+  static final class Druid {
+
+    private Druid() {}
+
+    /** False if a callback supplies the login, or a filter has yet to decrypt or load it. */
+    static boolean isReadable(DataSource pool) {
+      boolean awaitsFilter =
+          !Boolean.TRUE.equals(property(pool, "isInited"))
+              && String.valueOf(property(pool, "getFilterClassNames")).contains("ConfigFilter");
+      return !awaitsFilter
+          && property(pool, "getPasswordCallback") == null
+          && property(pool, "getUserCallback") == null;
+    }
+
+    static DataSource copy(DataSource pool, DataSourceCopier copier) {
+      if (!(property(pool, "getConnectProperties") instanceof Properties properties)
+          || !(property(pool, "getConnectionInitSqls") instanceof Collection<?> initSql)) {
+        throw DataSourceCopier.unknownSettings(pool);
+      }
+      Object driver = property(pool, "getDriver");
+      return new UnpooledDataSource(
+          copier.opener(
+              pool,
+              (String) property(pool, "getUrl"),
+              driver != null ? driver : property(pool, "getDriverClassName"),
+              properties),
+          () ->
+              new Login(
+                  (String) property(pool, "getUsername"), (String) property(pool, "getPassword")),
+          new Setup(
+              (String) property(pool, "getDefaultCatalog"),
+              null,
+              initSql.stream().map(Object::toString).toList()));
     }
   }
 

@@ -11,6 +11,12 @@ import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.GeneratedValue;
+import jakarta.persistence.GenerationType;
+import jakarta.persistence.Id;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
@@ -43,6 +49,9 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.incrementer.MySQLMaxValueIncrementer;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 
 /** Tests writes that neither the SQL's words nor the JDBC calls reveal, and the explanations. */
 @Tag("slow")
@@ -358,6 +367,40 @@ class PositiveProofTest {
           .isInstanceOf(FencedRollbackException.class);
       assertThat(bank.committedBalance(id)).isZero();
       assertThat(bank.externalJdbc.queryForObject("SELECT last FROM ids", Integer.class)).isOne();
+    }
+  }
+
+  @Entity(name = "receipt")
+  static class Receipt {
+    @Id
+    @GeneratedValue(strategy = GenerationType.TABLE)
+    Long id;
+  }
+
+  @Test
+  void commitOfHibernatesTableGenerator_doesNotMakeARollbackPartial() {
+    try (Bank bank = new Bank.Setup(Database.POSTGRESQL.create(), Access.JDBC).start()) {
+      var builder = new LocalContainerEntityManagerFactoryBean();
+      builder.setDataSource(bank.jdbc.getDataSource());
+      builder.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+      builder.setManagedTypes(PersistenceManagedTypes.of(Receipt.class.getName()));
+      builder.getJpaPropertyMap().put("hibernate.hbm2ddl.auto", "create-only");
+      builder.afterPropertiesSet();
+      try (EntityManagerFactory factory = builder.getObject();
+          EntityManager entities = factory.createEntityManager()) {
+        Receipt receipt = new Receipt();
+        Runnable work =
+            () -> {
+              entities.getTransaction().begin();
+              entities.persist(receipt);
+              bank.recordHigherToken("a");
+              entities.getTransaction().commit();
+            };
+        assertThatThrownBy(() -> bank.calls.programmatic("a", work))
+            .isInstanceOf(FencedRollbackException.class);
+        assertThat(receipt.id).isNotNull();
+      }
+      assertThat(bank.externalJdbc.queryForList("SELECT id FROM receipt")).isEmpty();
     }
   }
 

@@ -28,7 +28,7 @@ enum Pool {
   record Open(DataSource source, Callable<Number> borrowed, AutoCloseable closer) {}
 
   boolean isCopiedByTheSqlStore() {
-    return this == HIKARI || this == TOMCAT || this == DBCP2;
+    return this != C3P0 && this != AGROAL;
   }
 
   Open open(String url) {
