@@ -19,8 +19,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Copies the connection settings of the common pools. Each pool has its own
- * class, which is loaded only if the application uses that pool.
+ * Copies the connection settings of the common pools. Each pool has its own class, which is loaded
+ * only if the application uses that pool.
  */
 final class PoolSettings {
 
@@ -122,7 +122,9 @@ final class PoolSettings {
     }
   }
 
-  /** Calls Druid's public getters by reflection, because Spring Boot does not manage its version. */
+  /**
+   * Calls Druid's public getters by reflection, because Spring Boot does not manage its version.
+   */
   static final class Druid {
 
     private Druid() {}

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.jpa;
 
+import dev.holdfast.spring.intercept.OpenTransactions;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,8 +32,17 @@ final class RolledBackArguments {
 
     private int count;
 
+    /** Stays set after a failed JDBC commit, for which Hibernate reports no completion. */
+    private boolean flushed;
+
+    @Override
+    public void flushStart() {
+      flushed = true;
+    }
+
     @Override
     public void transactionCompletion(boolean successful) {
+      flushed = false;
       count += successful ? 0 : 1;
     }
   }
@@ -67,8 +77,8 @@ final class RolledBackArguments {
     }
     int before = rollbacks.count;
     return returned -> {
-      // Hibernate reports no rollback if the JDBC commit has failed.
-      if (!returned || rollbacks.count != before) {
+      boolean commitFailed = rollbacks.flushed && !OpenTransactions.isOpen();
+      if (!returned || commitFailed || rollbacks.count != before) {
         checks.forEach(Runnable::run);
       }
     };

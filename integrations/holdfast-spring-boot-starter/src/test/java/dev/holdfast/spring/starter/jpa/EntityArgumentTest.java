@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.spring.intercept.Warning;
 import dev.holdfast.spring.starter.jpa.Model.Wallet;
+import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.hibernate.Session;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -70,6 +72,22 @@ class EntityArgumentTest extends ShopFixture {
           it.balance += 100;
           TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
         });
+    service.lockedWith(wallet, it -> it.balance += 100);
+    assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(110);
+  }
+
+  @Test
+  void retryAfterASwallowedCommitFailure_appliesItsChangeOnce() {
+    Wallet wallet = wallet();
+    Consumer<Wallet> failsToCommit =
+        it -> {
+          it.balance += 100;
+          entities.flush();
+          entities.unwrap(Session.class).doWork(Connection::close);
+        };
+    service.programmaticWith(
+        wallet,
+        it -> assertThatThrownBy(() -> service.locked(() -> failsToCommit.accept(it))).isNotNull());
     service.lockedWith(wallet, it -> it.balance += 100);
     assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(110);
   }

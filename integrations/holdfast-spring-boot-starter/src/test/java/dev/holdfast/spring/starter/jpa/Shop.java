@@ -63,6 +63,11 @@ final class Shop implements AutoCloseable {
     }
 
     @Locked("shop")
+    public <T> void programmaticWith(T argument, Consumer<T> body) {
+      body.accept(argument);
+    }
+
+    @Locked("shop")
     public CompletionStage<String> stage(Runnable body) {
       body.run();
       return CompletableFuture.completedFuture("done");
