@@ -260,7 +260,13 @@ public final class DatabaseServer implements AutoCloseable {
     process.close();
   }
 
-  /** Starts a crashed server on the same port, and waits until it has recovered. */
+  /** Stops the server in order, with the signal that its service manager sends. */
+  public void shutDown() {
+    process.child().signal(program == DatabaseProgram.POSTGRESQL ? "INT" : "TERM");
+    process.child().awaitExit(EXIT_TIMEOUT);
+  }
+
+  /** Starts a stopped server on the same port, and waits until it has recovered. */
   public void restart() {
     try {
       process = launch();
