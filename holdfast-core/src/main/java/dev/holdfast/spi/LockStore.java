@@ -172,6 +172,17 @@ public interface LockStore {
   }
 
   /**
+   * Whether a server has just announced that another one takes over, so that failed calls should
+   * soon succeed. An acquisition without wait time left is then retried for as long as a slow
+   * response would be awaited. Must not block or call the engine.
+   *
+   * @return true only for a few seconds after such an announcement
+   */
+  default boolean isSwitchingServers() {
+    return false;
+  }
+
+  /**
    * Settings of the store that can break mutual exclusion, such as a Redis eviction policy, as last
    * observed. Never blocks.
    *

@@ -91,6 +91,17 @@ public interface SessionListener {
   List<Known> known();
 
   /**
+   * Returns the requests whose release or cancellation is pending. The engine repeats that call
+   * after {@link #onAttached}. A store that removes these requests while it recovers can thus
+   * report them as released instead of missing.
+   *
+   * @return the requests that were sent and are being released; none of them counts as held
+   */
+  default List<Known> releasing() {
+    return List.of();
+  }
+
+  /**
    * The store has reconnected and verified the session, which counts as a renewal.
    *
    * @param sentNanos the monotonic time at which the verification was sent. If replicas must

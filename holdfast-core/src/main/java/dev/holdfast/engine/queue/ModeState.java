@@ -74,16 +74,14 @@ abstract class ModeState {
     // Waiters with a dedicated request depend on nothing else.
   }
 
-  /**
-   * Ends a timed-out waiter; returns false if it must still await the response to its first call.
-   */
+  /** Ends a timed-out waiter; returns false if it must still await a response. */
   final boolean timeOut(Waiter waiter, Effects effects) {
     if (!waiter.isWaiting()) {
       return true;
     }
     waiter.markTimedOut();
     StoreRequest request = waiters.requestOf(waiter);
-    if (request != null && request.firstResponsePending()) {
+    if (request != null && (request.firstResponsePending() || awaitsNewServer(request))) {
       waiters.keepTimedOut(waiter);
       return false;
     }
@@ -98,6 +96,13 @@ abstract class ModeState {
       waiter.refuse(effects);
     }
     return true;
+  }
+
+  /** Whether failures are due to a switch of servers, which should end within the grace period. */
+  private boolean awaitsNewServer(StoreRequest request) {
+    return request.state().isWaiting()
+        && request.failing()
+        && queue.context().store().isSwitchingServers();
   }
 
   final void fail(Waiter waiter, Effects effects) {
@@ -282,7 +287,7 @@ abstract class ModeState {
     effects.add(
         queue.outage().recordFailure(queue.context().store(), queue.resource(), nowNanos, failure));
     for (Waiter waiter : waiters.timedOutOrDedicated(request)) {
-      if (waiter.cannotWaitLonger()) {
+      if (waiter.cannotWaitLonger() && !awaitsNewServer(request)) {
         fail(waiter, effects);
       }
     }

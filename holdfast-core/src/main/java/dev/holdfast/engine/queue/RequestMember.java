@@ -139,6 +139,11 @@ record RequestMember(StoreRequest request) implements SessionMember {
     return queue().read(this::snapshot);
   }
 
+  @Override
+  public boolean isReleasing() {
+    return request.state() == RequestState.RELEASING && request.sent();
+  }
+
   /** Describes the request for the store to verify; empty if it is unsent or has ended. */
   private Optional<Known> snapshot() {
     RequestState state = request.state();

@@ -436,6 +436,11 @@ public final class ClientSession implements SessionListener {
     return members.trackedRequests();
   }
 
+  @Override
+  public List<Known> releasing() {
+    return members.releasingRequests();
+  }
+
   /** The session has reconnected. */
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {

@@ -53,6 +53,12 @@ final class EarlyEvents extends AbstractSessionListener {
   }
 
   @Override
+  public List<Known> releasing() {
+    SessionListener session = target.getNow(null);
+    return session == null ? List.of() : session.releasing();
+  }
+
+  @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
     deliverWhenOpen(session -> session.onAttached(sentNanos, processChanged, missing));
   }

@@ -75,6 +75,11 @@ public interface SessionMember {
     return Optional.empty();
   }
 
+  /** Whether the request was sent, and the store has yet to confirm its release. */
+  default boolean isReleasing() {
+    return false;
+  }
+
   /** How a missing request was detected. */
   enum DetectedBy {
     /**

@@ -58,6 +58,13 @@ final class SessionMembers {
     return all().stream().flatMap(member -> member.trackedRequest().stream()).toList();
   }
 
+  List<Known> releasingRequests() {
+    return all().stream()
+        .filter(SessionMember::isReleasing)
+        .map(member -> new Known(member.id(), member.resource(), /* held= */ false))
+        .toList();
+  }
+
   void notifyMember(RequestId id, Consumer<SessionMember> event) {
     SessionMember member = members.get(id);
     if (member != null) {

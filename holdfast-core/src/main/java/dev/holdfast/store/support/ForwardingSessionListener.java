@@ -25,4 +25,9 @@ public abstract class ForwardingSessionListener extends AbstractSessionListener 
   public List<Known> known() {
     return listener.known();
   }
+
+  @Override
+  public List<Known> releasing() {
+    return listener.releasing();
+  }
 }
