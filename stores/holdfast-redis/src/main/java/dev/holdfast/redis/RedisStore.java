@@ -152,6 +152,11 @@ final class RedisStore implements LockStore {
   }
 
   @Override
+  public boolean isSwitchingServers() {
+    return connectionManager.switchover().isRecent();
+  }
+
+  @Override
   public List<String> warnings() {
     return connectionManager.warnings();
   }

@@ -7,6 +7,7 @@ import dev.holdfast.redis.topology.ClusterPrimaryLocator;
 import dev.holdfast.redis.topology.PrimaryLocator;
 import dev.holdfast.redis.topology.SentinelPrimaryLocator;
 import dev.holdfast.redis.topology.SentinelQuorumQuery;
+import dev.holdfast.redis.topology.Switchover;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreContext;
 import java.util.List;
@@ -28,6 +29,7 @@ public final class ConnectionManager {
   private final NodeConnector connector;
   private final NodeConnectionPool nodePool;
   private final PrimaryLocator locator;
+  private final Switchover switchover;
   private final ServerWarnings warnings = new ServerWarnings();
   private final List<ShardReconnector> reconnectors = new CopyOnWriteArrayList<>();
 
@@ -37,7 +39,9 @@ public final class ConnectionManager {
     this.context = context;
     this.errors = errors;
     this.connector = new NodeConnector(options, context, errors);
-    this.nodePool = new NodeConnectionPool(connector);
+    this.switchover =
+        new Switchover(context.time(), () -> reconnectors.forEach(ShardReconnector::resume));
+    this.nodePool = new NodeConnectionPool(connector, switchover);
     this.locator =
         switch (options.topology()) {
           case SENTINEL -> sentinelLocator();
@@ -61,6 +65,10 @@ public final class ConnectionManager {
     return errors;
   }
 
+  public Switchover switchover() {
+    return switchover;
+  }
+
   /** Returns a runner for queries to any server, each over a separate connection. */
   public OneShotQueries oneShotQueries() {
     return new OneShotQueries(
@@ -74,7 +82,8 @@ public final class ConnectionManager {
         connector.dialer(),
         options,
         context.scheduler(),
-        primary -> reconnectors.forEach(reconnector -> reconnector.onPrimaryChanged(primary)));
+        switchover,
+        isFormer -> reconnectors.forEach(reconnector -> reconnector.disconnectIf(isFormer)));
   }
 
   /**

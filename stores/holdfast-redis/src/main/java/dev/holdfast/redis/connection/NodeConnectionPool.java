@@ -1,6 +1,7 @@
 package dev.holdfast.redis.connection;
 
 import dev.holdfast.redis.error.ConnectionDownException;
+import dev.holdfast.redis.topology.Switchover;
 import dev.holdfast.spi.Endpoint;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -14,11 +15,13 @@ import java.util.concurrent.ConcurrentHashMap;
 final class NodeConnectionPool {
 
   private final NodeConnector connector;
+  private final Switchover switchover;
   private final Map<Endpoint, CompletableFuture<NodeConnection>> connectionsByServer =
       new ConcurrentHashMap<>();
 
-  NodeConnectionPool(NodeConnector connector) {
+  NodeConnectionPool(NodeConnector connector, Switchover switchover) {
     this.connector = connector;
+    this.switchover = switchover;
   }
 
   /** Creates a shard connection to a server, connecting to the server if necessary. */
@@ -31,7 +34,7 @@ final class NodeConnectionPool {
         .thenCompose(
             node -> {
               ShardConnection connection =
-                  ShardConnection.attach(node, epoch, listener, redirectHandler);
+                  ShardConnection.attach(node, epoch, listener, redirectHandler, switchover);
               // If the node connection has just closed, the retry opens a new one.
               return connection != null
                   ? CompletableFuture.completedFuture(connection)

@@ -8,6 +8,7 @@ import dev.holdfast.redis.script.Script;
 import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.topology.ClusterRedirect;
+import dev.holdfast.redis.topology.Switchover;
 import dev.holdfast.spi.Endpoint;
 import io.lettuce.core.KeyScanArgs;
 import io.lettuce.core.RedisCommandExecutionException;
@@ -63,6 +64,7 @@ public final class ShardConnection implements ScriptRunner {
   private final Listener listener;
   private final RedirectHandler redirectHandler;
   private final ScriptBatcher batcher;
+  private final SwitchoverGate gate;
   private final ShardSubscriptions subscriptions;
   private final AtomicReference<@Nullable Throwable> failureCause = new AtomicReference<>();
 
@@ -74,13 +76,18 @@ public final class ShardConnection implements ScriptRunner {
   private volatile String probeKey = "";
 
   private ShardConnection(
-      NodeConnection node, long epoch, Listener listener, RedirectHandler redirectHandler) {
+      NodeConnection node,
+      long epoch,
+      Listener listener,
+      RedirectHandler redirectHandler,
+      Switchover switchover) {
     this.node = node;
     this.epoch = epoch;
     this.epochText = Long.toString(epoch);
     this.listener = listener;
     this.redirectHandler = redirectHandler;
     this.batcher = new ScriptBatcher(new UnbatchedRunner(), node::execute);
+    this.gate = new SwitchoverGate(this, switchover);
     this.subscriptions = new ShardSubscriptions(this, node, listener);
   }
 
@@ -89,8 +96,13 @@ public final class ShardConnection implements ScriptRunner {
    * closed.
    */
   public static @Nullable ShardConnection attach(
-      NodeConnection node, long epoch, Listener listener, RedirectHandler redirectHandler) {
-    ShardConnection connection = new ShardConnection(node, epoch, listener, redirectHandler);
+      NodeConnection node,
+      long epoch,
+      Listener listener,
+      RedirectHandler redirectHandler,
+      Switchover switchover) {
+    ShardConnection connection =
+        new ShardConnection(node, epoch, listener, redirectHandler, switchover);
     return node.attach(connection) ? connection : null;
   }
 
@@ -130,6 +142,15 @@ public final class ShardConnection implements ScriptRunner {
     return subscriptions;
   }
 
+  SwitchoverGate gate() {
+    return gate;
+  }
+
+  /** Counts the replies which said that the shard's slot is migrating. */
+  public long migrationReplies() {
+    return gate.migrationReplies();
+  }
+
   public NodeConnection node() {
     return node;
   }
@@ -165,13 +186,13 @@ public final class ShardConnection implements ScriptRunner {
 
   @Override
   public CompletionStage<String> run(Script script, String[] keys, String... arguments) {
-    return batcher.run(script, keys, arguments);
+    return gate.call(script, () -> batcher.run(script, keys, arguments));
   }
 
   @Override
   public CompletionStage<List<String>> runForList(
       Script script, String[] keys, String... arguments) {
-    return batcher.runForList(script, keys, arguments);
+    return gate.call(script, () -> batcher.runForList(script, keys, arguments));
   }
 
   /** Sends each call as a separate command. */
@@ -197,6 +218,9 @@ public final class ShardConnection implements ScriptRunner {
     node.evaluate(
         call,
         (value, error) -> {
+          if (error != null) {
+            gate.onError(error);
+          }
           Optional<ClusterRedirect> redirect =
               error == null ? Optional.empty() : ClusterRedirect.of(error, node.server());
           if (redirect.isPresent() && !redirect.get().permanent()) {
@@ -267,7 +291,7 @@ public final class ShardConnection implements ScriptRunner {
     Optional<ClusterRedirect> redirect = ClusterRedirect.of(error, node.server());
     if (redirect.isPresent() && redirect.get().permanent() && !isDown()) {
       redirectHandler.onMoved(redirect.get().server());
-      fail(new ConnectionDownException("the shard was moved to " + redirect.get().server()));
+      failAsReplaced("the shard was moved to " + redirect.get().server());
       // Other shards on this server have probably moved too, and an idle shard would not notice for
       // a long time.
       node.shardConnections().forEach(ShardConnection::checkSlotOwnership);
@@ -293,6 +317,8 @@ public final class ShardConnection implements ScriptRunner {
     }
     return target
         .awaitReplication(marker)
+        .exceptionallyCompose(
+            failure -> CompletableFuture.failedFuture(gate.onReplicationFailure(failure)))
         .thenAccept(
             confirmed -> {
               // The shard may have moved to another server, whose replicas were not checked.
@@ -386,13 +412,21 @@ public final class ShardConnection implements ScriptRunner {
   /** Fails this connection. Its node connection stays open if other shards use it. */
   public void fail(Throwable cause) {
     if (failureCause.compareAndSet(null, cause)) {
+      gate.onError(cause);
       if (node.detach(this, cause)) {
         subscriptions.unsubscribeAll();
       }
       redirectNodes.forEach(targetNode -> targetNode.detach(this, cause));
       listener.onDisconnected(this);
       subscriptions.notifyWatchers();
+      gate.drain();
     }
+  }
+
+  /** Fails this connection because another server has taken over the shard. */
+  void failAsReplaced(String reason) {
+    gate.onReplaced();
+    fail(new ConnectionDownException(reason));
   }
 
   /** For an unresponsive server: fails the node connections, and all shard connections on them. */

@@ -16,6 +16,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -308,11 +309,19 @@ public final class ShardReconnector {
             Duration.ofMillis(millis).toNanos());
   }
 
-  /** Fails the connection if it leads to a server other than the given primary. */
-  void onPrimaryChanged(Endpoint server) {
+  /** Fails the connection if it leads to a former primary. */
+  void disconnectIf(Predicate<Endpoint> isFormerPrimary) {
     ShardConnection connection = state().connection();
-    if (connection != null && !connection.server().equals(server)) {
-      connection.fail(new ConnectionDownException(server + " is the primary now"));
+    if (connection != null && isFormerPrimary.test(connection.server())) {
+      connection.failAsReplaced("it is no longer the primary");
+    }
+  }
+
+  /** Continues whatever the connection held back while its server was suspended. */
+  void resume() {
+    ShardConnection connection = state().connection();
+    if (connection != null) {
+      connection.gate().drain();
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.holdfast.redis.connection;
 
-import dev.holdfast.redis.error.ConnectionDownException;
 import dev.holdfast.redis.error.RedisErrors;
 import java.util.Map;
 import java.util.Set;
@@ -118,7 +117,7 @@ public final class ShardSubscriptions {
   /** Called for every message on the node connection; ignores those of other shards. */
   void onMessage(String channel, String message) {
     if (subscribedChannels.contains(channel)) {
-      listener.onMessage(channel, message);
+      connection.gate().deliver(() -> listener.onMessage(channel, message));
     }
     Runnable watcher = watchers.get(channel);
     if (watcher != null) {
@@ -129,7 +128,7 @@ public final class ShardSubscriptions {
   /** Fails the connection if the server, not this client, ended the subscription. */
   void onUnsubscribed(String channel) {
     if (subscribedChannels.contains(channel)) {
-      connection.fail(new ConnectionDownException(node.server() + " no longer serves the shard"));
+      connection.failAsReplaced(node.server() + " no longer serves the shard");
     }
   }
 

@@ -7,8 +7,11 @@ import dev.holdfast.redis.script.LockScripts.MovedRequest;
 import dev.holdfast.redis.script.ScriptResult;
 import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.script.SessionScripts;
+import dev.holdfast.redis.session.PendingReleases;
+import dev.holdfast.redis.session.RedisSession;
 import dev.holdfast.redis.session.SessionOpener;
 import dev.holdfast.redis.session.ShardContext;
+import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.ShrinkAnswer;
@@ -22,14 +25,16 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Restores a client's held and waiting requests after a failover or server restart.
  *
  * <p>Even if the session survived, its latest grants and releases may have been lost. The client
- * therefore moves its tracked requests ({@link Known}), both held and waiting, to a new session.
- * The old session is then closed, which invalidates every stored holder and waiter that still
- * refers to it.
+ * therefore moves its tracked requests ({@link Known}), both held and waiting, to a new session. It
+ * completes pending releases, and notes which of them the server still had. The old session is then
+ * closed, which invalidates every stored holder and waiter that still refers to it.
  *
  * <p>If the recovery is interrupted, the next attempt opens another session and moves the requests
  * from all earlier sessions. A delayed call from an earlier attempt cannot move a request back,
@@ -44,14 +49,15 @@ final class FailoverRecovery {
   private final ShardConnection connection;
   private final SessionEventDispatcher events;
   private final Duration ttl;
+  private final PendingReleases pendingReleases;
   private final Set<RequestId> lostGrants = ConcurrentHashMap.newKeySet();
 
-  FailoverRecovery(
-      ShardContext shard, ShardConnection connection, SessionEventDispatcher events, Duration ttl) {
+  FailoverRecovery(ShardContext shard, ShardConnection connection, RedisSession session) {
     this.shard = shard;
     this.connection = connection;
-    this.events = events;
-    this.ttl = ttl;
+    this.events = session.events();
+    this.ttl = session.ttl();
+    this.pendingReleases = session.pendingReleases();
   }
 
   /**
@@ -65,7 +71,10 @@ final class FailoverRecovery {
     SessionIdentity caller = connection.sessionIdentity(newId);
     return SessionOpener.open(shard, connection, newId, ttl)
         .thenCompose(opened -> events.trackedRequestsInOrder())
-        .thenCompose(requests -> moveRequests(caller, oldIds, requests, 0))
+        .thenCompose(
+            requests ->
+                inChunks(requests, 0, request -> moveRequest(caller, oldIds, request))
+                    .thenCompose(moved -> completeReleases(caller, requests)))
         .thenCompose(moved -> closeOldSessions(oldIds, newId))
         .thenApply(closed -> Set.copyOf(lostGrants));
   }
@@ -81,18 +90,50 @@ final class FailoverRecovery {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  private CompletionStage<Void> moveRequests(
-      SessionIdentity caller, List<String> oldIds, List<Known> requests, int fromIndex) {
+  /**
+   * Releases the requests that were not moved because they are being released. Closing the old
+   * session would free them too, but notify no waiter and leave them indistinguishable from lost
+   * ones.
+   */
+  private CompletionStage<Void> completeReleases(SessionIdentity caller, List<Known> moved) {
+    List<Known> releasing = events.releasing();
+    pendingReleases.retainOnly(idsOf(releasing));
+    Set<RequestId> movedIds = idsOf(moved);
+    List<Known> remaining =
+        releasing.stream().filter(request -> !movedIds.contains(request.id())).toList();
+    return inChunks(remaining, 0, request -> completeRelease(caller, request));
+  }
+
+  /** Never fails: the client repeats the release, and one lock must not cost the session. */
+  private CompletionStage<Void> completeRelease(SessionIdentity caller, Known request) {
+    return LockScripts.release(
+            connection, shard.keys.lock(request.resource()), caller, request.id())
+        .thenApply(result -> result.get().outcome() == ReleaseAnswer.Outcome.RELEASED)
+        .exceptionally(failure -> false)
+        .thenAccept(
+            found -> {
+              if (found) {
+                pendingReleases.markIntact(request.id());
+              }
+            });
+  }
+
+  private static Set<RequestId> idsOf(List<Known> requests) {
+    return requests.stream().map(Known::id).collect(Collectors.toSet());
+  }
+
+  private static CompletionStage<Void> inChunks(
+      List<Known> requests, int fromIndex, Function<Known, CompletionStage<Void>> call) {
     if (fromIndex >= requests.size()) {
       return CompletableFuture.completedFuture(null);
     }
     int toIndex = Math.min(requests.size(), fromIndex + CHUNK_SIZE);
-    List<CompletableFuture<Void>> moves = new ArrayList<>();
+    List<CompletableFuture<Void>> calls = new ArrayList<>();
     for (Known request : requests.subList(fromIndex, toIndex)) {
-      moves.add(moveRequest(caller, oldIds, request).toCompletableFuture());
+      calls.add(call.apply(request).toCompletableFuture());
     }
-    return CompletableFuture.allOf(moves.toArray(CompletableFuture<?>[]::new))
-        .thenCompose(moved -> moveRequests(caller, oldIds, requests, toIndex));
+    return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+        .thenCompose(done -> inChunks(requests, toIndex, call));
   }
 
   private CompletionStage<Void> moveRequest(

@@ -93,8 +93,7 @@ public final class SessionReattachment {
     }
     String newChannel = shard.keys.channel(newId);
     shard.sessionsByChannel.put(newChannel, session);
-    FailoverRecovery recovery =
-        new FailoverRecovery(shard, attaching.connection(), session.events(), session.ttl());
+    FailoverRecovery recovery = new FailoverRecovery(shard, attaching.connection(), session);
     session
         .subscription()
         .subscribe(attaching.connection(), newId)

@@ -54,6 +54,9 @@ final class RedissonRequest {
   private boolean granted;
   private boolean retryQueued;
   private boolean cancelled;
+  // What earlier attempts to release did, because a repeated release finds nothing there.
+  private boolean hashMayBeReleased;
+  private boolean nativeReleased;
 
   RedissonRequest(
       RedissonSessionState state,
@@ -337,9 +340,18 @@ final class RedissonRequest {
           CompletionStage<ExpireReply> hashRelease =
               granted ? releaseHash() : releaseHash().exceptionally(failure -> ExpireReply.NONE);
           return hashRelease
-              .handle((result, failure) -> result == ExpireReply.NOTIFIED)
+              .handle(
+                  (result, failure) -> {
+                    hashMayBeReleased |= failure != null || result.wasHeld();
+                    return result == ExpireReply.NOTIFIED;
+                  })
               .thenCompose(notified -> notified ? yieldToRedisson() : completedFuture(true))
               .thenCompose(ready -> releaseNative())
+              .thenApply(
+                  result -> {
+                    nativeReleased |= result.outcome() == ReleaseAnswer.Outcome.RELEASED;
+                    return result;
+                  })
               .thenCombine(hashRelease, this::toReleaseAnswer);
         });
   }
@@ -351,12 +363,13 @@ final class RedissonRequest {
 
   private ReleaseAnswer toReleaseAnswer(ReleaseAnswer result, ExpireReply hashReply) {
     unregister();
-    // The native lock was still held but the hash was not, so the lease had been lost.
-    boolean lost =
-        granted && !hashReply.wasHeld() && result.outcome() == ReleaseAnswer.Outcome.RELEASED;
-    return new ReleaseAnswer(
-        lost ? ReleaseAnswer.Outcome.NOT_HOLDING : result.outcome(),
-        result.heldByOther() || hashReply == ExpireReply.OTHER);
+    ReleaseAnswer.Outcome outcome = result.outcome();
+    if (nativeReleased && outcome != ReleaseAnswer.Outcome.GONE) {
+      // If the native lock was still held but the hash was not, the lease had been lost.
+      boolean lost = granted && !hashMayBeReleased;
+      outcome = lost ? ReleaseAnswer.Outcome.NOT_HOLDING : ReleaseAnswer.Outcome.RELEASED;
+    }
+    return new ReleaseAnswer(outcome, result.heldByOther() || hashReply == ExpireReply.OTHER);
   }
 
   private CompletionStage<Boolean> yieldToRedisson() {

@@ -44,7 +44,7 @@ public final class Script {
   static final Script RAISE_SEQUENCE = new Script("raise-sequence-1.lua");
   static final Script READ_LATCH = new Script("read-latch-2.lua");
   static final Script READ_PERMITS = new Script("read-permits-4.lua");
-  static final Script RELEASE_LOCK = new Script("release-lock-5.lua");
+  public static final Script RELEASE_LOCK = new Script("release-lock-5.lua");
   static final Script RELEASE_PLAIN = new Script("free-plain-1.lua");
   static final Script RELEASE_SOME_UNITS = new Script("shrink-lock-5.lua");
   static final Script REQUEST_LOCK = new Script("request-lock-5.lua");

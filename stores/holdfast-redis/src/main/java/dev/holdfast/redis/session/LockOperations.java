@@ -1,5 +1,6 @@
 package dev.holdfast.redis.session;
 
+import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.script.LockScripts;
@@ -75,7 +76,18 @@ final class LockOperations {
 
   CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
     replicaConfirmation.untrack(id);
-    return release(resource, shard.keys.lock(resource), id, /* foundByEarlierCall= */ false);
+    ShardConnection connection = session.state().connection();
+    long migrationReplies = connection.migrationReplies();
+    return release(resource, shard.keys.lock(resource), id, /* foundByEarlierCall= */ false)
+        .whenComplete(
+            (answer, failure) -> {
+              // The server still had the slot after the work ended, and a migration loses nothing.
+              // The attempt may have been applied: the end of a migration discards replies.
+              if (failure != null && connection.migrationReplies() != migrationReplies) {
+                session.pendingReleases().markIntact(id);
+              }
+            })
+        .thenApply(answer -> session.pendingReleases().complete(id, answer));
   }
 
   private CompletionStage<ReleaseAnswer> release(

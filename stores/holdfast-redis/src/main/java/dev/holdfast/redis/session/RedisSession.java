@@ -56,6 +56,7 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   private final AtomicReference<SessionState> state;
   private final SessionSubscription subscription;
   private final SessionRenewal renewal;
+  private final PendingReleases pendingReleases = new PendingReleases();
   private final LockOperations lockOperations;
   private final PermitOperations permitOperations;
   private final LatchOperations latchOperations;
@@ -96,6 +97,10 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
 
   public PushMessages messages() {
     return new PushMessages(events, shard.keys);
+  }
+
+  public PendingReleases pendingReleases() {
+    return pendingReleases;
   }
 
   public SessionSubscription subscription() {

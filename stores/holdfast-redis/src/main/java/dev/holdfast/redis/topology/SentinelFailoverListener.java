@@ -1,6 +1,8 @@
 package dev.holdfast.redis.topology;
 
 import dev.holdfast.redis.driver.LettuceDriver;
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
@@ -9,11 +11,14 @@ import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,13 +31,30 @@ import org.jspecify.annotations.Nullable;
 final class SentinelFailoverListener {
 
   private static final Logger LOGGER = System.getLogger(SentinelFailoverListener.class.getName());
-  private static final String CHANNEL = "+switch-master";
+  private static final String SWITCH_CHANNEL = "+switch-master";
+  private static final String START_CHANNEL = "+try-failover";
+  private static final Pattern START_MESSAGE = Pattern.compile("master (\\S+) (\\S+) (\\d{1,5})");
   private static final Duration RECONNECT_DELAY = Duration.ofSeconds(2);
+
+  /** Receives the events of one sentinel, on network and timer threads. */
+  interface Events {
+    /** The sentinel is about to replace this primary. */
+    void onFailoverStarted(Endpoint outgoing);
+
+    /** The primary may have changed. */
+    void onPossibleFailover();
+
+    /** The sentinel does not let this user hear the start of a failover. */
+    void onStartChannelRefused(String error);
+
+    /** There is no subscription until the next attempt. */
+    void onDisconnected();
+  }
 
   private final Supplier<CompletionStage<StatefulRedisPubSubConnection<String, String>>> connector;
   private final String masterName;
   private final Scheduler scheduler;
-  private final Runnable onPossibleFailover;
+  private final Events events;
   private final AtomicBoolean started = new AtomicBoolean();
   private final AtomicReference<@Nullable StatefulRedisPubSubConnection<String, String>>
       currentConnection = new AtomicReference<>();
@@ -42,17 +64,16 @@ final class SentinelFailoverListener {
    * Does not connect yet.
    *
    * @param connector opens a connection to the sentinel
-   * @param onPossibleFailover called when the primary may have changed
    */
   SentinelFailoverListener(
       Supplier<CompletionStage<StatefulRedisPubSubConnection<String, String>>> connector,
       String masterName,
       Scheduler scheduler,
-      Runnable onPossibleFailover) {
+      Events events) {
     this.connector = connector;
     this.masterName = masterName;
     this.scheduler = scheduler;
-    this.onPossibleFailover = onPossibleFailover;
+    this.events = events;
   }
 
   /** Starts listening. Only the first call has an effect. */
@@ -80,6 +101,7 @@ final class SentinelFailoverListener {
   }
 
   private void connectLater() {
+    events.onDisconnected();
     if (!closed) {
       Scheduler.Timer unused = scheduler.schedule(this::connect, RECONNECT_DELAY.toNanos());
     }
@@ -98,9 +120,7 @@ final class SentinelFailoverListener {
         new RedisPubSubAdapter<>() {
           @Override
           public void message(String channel, String message) {
-            if (message.startsWith(masterName + " ")) {
-              onPossibleFailover.run();
-            }
+            onMessage(channel, message);
           }
         });
     connection.addListener(
@@ -115,17 +135,48 @@ final class SentinelFailoverListener {
       reconnect.run();
       return;
     }
-    connection
+    var unused =
+        connection
+            .async()
+            .subscribe(SWITCH_CHANNEL)
+            .toCompletableFuture()
+            .thenCompose(subscribed -> subscribeToStarts(connection))
+            .whenComplete(
+                (subscribed, failure) -> {
+                  if (failure != null) {
+                    reconnect.run();
+                  } else {
+                    events.onPossibleFailover();
+                  }
+                });
+  }
+
+  /** This is a separate command, because an ACL may allow only the other channel. */
+  private CompletableFuture<Void> subscribeToStarts(
+      StatefulRedisPubSubConnection<String, String> connection) {
+    return connection
         .async()
-        .subscribe(CHANNEL)
-        .whenComplete(
-            (subscribed, failure) -> {
-              if (failure != null) {
-                reconnect.run();
-              } else {
-                onPossibleFailover.run();
-              }
+        .subscribe(START_CHANNEL)
+        .toCompletableFuture()
+        .exceptionallyCompose(
+            failure -> {
+              Optional<String> error = RedisErrors.serverError(failure);
+              error.ifPresent(events::onStartChannelRefused);
+              return error.isPresent()
+                  ? CompletableFuture.completedFuture(null)
+                  : CompletableFuture.failedFuture(failure);
             });
+  }
+
+  private void onMessage(String channel, String message) {
+    if (channel.equals(START_CHANNEL)) {
+      Matcher start = START_MESSAGE.matcher(message);
+      if (start.matches() && start.group(1).equals(masterName)) {
+        events.onFailoverStarted(new Endpoint(start.group(2), Integer.parseInt(start.group(3))));
+      }
+    } else if (message.startsWith(masterName + " ")) {
+      events.onPossibleFailover();
+    }
   }
 
   /** Stops listening. */

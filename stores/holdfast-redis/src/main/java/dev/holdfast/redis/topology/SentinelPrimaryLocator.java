@@ -14,21 +14,35 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
-/** Locates the primary through Sentinel, and reports failovers as the sentinels announce them. */
+/**
+ * Locates the primary through Sentinel, and reports failovers as the sentinels announce them. Runs
+ * on network threads and the timer thread.
+ */
 public final class SentinelPrimaryLocator implements PrimaryLocator {
 
   private static final Logger LOGGER = System.getLogger(SentinelPrimaryLocator.class.getName());
+  private static final Duration STARTUP_WAIT_MAX = Duration.ofMillis(500);
 
   private final SentinelQuorumQuery query;
   private final List<SentinelFailoverListener> listeners;
-  private final Consumer<Endpoint> onPrimary;
+  private final Consumer<Predicate<Endpoint>> disconnectIf;
+  private final SentinelFailovers failovers;
+  private final Scheduler scheduler;
+  private final long startupWaitNanos;
+  private final AtomicBoolean warned = new AtomicBoolean();
+
+  /** Completes once each sentinel has replied after the subscription, failed, or taken too long. */
+  private final CompletableFuture<Void> listening;
 
   /**
    * Does not connect yet.
    *
-   * @param onPrimary receives the current primary whenever it may have changed
+   * @param disconnectIf ends the connections to matching servers, which are no longer the primary
    */
   public SentinelPrimaryLocator(
       SentinelQuorumQuery query,
@@ -36,18 +50,29 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
       Dialer dialer,
       RedisOptions options,
       Scheduler scheduler,
-      Consumer<Endpoint> onPrimary) {
+      Switchover switchover,
+      Consumer<Predicate<Endpoint>> disconnectIf) {
     this.query = query;
-    this.onPrimary = onPrimary;
+    this.disconnectIf = disconnectIf;
+    this.scheduler = scheduler;
+    this.failovers =
+        new SentinelFailovers(
+            query, scheduler, switchover, former -> disconnectIf.accept(former::equals));
+    this.startupWaitNanos =
+        Math.min(STARTUP_WAIT_MAX.toNanos(), options.connectTimeout().toNanos() / 4);
+    List<SentinelEvents> sentinels = options.endpoints().stream().map(SentinelEvents::new).toList();
+    this.listening =
+        CompletableFuture.allOf(
+            sentinels.stream().map(events -> events.checked).toArray(CompletableFuture<?>[]::new));
     this.listeners =
-        options.endpoints().stream()
+        sentinels.stream()
             .map(
-                sentinel ->
+                events ->
                     new SentinelFailoverListener(
-                        () -> connect(client, dialer, sentinel, options.connectTimeout()),
+                        () -> connect(client, dialer, events.sentinel, options.connectTimeout()),
                         options.master(),
                         scheduler,
-                        this::refreshPrimary))
+                        events))
             .toList();
   }
 
@@ -66,7 +91,18 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
   @Override
   public CompletionStage<Endpoint> locate(int shard) {
     listeners.forEach(SentinelFailoverListener::start);
-    return query.findPrimary();
+    return query
+        .findPrimary(failovers::onReply)
+        .thenCompose(
+            primary -> awaitListening().thenApply(done -> failovers.successorOrSelf(primary)));
+  }
+
+  /** A majority is not enough at first, because a single sentinel may be running a failover. */
+  private CompletionStage<Void> awaitListening() {
+    if (!listening.isDone()) {
+      Scheduler.Timer unused = scheduler.schedule(() -> listening.complete(null), startupWaitNanos);
+    }
+    return listening;
   }
 
   @Override
@@ -74,15 +110,16 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
     return true;
   }
 
-  private void refreshPrimary() {
+  private void refreshPrimary(BiConsumer<Endpoint, SentinelReply> observer) {
     query
-        .findPrimary()
+        .findPrimary(observer)
         .whenComplete(
             (primary, failure) -> {
               if (failure != null) {
                 LOGGER.log(Level.DEBUG, "Querying the sentinels failed", failure);
               } else {
-                onPrimary.accept(primary);
+                Endpoint current = failovers.successorOrSelf(primary);
+                disconnectIf.accept(server -> !server.equals(current));
               }
             });
   }
@@ -90,6 +127,50 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
   @Override
   public CompletionStage<Void> close() {
     listeners.forEach(SentinelFailoverListener::close);
+    failovers.close();
     return CompletableFuture.completedFuture(null);
+  }
+
+  private final class SentinelEvents implements SentinelFailoverListener.Events {
+    private final Endpoint sentinel;
+    private final CompletableFuture<Void> checked = new CompletableFuture<>();
+
+    private SentinelEvents(Endpoint sentinel) {
+      this.sentinel = sentinel;
+    }
+
+    @Override
+    public void onFailoverStarted(Endpoint outgoing) {
+      failovers.onStarted(sentinel, outgoing);
+    }
+
+    @Override
+    public void onPossibleFailover() {
+      refreshPrimary(
+          (sender, reply) -> {
+            failovers.onReply(sender, reply);
+            if (sender.equals(sentinel)) {
+              checked.complete(null);
+            }
+          });
+    }
+
+    @Override
+    public void onStartChannelRefused(String error) {
+      if (warned.compareAndSet(false, true)) {
+        LOGGER.log(
+            Level.WARNING,
+            "The sentinel at {0} refused a subscription to +try-failover ({1}). SENTINEL FAILOVER"
+                + " can grant a lock twice unless writes are paused first. Add &+try-failover to"
+                + " the ACL of the sentinel user.",
+            sentinel,
+            error);
+      }
+    }
+
+    @Override
+    public void onDisconnected() {
+      checked.complete(null);
+    }
   }
 }

@@ -11,12 +11,15 @@ import io.lettuce.core.api.async.RedisAsyncCommands;
 import io.lettuce.core.output.ValueListOutput;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,9 +37,6 @@ public final class SentinelQuorumQuery {
   private final List<Endpoint> sentinels;
   private final String masterName;
   private final RedisOptions options;
-
-  /** The primary and configuration epoch that one sentinel reports. */
-  private record SentinelReply(Endpoint primary, long epoch) {}
 
   /**
    * The replies so far.
@@ -70,15 +70,21 @@ public final class SentinelQuorumQuery {
     this.masterName = options.master();
   }
 
-  /** Completes with the primary, or exceptionally if no sentinel reports one. */
-  CompletionStage<Endpoint> findPrimary() {
+  /**
+   * Completes with the primary, or exceptionally if no sentinel reports one.
+   *
+   * @param observer receives each sentinel's reply, also after the result is complete
+   */
+  CompletionStage<Endpoint> findPrimary(BiConsumer<Endpoint, SentinelReply> observer) {
     CompletableFuture<Endpoint> result = new CompletableFuture<>();
     AtomicReference<Replies> replies = new AtomicReference<>(new Replies(0, 0, null, null));
     for (Endpoint sentinel : sentinels) {
-      queries
-          .query(sentinel, Dialer.Role.SENTINEL, this::querySentinel)
+      ask(sentinel)
           .whenComplete(
               (reply, failure) -> {
+                if (failure == null) {
+                  reply.ifPresent(known -> observer.accept(sentinel, known));
+                }
                 Replies current =
                     replies.updateAndGet(
                         before ->
@@ -87,6 +93,11 @@ public final class SentinelQuorumQuery {
               });
     }
     return result;
+  }
+
+  /** Queries one sentinel; the result is empty if it does not know the primary. */
+  CompletionStage<Optional<SentinelReply>> ask(Endpoint sentinel) {
+    return queries.query(sentinel, Dialer.Role.SENTINEL, this::querySentinel);
   }
 
   private void decide(Replies replies, CompletableFuture<Endpoint> result) {
@@ -126,15 +137,15 @@ public final class SentinelQuorumQuery {
 
   /**
    * While a sentinel performs a failover, {@code SENTINEL MASTER} reports the new epoch with the
-   * old address. Only {@code GET-MASTER-ADDR-BY-NAME} has the new address.
+   * old address. Only {@code GET-MASTER-ADDR-BY-NAME} has the new address. It is sent last, so that
+   * the address is never older than the epoch and the flags.
    */
   private CompletionStage<Optional<SentinelReply>> querySentinel(
       RedisAsyncCommands<String, String> sentinel) {
-    CompletionStage<List<String>> address =
-        sendSentinelCommand(sentinel, "GET-MASTER-ADDR-BY-NAME");
-    return address.thenCombine(
-        sendSentinelCommand(sentinel, "MASTER").exceptionally(failure -> List.of()),
-        this::parseReply);
+    CompletionStage<List<String>> details =
+        sendSentinelCommand(sentinel, "MASTER").exceptionally(failure -> List.of());
+    return sendSentinelCommand(sentinel, "GET-MASTER-ADDR-BY-NAME")
+        .thenCombine(details, this::parseReply);
   }
 
   private CompletionStage<List<String>> sendSentinelCommand(
@@ -154,13 +165,19 @@ public final class SentinelQuorumQuery {
     if (address.size() < 2) {
       return Optional.empty();
     }
-    long epoch = 0;
+    Map<String, String> fields = new HashMap<>();
     for (int i = 0; i + 1 < details.size(); i += 2) {
-      if (details.get(i).equals("config-epoch")) {
-        epoch = Long.parseLong(details.get(i + 1));
-      }
+      fields.put(details.get(i), details.get(i + 1));
     }
     Endpoint primary = new Endpoint(address.get(0), Integer.parseInt(address.get(1)));
-    return Optional.of(new SentinelReply(primary, epoch));
+    long epoch = Long.parseLong(fields.getOrDefault("config-epoch", "0"));
+    if (!fields.getOrDefault("flags", "").contains("failover_in_progress")) {
+      return Optional.of(new SentinelReply(primary, epoch, null, /* idle= */ !fields.isEmpty()));
+    }
+    Endpoint outgoing =
+        new Endpoint(
+            fields.getOrDefault("ip", primary.host()),
+            Integer.parseInt(fields.getOrDefault("port", address.get(1))));
+    return Optional.of(new SentinelReply(primary, epoch, outgoing, /* idle= */ false));
   }
 }

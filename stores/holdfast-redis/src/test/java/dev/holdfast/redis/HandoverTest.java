@@ -1,0 +1,116 @@
+package dev.holdfast.redis;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisCluster;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisVersion;
+import dev.holdfast.testing.server.SlotMigration;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Calls that a server rejects while it hands its data over to another. */
+@Tag("slow")
+class HandoverTest {
+
+  private static final Duration WAIT = Duration.ofSeconds(30);
+
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+
+  @BeforeEach
+  void requireServer() {
+    RedisVersion.DISTRIBUTION.assumeAvailable();
+  }
+
+  @AfterEach
+  void stop() {
+    threads.shutdownNow();
+  }
+
+  private static void awaitInfo(RedisServer server, String text) {
+    try (RawRedis raw = server.raw()) {
+      await().atMost(WAIT).until(() -> String.valueOf(raw.command("INFO")).contains(text));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "?layout=redisson"})
+  void slotMigration_failsNeitherAReleaseNorAnAttemptWithoutWait(String options) throws Exception {
+    String sessions =
+        ShardKeys.inCluster("hf", ShardKeys.shardOf("{n}", ShardKeys.shardCount(true))).sessions();
+    try (RedisCluster cluster = RedisCluster.builder().replicas(0).nodeTimeout(WAIT).start();
+        LockClient client = LockClient.connect(cluster.uri() + options)) {
+      Lease held = client.lock("{n}held").acquire(WAIT);
+      RedisServer from = cluster.primaryOf(sessions).orElseThrow();
+      RedisServer to =
+          cluster.primaries().stream().filter(server -> server != from).findFirst().orElseThrow();
+      SlotMigration migration = cluster.slotMigration(sessions, from, to).begin();
+
+      Future<Optional<Lease>> attempt =
+          threads.submit(() -> client.lock("{n}free").tryAcquire(Duration.ZERO));
+      var release = held.closeAsync();
+      awaitInfo(from, "errorstat_TRYAGAIN");
+      migration.complete();
+
+      release.get();
+      attempt.get().orElseThrow().close();
+    }
+  }
+
+  /** Failing over twice makes the address lead to the primary again, as a redirection would. */
+  @ParameterizedTest
+  @ValueSource(strings = {"redis:", "redis-plain:"})
+  void failoverCommand_losesNoLease_andFailsNoRelease(String scheme) throws Exception {
+    try (RedisServer first =
+            RedisServer.builder()
+                .version(RedisVersion.DISTRIBUTION)
+                .config("repl-diskless-sync-delay 0")
+                .start();
+        RedisServer second =
+            RedisServer.builder().version(RedisVersion.DISTRIBUTION).replicaOf(first).start();
+        RawRedis firstAdmin = first.raw();
+        RawRedis secondAdmin = second.raw();
+        LockClient client = LockClient.connect(first.uri().replace("redis:", scheme))) {
+      awaitInfo(first, "state=online");
+      Lease kept = client.lock("kept").acquire(WAIT);
+      Lease held = client.lock("held").acquire(WAIT);
+      firstAdmin.command("FAILOVER");
+      awaitInfo(second, "state=online");
+
+      var release = held.closeAsync();
+      awaitInfo(first, "errorstat_READONLY");
+      secondAdmin.command("FAILOVER");
+
+      release.get();
+      kept.close();
+    }
+  }
+
+  @Test
+  void pendingReleaseOfAGrantThatWasLost_staysUnknown() throws Exception {
+    try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
+        LockClient client = LockClient.connect(server.uri())) {
+      Lease held = client.lock("n").acquire(WAIT);
+      server.kill();
+      var release = held.closeAsync();
+      server.restartWithoutData();
+
+      assertThatThrownBy(release::get).hasCauseInstanceOf(ReleaseUnknownException.class);
+    }
+  }
+}

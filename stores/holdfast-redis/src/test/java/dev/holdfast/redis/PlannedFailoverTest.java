@@ -1,0 +1,196 @@
+package dev.holdfast.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisSentinel;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisVersion;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A client holds back its calls while a sentinel replaces a primary that is still running. */
+@Tag("slow")
+class PlannedFailoverTest {
+
+  private static final Duration WAIT = Duration.ofSeconds(30);
+
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private RedisSentinel group;
+
+  @BeforeEach
+  void start() {
+    RedisVersion.DISTRIBUTION.assumeAvailable();
+    group = RedisSentinel.builder().downAfter(WAIT).start();
+  }
+
+  @AfterEach
+  void stop() {
+    threads.shutdownNow();
+    if (group != null) {
+      group.close();
+    }
+  }
+
+  private static Object command(RedisServer server, String... words) {
+    try (RawRedis raw = server.raw()) {
+      return raw.command(words);
+    }
+  }
+
+  private void startFailover() {
+    await()
+        .atMost(WAIT)
+        .ignoreExceptions()
+        .until(
+            () -> "OK".equals(command(group.sentinels().get(0), "SENTINEL", "FAILOVER", "main")));
+  }
+
+  private void startFailoverThatCannotPromote(Duration timeout) {
+    group
+        .replicas()
+        .forEach(
+            replica -> command(replica, "ACL", "SETUSER", "default", "-slaveof", "-replicaof"));
+    command(
+        group.sentinels().get(0),
+        "SENTINEL",
+        "SET",
+        "main",
+        "failover-timeout",
+        Long.toString(timeout.toMillis()));
+    startFailover();
+  }
+
+  private boolean isFailingOver() {
+    return String.valueOf(command(group.sentinels().get(0), "SENTINEL", "MASTER", "main"))
+        .contains("failover_in_progress");
+  }
+
+  private static void awaitPromotion(List<RedisServer> replicas) {
+    await()
+        .atMost(WAIT)
+        .ignoreExceptions()
+        .until(
+            () ->
+                replicas.stream()
+                    .anyMatch(
+                        replica ->
+                            String.valueOf(command(replica, "INFO", "replication"))
+                                .contains("role:master")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "?minReplicas=1", "?layout=redisson"})
+  void callsBetweenPromotionAndSwitch_takeEffectOnTheNewPrimary(String options) throws Exception {
+    RedisServer former = group.primary();
+    List<RedisServer> replicas = group.replicas();
+    try (LockClient a = LockClient.connect(group.uri() + options);
+        LockClient b = LockClient.connect(group.uri() + options)) {
+      Lease held = a.lock("handoff").acquire(WAIT);
+      CompletableFuture<Lease> waiter = b.lock("handoff").acquireAsync(WAIT);
+      awaitWaiter(former);
+      startFailover();
+      awaitPromotion(replicas);
+
+      Future<?> release = threads.submit(held::close);
+      DistributedLock fresh = a.lock("fresh");
+      assertThat(fresh.tryLock()).isTrue();
+
+      release.get();
+      try (Lease unused = waiter.get()) {
+        assertThat(
+                command(
+                    group.awaitNewPrimary(former), "EXISTS", "{hf:0}:l:fresh", "{hf:0}:l:handoff"))
+            .isEqualTo(2L);
+      }
+      fresh.unlock();
+    }
+  }
+
+  private static void awaitWaiter(RedisServer primary) {
+    await().atMost(WAIT).until(() -> command(primary, "EXISTS", "{hf:0}:q:handoff").equals(1L));
+  }
+
+  /** The holder bypasses the sentinels, and so releases on the former primary. */
+  @Test
+  void grantsThatTheFormerPrimarySends_areNotAccepted() throws Exception {
+    RedisServer former = group.primary();
+    List<RedisServer> replicas = group.replicas();
+    try (LockClient direct = LockClient.connect(former.uri());
+        LockClient client = LockClient.connect(group.uri())) {
+      Lease held = direct.lock("handoff").acquire(WAIT);
+      CompletableFuture<Lease> waiter = client.lock("handoff").acquireAsync(WAIT);
+      awaitWaiter(former);
+      command(former, "CLIENT", "PAUSE", "30000", "WRITE");
+      CompletableFuture<Lease> inFlight = client.lock("in-flight").acquireAsync(WAIT);
+      startFailover();
+      awaitPromotion(replicas);
+      command(former, "CLIENT", "UNPAUSE");
+      held.close();
+
+      try (Lease unused = inFlight.get()) {
+        assertThat(command(group.awaitNewPrimary(former), "EXISTS", "{hf:0}:l:in-flight"))
+            .isEqualTo(1L);
+      }
+      assertThat(waiter).isNotDone();
+    }
+  }
+
+  @Test
+  void clientThatConnectsDuringAFailover_acquiresOnlyAfterItsAbort() throws Exception {
+    startFailoverThatCannotPromote(Duration.ofSeconds(2));
+    try (WarningCapture log = WarningCapture.of("dev.holdfast.redis.topology");
+        LockClient client = LockClient.connect(group.uri());
+        Lease unused = client.lock("n").acquire(WAIT)) {
+      assertThat(isFailingOver()).isFalse();
+      assertThat(log.warnings()).noneMatch(text -> text.contains(":" + group.primary().port()));
+    }
+  }
+
+  @Test
+  void stuckFailover_holdsGrantsBackOnlyForALimitedTime() throws Exception {
+    startFailoverThatCannotPromote(Duration.ofMinutes(5));
+    try (LockClient client = LockClient.connect(group.uri());
+        Lease unused = client.lock("n").acquire(WAIT)) {
+      assertThat(isFailingOver()).isTrue();
+    }
+  }
+
+  @Test
+  void userWhoMayNotHearTheStart_isWarned_andReleasesDuringAPausedFailover() throws Exception {
+    String acl =
+        "ACL SETUSER old on >secret resetchannels &+switch-master -@all +hello +auth"
+            + " +client|setname +subscribe +unsubscribe +ping +sentinel|get-master-addr-by-name"
+            + " +sentinel|master";
+    group.sentinels().forEach(sentinel -> command(sentinel, acl.split(" ", -1)));
+    List<RedisServer> replicas = group.replicas();
+    try (WarningCapture log = WarningCapture.of("dev.holdfast.redis.topology");
+        LockClient client =
+            LockClient.connect(group.uri() + "?sentinelUser=old&sentinelPassword=secret")) {
+      await().atMost(WAIT).until(() -> log.warnings().toString().contains("&+try-failover"));
+      Lease held = client.lock("n").acquire(WAIT);
+      CompletableFuture<Lease> waiter = client.fairLock("n").acquireAsync(WAIT);
+      command(group.primary(), "CLIENT", "PAUSE", "30000", "WRITE");
+      startFailover();
+      awaitPromotion(replicas);
+
+      held.close();
+
+      waiter.get().close();
+    }
+  }
+}
