@@ -230,7 +230,7 @@ public final class LocalQueue {
   /**
    * Handles the end of a waiter's wait time.
    *
-   * @return whether the waiter has ended; otherwise the response to its first call will end it
+   * @return whether the waiter has ended; otherwise the store's next response will end it
    */
   public boolean timeOut(Waiter waiter) {
     return transitionAndGet(

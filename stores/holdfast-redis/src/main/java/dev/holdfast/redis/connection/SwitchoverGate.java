@@ -140,9 +140,11 @@ final class SwitchoverGate {
   /** Makes a lack of replicas temporary while they reconnect to a new primary. */
   Throwable onReplicationFailure(Throwable failure) {
     onError(failure);
-    return Futures.cause(failure) instanceof TooFewReplicasException && switchover.isRecent()
-        ? new ConnectionDownException(
-            "too few replicas for minReplicas acknowledge writes since a change of primary")
+    Throwable cause = Futures.cause(failure);
+    return cause instanceof TooFewReplicasException
+            && switchover.isRecent()
+            && connection.node().serverInfo().wasPromoted()
+        ? new ConnectionDownException("after a change of primary, " + cause.getMessage())
         : failure;
   }
 }

@@ -108,6 +108,11 @@ public record ServerInfo(
     return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
   }
 
+  /** Whether the server continues another primary's replication stream. */
+  public boolean wasPromoted() {
+    return parseNumber(field("second_repl_offset")) > 0;
+  }
+
   /** Whether the version is at least the given one. */
   boolean isAtLeast(int major, int minor) {
     Matcher matcher = VERSION.matcher(version);
