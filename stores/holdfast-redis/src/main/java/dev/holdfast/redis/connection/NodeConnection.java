@@ -13,6 +13,7 @@ import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.TimeSource;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.RedisFuture;
@@ -66,6 +67,7 @@ public final class NodeConnection {
   private final StatefulRedisConnection<String, String> commandConnection;
   private final RedisAsyncCommands<String, String> commands;
   private final Scheduler scheduler;
+  private final TimeSource time;
   private final DriverSocket pubSubSocket;
   private final DriverSocket commandSocket;
   private final AtomicReference<@Nullable Throwable> failureCause = new AtomicReference<>();
@@ -102,6 +104,7 @@ public final class NodeConnection {
     this.commandConnection = commandConnection;
     this.commands = commandConnection.async();
     this.scheduler = context.scheduler();
+    this.time = context.time();
     this.pubSubSocket = new DriverSocket(pubSubConnection, context, timeout, this::fail);
     this.commandSocket =
         commandConnection == pubSubConnection
@@ -272,6 +275,10 @@ public final class NodeConnection {
   /** Runs a task on the event loop of the command connection. */
   void execute(Runnable task) {
     eventLoop.execute(task);
+  }
+
+  TimeSource time() {
+    return time;
   }
 
   /** Runs a task on the timer thread. */

@@ -96,6 +96,12 @@ public final class ShardConnection implements ScriptRunner {
    * closed.
    */
   public static @Nullable ShardConnection attach(
+      NodeConnection node, long epoch, Listener listener, RedirectHandler redirectHandler) {
+    return attach(node, epoch, listener, redirectHandler, new Switchover(node.time(), () -> {}));
+  }
+
+  /** Creates a shard connection that takes part in its store's switchovers, unlike a probe's. */
+  static @Nullable ShardConnection attach(
       NodeConnection node,
       long epoch,
       Listener listener,

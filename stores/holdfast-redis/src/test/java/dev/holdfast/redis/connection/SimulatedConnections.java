@@ -6,7 +6,6 @@ import dev.holdfast.redis.replication.ReplicationWaiter;
 import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.redis.simulation.PrivateFields;
 import dev.holdfast.redis.simulation.Route;
-import dev.holdfast.redis.topology.Switchover;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.StoreContext;
@@ -66,9 +65,7 @@ public final class SimulatedConnections
                         options, context.time(), () -> openReplicaWaitConnection(node)));
               }
               node.start();
-              var switchover = new Switchover(context.time(), () -> {});
-              return Objects.requireNonNull(
-                  ShardConnection.attach(node, epoch, listener, this, switchover));
+              return Objects.requireNonNull(ShardConnection.attach(node, epoch, listener, this));
             });
   }
 
