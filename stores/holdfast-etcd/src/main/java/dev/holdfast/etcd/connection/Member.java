@@ -162,8 +162,8 @@ final class Member {
       Metadata headers,
       CallOptions options,
       CompletableFuture<T> response) {
-    ClientCall<byte[], byte[]> call = channel.newCall(Methods.of(rpc.method()), options);
-    call.start(new UnaryListener<>(rpc, response), headers);
+    ClientCall<byte[], byte[]> call =
+        Methods.start(channel, rpc.method(), options, headers, new UnaryListener<>(rpc, response));
     call.request(2);
     call.sendMessage(rpc.request());
     call.halfClose();

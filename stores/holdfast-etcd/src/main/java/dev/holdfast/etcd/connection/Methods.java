@@ -1,7 +1,12 @@
 package dev.holdfast.etcd.connection;
 
 import dev.holdfast.etcd.wire.Rpcs;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.KnownLength;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import java.io.ByteArrayInputStream;
@@ -13,7 +18,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * gRPC descriptors for etcd's methods. Messages are passed as raw bytes; the {@code wire} package
+ * Starts gRPC calls of etcd's methods. Messages are passed as raw bytes; the {@code wire} package
  * does the protobuf encoding.
  */
 final class Methods {
@@ -44,8 +49,26 @@ final class Methods {
 
   private Methods() {}
 
-  static MethodDescriptor<byte[], byte[]> of(String name) {
-    return CACHE.computeIfAbsent(name, Methods::describe);
+  /**
+   * Starts a call outside the thread's gRPC context. Inside a gRPC server, that context belongs to
+   * one request. Its cancellation and deadline would end this call, and through the callbacks also
+   * the calls that are made for other requests.
+   */
+  static ClientCall<byte[], byte[]> start(
+      Channel channel,
+      String method,
+      CallOptions options,
+      Metadata headers,
+      ClientCall.Listener<byte[]> listener) {
+    Context previous = Context.ROOT.attach();
+    try {
+      ClientCall<byte[], byte[]> call =
+          channel.newCall(CACHE.computeIfAbsent(method, Methods::describe), options);
+      call.start(listener, headers);
+      return call;
+    } finally {
+      Context.ROOT.detach(previous);
+    }
   }
 
   private static MethodDescriptor<byte[], byte[]> describe(String name) {

@@ -147,6 +147,8 @@ public final class Watches {
     }
   }
 
+  private record Target(Member member, ManagedChannel channel, String token) {}
+
   private void connect() {
     Member member = members.choose();
     var unused =
@@ -157,16 +159,16 @@ public final class Watches {
                     member
                         .connector()
                         .connect()
-                        .thenApply(channel -> new WatchStream(member, channel, token)))
+                        .thenApply(channel -> new Target(member, channel, token)))
             .whenComplete(
-                (newStream, failure) ->
+                (target, failure) ->
                     serial.run(
                         () -> {
                           if (closed || stream != null || watches.isEmpty()) {
                             return;
                           }
                           if (failure == null) {
-                            startStream(newStream);
+                            startStream(new WatchStream(target));
                           } else {
                             if (CallFailedException.isTransient(failure)) {
                               members.markFailed(member);
@@ -320,17 +322,17 @@ public final class Watches {
     private boolean refused;
     private int pendingCreateRequests;
 
-    WatchStream(Member member, ManagedChannel channel, String token) {
-      this.member = member;
-      this.channel = channel;
-      this.token = token;
-      this.call = channel.newCall(Methods.of(Rpcs.WATCH), CallOptions.DEFAULT);
+    /** Opens the stream. No message is delivered before {@link #start}. */
+    WatchStream(Target target) {
+      this.member = target.member();
+      this.channel = target.channel();
+      this.token = target.token();
+      Metadata headers = Login.headers(token);
+      headers.put(REQUIRE_LEADER, "true");
+      this.call = Methods.start(channel, Rpcs.WATCH, CallOptions.DEFAULT, headers, this);
     }
 
     void start() {
-      Metadata headers = Login.headers(token);
-      headers.put(REQUIRE_LEADER, "true");
-      call.start(this, headers);
       call.request(1);
       scheduleIdleCheck();
     }
