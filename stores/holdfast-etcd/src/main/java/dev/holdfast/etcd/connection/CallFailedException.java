@@ -79,11 +79,23 @@ public final class CallFailedException extends RuntimeException {
     return failed != null && failed.description().contains("permission denied");
   }
 
-  /** Whether a new login is needed, because the token has expired or permissions have changed. */
-  static boolean requiresLogin(Throwable failure) {
+  /** Whether a login failed because etcd's authentication is disabled. */
+  static boolean isAuthenticationDisabled(Throwable failure) {
+    CallFailedException failed = from(failure);
+    return failed != null && failed.description().contains("authentication is not enabled");
+  }
+
+  /**
+   * Whether a call with this auth token needs a new login, because the token has expired,
+   * permissions have changed or authentication has been enabled. The call had no effect.
+   */
+  static boolean requiresLogin(Throwable failure, String token) {
     CallFailedException failed = from(failure);
     return failed != null
         && (failed.status.getCode() == Status.Code.UNAUTHENTICATED
+            // Without a token, etcd takes the user from the client certificate, if there is one.
+            || (token.isEmpty() && isPermissionDenied(failure))
+            || failed.description().contains("user name is empty")
             || failed.description().contains("invalid auth token")
             || failed.description().contains("revision of auth store is old")
             || failed.description().contains("revision in header is old"));

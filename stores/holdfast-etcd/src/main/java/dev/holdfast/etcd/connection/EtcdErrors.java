@@ -190,12 +190,13 @@ public final class EtcdErrors {
               user.isEmpty() ? "the user of the client certificate" : "user '" + user + "'",
               options.prefix() + (options.concurrencyLayout() ? "" : "/"));
     }
+    if (text.contains("user name is empty") && user.isEmpty()) {
+      return "; authentication is enabled, so give a user and password, as in %s://USER:PASSWORD@HOST"
+          .formatted(options.tls() ? "etcds" : "etcd");
+    }
     if (text.contains("authentication failed") || text.contains("user name is empty")) {
       return "; check the user and password in the address or the credentials supplier"
           + options.loginHint();
-    }
-    if (text.contains("authentication is not enabled")) {
-      return "; remove the user and password from the address, or enable authentication";
     }
     if (text.contains("space exceeded")) {
       return "; compact and defragment etcd or raise its quota, then disarm the alarm. Held locks"

@@ -8,8 +8,10 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.lang.System.Logger;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * one. Thread-safe; the only mutable state is atomic.
  */
 final class Login {
+
+  private static final Logger LOGGER = System.getLogger(Login.class.getName());
 
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
@@ -28,6 +32,8 @@ final class Login {
 
   /** The current login, completed or in progress. */
   private final AtomicReference<@Nullable Attempt> current = new AtomicReference<>();
+
+  private final AtomicBoolean warnedSinceLogin = new AtomicBoolean();
 
   private record Attempt(
       CompletableFuture<Credentials> credentials, CompletableFuture<String> token) {}
@@ -51,8 +57,9 @@ final class Login {
   }
 
   /**
-   * Returns the auth token, which is empty for an anonymous client. Logs in through the given
-   * cluster member if necessary, and completes within the timeout.
+   * Returns the auth token, which is empty for an anonymous client and while etcd's authentication
+   * is disabled. Logs in through the given cluster member if necessary, and completes within the
+   * timeout.
    */
   CompletableFuture<String> token(Member member, long timeoutNanos) {
     if (isAnonymous()) {
@@ -88,13 +95,28 @@ final class Login {
             .whenComplete(
                 (token, failure) -> {
                   if (failure == null) {
+                    warnedSinceLogin.set(false);
                     newAttempt.token().complete(token);
+                  } else if (CallFailedException.isAuthenticationDisabled(failure)) {
+                    // Clients must have their credentials before authentication can be enabled.
+                    warnOfDisabledAuthentication();
+                    newAttempt.token().complete("");
                   } else {
                     current.compareAndSet(newAttempt, null);
                     newAttempt.token().completeExceptionally(failure);
                   }
                 });
     return newAttempt;
+  }
+
+  private void warnOfDisabledAuthentication() {
+    if (!warnedSinceLogin.getAndSet(true)) {
+      LOGGER.log(
+          Logger.Level.WARNING,
+          "etcd at {0} has authentication disabled, so it does not check the password. The client"
+              + " logs in once authentication is enabled.",
+          options.hosts());
+    }
   }
 
   private CallFailedException handleTimeout(Attempt attempt) {

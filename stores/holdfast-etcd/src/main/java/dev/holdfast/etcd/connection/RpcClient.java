@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RpcClient {
 
+  /** An administrator's next change of users or settings can outdate the new login too. */
+  private static final int LOGIN_RETRIES_MAX = 3;
+
   private final EtcdOptions options;
   private final StoreContext context;
   private final Members members;
@@ -129,7 +132,8 @@ public final class RpcClient {
    */
   <T> CompletableFuture<T> callRoundRobin(
       Rpc<T> rpc, Duration timeout, @Nullable Consumer<T> onLateResponse) {
-    return callMember(members.chooseForRenewal(), rpc, timeout.toNanos(), onLateResponse, true);
+    return callMember(
+        members.chooseForRenewal(), rpc, timeout.toNanos(), onLateResponse, LOGIN_RETRIES_MAX);
   }
 
   /** Sends a call to the given member without retries, allowing time to connect. */
@@ -138,7 +142,7 @@ public final class RpcClient {
   }
 
   private <T> CompletableFuture<T> callMember(Member member, Rpc<T> rpc, long timeoutNanos) {
-    return callMember(member, rpc, timeoutNanos, null, true);
+    return callMember(member, rpc, timeoutNanos, null, LOGIN_RETRIES_MAX);
   }
 
   private <T> CompletableFuture<T> callMember(
@@ -146,7 +150,7 @@ public final class RpcClient {
       Rpc<T> rpc,
       long timeoutNanos,
       @Nullable Consumer<T> onLateResponse,
-      boolean mayRetryLogin) {
+      int loginRetries) {
     if (timeoutNanos <= 0) {
       // The caller's deadline passed before anything was sent, so this member is not marked as
       // failed.
@@ -169,9 +173,10 @@ public final class RpcClient {
                   if (failure == null) {
                     member.markHealthy();
                     result.complete(response);
-                  } else if (mayRetryLogin
+                  } else if (loginRetries > 0
                       && !login.isAnonymous()
-                      && CallFailedException.requiresLogin(failure)) {
+                      && CallFailedException.requiresLogin(
+                          failure, token.exceptionally(noLogin -> "").getNow(""))) {
                     var unusedInvalidation = token.thenAccept(login::invalidate);
                     Futures.forward(
                         () ->
@@ -180,7 +185,7 @@ public final class RpcClient {
                                 rpc,
                                 Math.max(1, remainingNanos(deadlineNanos)),
                                 onLateResponse,
-                                false),
+                                loginRetries - 1),
                         result);
                   } else {
                     if (CallFailedException.isTransient(failure)) {

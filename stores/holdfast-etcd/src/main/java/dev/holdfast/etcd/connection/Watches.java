@@ -196,7 +196,7 @@ public final class Watches {
     LOGGER.log(Level.DEBUG, "The watch stream to {0} ended: {1}", closedStream.member, status);
     members.markFailed(closedStream.member);
     closedStream.member.connector().onCallFailed(closedStream.channel);
-    if (CallFailedException.requiresLogin(new CallFailedException(status))) {
+    if (CallFailedException.requiresLogin(new CallFailedException(status), closedStream.token)) {
       login.invalidate(closedStream.token);
     }
     replaceStream(closedStream);
