@@ -129,6 +129,25 @@ public final class Cluster {
         .thenAccept(this::checkVersion);
   }
 
+  /** Fails if no endpoint but a gRPC proxy is available: see {@link ProxyCheck}. */
+  public CompletableFuture<Void> refuseProxies(long deadlineNanos) {
+    return refuseProxies(deadlineNanos, members.size());
+  }
+
+  private CompletableFuture<Void> refuseProxies(long deadlineNanos, int attempts) {
+    // A watch that gets no response must not use up the caller's time.
+    long timeoutNanos = (deadlineNanos - context.time().nanos()) / 2;
+    Member member = members.choose();
+    return ProxyCheck.refuseProxy(rpcClient, member, keys.session(0), timeoutNanos)
+        .exceptionallyCompose(
+            refusal -> {
+              members.markFailed(member);
+              return attempts > 1
+                  ? refuseProxies(deadlineNanos, attempts - 1)
+                  : CompletableFuture.failedFuture(refusal);
+            });
+  }
+
   private void checkVersion(String version) {
     StoreFinding finding = VersionCheck.of(options.hosts(), version);
     if (finding.status() == Status.FAILED) {

@@ -74,6 +74,10 @@ final class EtcdDoctor {
                 fetchMetrics(member).thenApply(page -> MemberCheck.of(member.name(), status, page)))
         .thenAccept(findings::addAll)
         .thenCompose(
+            done ->
+                ProxyCheck.refuseProxy(
+                    memberClient, member, readableKey, memberClient.attemptTimeoutNanos()))
+        .thenCompose(
             done -> emptyIfPermissionDenied(memberClient.callMember(member, Rpcs.members())))
         .thenAccept(membership -> membership.ifPresent(memberships::add))
         .thenCompose(

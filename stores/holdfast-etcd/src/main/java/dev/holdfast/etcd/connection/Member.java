@@ -1,6 +1,7 @@
 package dev.holdfast.etcd.connection;
 
 import dev.holdfast.etcd.wire.Rpc;
+import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TimeSource;
@@ -42,6 +43,9 @@ final class Member {
   private volatile boolean failed;
   private volatile long failedNanos;
 
+  // Written by the network thread, whenever a watch shows what is behind the endpoint.
+  private volatile boolean proxy;
+
   private record Reply(long sentNanos, long receivedNanos) {}
 
   Member(
@@ -64,7 +68,18 @@ final class Member {
 
   /** Whether to use this member only if no healthy one is available. */
   boolean isAvoided() {
-    return (failed && time.nanos() - failedNanos < AVOID_AFTER_FAILURE_NANOS) || connector.isDown();
+    return proxy
+        || (failed && time.nanos() - failedNanos < AVOID_AFTER_FAILURE_NANOS)
+        || connector.isDown();
+  }
+
+  /** Whether this endpoint turned out to be a gRPC proxy: see {@link ProxyCheck}. */
+  boolean isProxy() {
+    return proxy;
+  }
+
+  void setProxy(boolean isProxy) {
+    proxy = isProxy;
   }
 
   void markHealthy() {
@@ -166,8 +181,17 @@ final class Member {
         Methods.start(channel, rpc.method(), options, headers, new UnaryListener<>(rpc, response));
     call.request(2);
     call.sendMessage(rpc.request());
-    call.halfClose();
+    if (isEndless(rpc)) {
+      var unused = response.whenComplete((first, failure) -> call.cancel("no longer needed", null));
+    } else {
+      call.halfClose();
+    }
     return call;
+  }
+
+  /** Whether the server keeps the call open after its response. */
+  private static boolean isEndless(Rpc<?> rpc) {
+    return rpc.method().equals(Rpcs.WATCH);
   }
 
   /**
@@ -234,7 +258,7 @@ final class Member {
     }
   }
 
-  /** Waits for one message and for the end of the call. */
+  /** Waits for one message and for the end of the call, if it has one. */
   private static final class UnaryListener<T> extends ClientCall.Listener<byte[]> {
 
     private final Rpc<T> rpc;
@@ -250,6 +274,9 @@ final class Member {
     @Override
     public void onMessage(byte[] received) {
       message = received;
+      if (isEndless(rpc)) {
+        complete(received);
+      }
     }
 
     @Override
@@ -261,6 +288,10 @@ final class Member {
                 status.isOk() ? Status.INTERNAL.withDescription("no answer") : status));
         return;
       }
+      complete(received);
+    }
+
+    private void complete(byte[] received) {
       try {
         response.complete(rpc.parse(received));
       } catch (IllegalStateException malformed) {

@@ -141,7 +141,7 @@ public final class RpcClient {
     return callMember(member, rpc, options.connectTimeout().toNanos());
   }
 
-  private <T> CompletableFuture<T> callMember(Member member, Rpc<T> rpc, long timeoutNanos) {
+  <T> CompletableFuture<T> callMember(Member member, Rpc<T> rpc, long timeoutNanos) {
     return callMember(member, rpc, timeoutNanos, null, LOGIN_RETRIES_MAX);
   }
 

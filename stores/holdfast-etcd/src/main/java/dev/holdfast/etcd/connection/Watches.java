@@ -61,7 +61,7 @@ public final class Watches {
 
   // Confined to the serial executor.
   private final Map<Long, Watch> watches = new LinkedHashMap<>();
-  private long lastId;
+  private long lastId = ProxyCheck.FIRST_WATCH_ID;
   private @Nullable WatchStream stream;
   private int consecutiveFailures;
   private int consecutiveRefusals;
@@ -262,6 +262,10 @@ public final class Watches {
 
   private void onWatchMessage(WatchStream source, WatchMessage message) {
     if (stream != source) {
+      return;
+    }
+    if (ProxyCheck.observe(source.member, message)) {
+      onStreamClosed(source, Status.FAILED_PRECONDITION.withDescription("it is a gRPC proxy"));
       return;
     }
     consecutiveFailures = 0;

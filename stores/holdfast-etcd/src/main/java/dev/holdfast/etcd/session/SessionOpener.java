@@ -24,8 +24,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Opens a client's sessions: grants an etcd lease and writes the session's key. If a call fails
- * with an unknown outcome, it retries with a new lease and lets the first lease expire.
- * Thread-safe.
+ * with an unknown outcome, it retries with a new lease and lets the first lease expire. The lease
+ * also expires if a gRPC proxy is refused. Thread-safe.
  */
 public final class SessionOpener {
 
@@ -80,6 +80,7 @@ public final class SessionOpener {
             floor.withRead(List.of(Op.getMetadata(key))));
     return rpcClient
         .callWithRetry(txn, deadlineNanos)
+        .thenCombine(cluster.refuseProxies(deadlineNanos), (response, direct) -> response)
         .thenApply(
             response -> {
               floor.decode(response);

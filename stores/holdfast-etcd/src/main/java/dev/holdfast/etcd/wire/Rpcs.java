@@ -101,6 +101,11 @@ public final class Rpcs {
         in -> textOf(in, 2));
   }
 
+  /** Opens a watch stream, creates one watch, and ends the stream after the first response. */
+  public static Rpc<WatchMessage> trialWatch(long watchId, KeyRange range) {
+    return new Rpc<>(WATCH, WatchMessage.createRequest(watchId, range), WatchMessage::read);
+  }
+
   /** Queries a member's status. */
   public static Rpc<MemberStatus> status() {
     return new Rpc<>("etcdserverpb.Maintenance/Status", new ProtoWriter(), MemberStatus::parse);

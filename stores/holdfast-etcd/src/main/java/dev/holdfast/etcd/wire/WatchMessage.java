@@ -46,9 +46,13 @@ public record WatchMessage(
 
   /** Encodes a request to watch a range from the current revision, under a client-chosen id. */
   public static byte[] create(long watchId, KeyRange range) {
+    return createRequest(watchId, range).toBytes();
+  }
+
+  static ProtoWriter createRequest(long watchId, KeyRange range) {
     ProtoWriter create =
         new ProtoWriter().text(1, range.first()).text(2, range.end()).number(7, watchId);
-    return new ProtoWriter().message(1, create).toBytes();
+    return new ProtoWriter().message(1, create);
   }
 
   /** Encodes a request to cancel a watch. */
@@ -67,7 +71,10 @@ public record WatchMessage(
    * @throws IllegalStateException if it is malformed
    */
   public static WatchMessage parse(byte[] bytes) {
-    ProtoReader in = new ProtoReader(bytes);
+    return read(new ProtoReader(bytes));
+  }
+
+  static WatchMessage read(ProtoReader in) {
     long watchId = 0;
     long revision = 0;
     boolean created = false;

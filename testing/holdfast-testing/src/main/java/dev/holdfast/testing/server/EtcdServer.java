@@ -29,7 +29,7 @@ public final class EtcdServer implements AutoCloseable {
 
   private static final String FOLDER_PREFIX = "holdfast-etcd-";
 
-  private static final String BINARY =
+  static final String BINARY =
       System.getProperty(
           "holdfast.test.etcd", System.getenv().getOrDefault("HOLDFAST_TEST_ETCD", "etcd"));
 

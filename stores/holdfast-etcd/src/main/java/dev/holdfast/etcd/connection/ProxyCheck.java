@@ -1,0 +1,62 @@
+package dev.holdfast.etcd.connection;
+
+import dev.holdfast.etcd.wire.KeyRange;
+import dev.holdfast.etcd.wire.Rpc;
+import dev.holdfast.etcd.wire.Rpcs;
+import dev.holdfast.etcd.wire.WatchMessage;
+import io.grpc.Status;
+import java.lang.System.Logger;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Recognizes {@code etcd grpc-proxy}, through which a session is unsafe: the proxy can answer a
+ * keep-alive with the response to an earlier one, or with the lease's remaining time. A holder
+ * would then trust its lock for longer than etcd keeps it.
+ *
+ * <p>The proxy numbers the watches of a stream from 0, whereas a member uses the client's ids.
+ * Stateless; runs on the threads that complete calls.
+ */
+final class ProxyCheck {
+
+  private static final Logger LOGGER = System.getLogger(ProxyCheck.class.getName());
+
+  /** Far above the proxy's ids, so that its events are never attributed to another watch. */
+  static final long FIRST_WATCH_ID = 1L << 32;
+
+  private static final String PROBLEM =
+      "the endpoint renumbers watches, as 'etcd grpc-proxy' does, and that proxy cannot renew locks"
+          + " safely; list the cluster's members in the address, or use a TCP proxy such as 'etcd gateway'";
+
+  private ProxyCheck() {}
+
+  /** Records what a watch message reveals about its sender, and returns whether that is a proxy. */
+  static boolean observe(Member member, WatchMessage message) {
+    if (message.canceled() || message.watchId() < 0) {
+      return false;
+    }
+    boolean proxy = message.watchId() < FIRST_WATCH_ID;
+    if (proxy && !member.isProxy()) {
+      LOGGER.log(Logger.Level.WARNING, "Avoiding etcd at {0}: {1}", member, PROBLEM);
+    }
+    member.setProxy(proxy);
+    return proxy;
+  }
+
+  /**
+   * Fails if the member is known to be a proxy. A watch that fails or is refused proves nothing,
+   * and locks also work without watches.
+   */
+  static CompletableFuture<Void> refuseProxy(
+      RpcClient client, Member member, String readableKey, long timeoutNanos) {
+    Rpc<WatchMessage> watch = Rpcs.trialWatch(FIRST_WATCH_ID, KeyRange.of(readableKey));
+    return client
+        .callMember(member, watch, timeoutNanos)
+        .handle((message, failure) -> failure == null ? observe(member, message) : member.isProxy())
+        .thenAccept(
+            proxy -> {
+              if (proxy) {
+                throw new CallFailedException(Status.FAILED_PRECONDITION.withDescription(PROBLEM));
+              }
+            });
+  }
+}
