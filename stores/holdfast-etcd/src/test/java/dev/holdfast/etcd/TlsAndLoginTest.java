@@ -103,7 +103,7 @@ class TlsAndLoginTest {
       // Depending on the etcd version, either connecting or the first acquisition is refused.
       assertThatThrownBy(() -> assertLockingWorks(server.uri()))
           .isInstanceOf(StoreRefusedException.class)
-          .hasMessageContaining("user");
+          .hasMessageContaining("etcd://USER:PASSWORD@HOST");
     }
   }
 

@@ -29,7 +29,7 @@ class UnreachableTest {
       assertThatThrownBy(
               () -> LockClient.builder(uri).connectWait(Duration.ofSeconds(20)).connect().close())
           .isInstanceOf(StoreUnavailableException.class)
-          .hasMessageContaining("no answer in 300ms");
+          .hasMessageContainingAll("no answer in 300ms", "option connectTimeout");
     }
   }
 
@@ -41,7 +41,7 @@ class UnreachableTest {
       server.pause();
       assertThatThrownBy(() -> client.lock("n").tryLock())
           .isInstanceOf(StoreUnavailableException.class)
-          .hasMessageContaining("no answer in 2s");
+          .hasMessageContainingAll("no answer in 2s", "option timeout");
       server.resume();
       client.lock("n").acquire(Duration.ofSeconds(10)).close();
     }

@@ -94,7 +94,9 @@ public final class CallFailedException extends RuntimeException {
     return failed != null
         && (failed.status.getCode() == Status.Code.UNAUTHENTICATED
             // Without a token, etcd takes the user from the client certificate, if there is one.
-            || (token.isEmpty() && isPermissionDenied(failure))
+            || (token.isEmpty()
+                && (isPermissionDenied(failure)
+                    || failed.description().contains("user name not found")))
             || failed.description().contains("user name is empty")
             || failed.description().contains("invalid auth token")
             || failed.description().contains("revision of auth store is old")

@@ -7,6 +7,7 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.LinkageErrors;
 import dev.holdfast.store.support.Futures;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.channel.ConnectTimeoutException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -23,12 +24,11 @@ public final class EtcdErrors {
 
   /** gRPC messages that indicate a protocol mismatch. */
   private static final List<String> PROTOCOL_MISMATCH_MESSAGES =
-      List.of(
-          "First received frame was not SETTINGS",
-          "http2 exception",
-          "closed while performing TLS negotiation",
-          "not an SSL/TLS record",
-          "Network closed for unknown reason");
+      List.of("First received frame was not SETTINGS", "http2 exception", "not an SSL/TLS record");
+
+  /** gRPC messages for a connection that the server closed without giving a reason. */
+  private static final List<String> SILENT_CLOSE_MESSAGES =
+      List.of("closed while performing TLS negotiation", "Network closed for unknown reason");
 
   private static final List<String> DROPPED_CONNECTION_MESSAGES =
       List.of("Broken pipe", "Connection reset", "closed");
@@ -78,6 +78,9 @@ public final class EtcdErrors {
       // Not a gRPC failure: for example, a malformed response.
       return refused(String.valueOf(cause.getMessage()), lockName, cause);
     }
+    if (isSilentClose(failed)) {
+      return unavailable("can't be reached: " + describeSilentClose(), lockName, failed);
+    }
     if (isProtocolMismatch(failed)) {
       return unavailable(
           "can't be reached: the server uses another protocol; check the port, and"
@@ -107,7 +110,7 @@ public final class EtcdErrors {
   HoldfastException translateInitialCall(Throwable failure) {
     CallFailedException failed = CallFailedException.from(failure);
     return failed != null && failed.status().getCode() == Status.Code.DEADLINE_EXCEEDED
-        ? unavailable("can't be reached: " + timeoutMessage(options.connectTimeout()), "", failed)
+        ? unavailable("can't be reached: " + connectTimeoutMessage(), "", failed)
         : translate(failure, "");
   }
 
@@ -122,22 +125,33 @@ public final class EtcdErrors {
     return Optional.ofNullable(CallFailedException.from(failure))
         .filter(
             failed ->
-                (hasCause(failed, SSLException.class) && !isProtocolMismatch(failed))
+                (hasCause(failed, SSLException.class)
+                        && !isProtocolMismatch(failed)
+                        && !isSilentClose(failed))
                     || (usesTls
                         && DROPPED_CONNECTION_MESSAGES.stream()
                             .anyMatch(messageOf(failed)::contains)))
         .map(EtcdErrors::messageOf);
   }
 
-  private static String timeoutMessage(Duration timeout) {
+  private String connectTimeoutMessage() {
+    return timeoutMessage(options.connectTimeout(), "connectTimeout");
+  }
+
+  private static String timeoutMessage(Duration timeout, String option) {
     return "no answer in "
         + DurationText.of(timeout)
-        + "; check the network, and that the cluster has a quorum";
+        + "; check the network, and that the cluster has a quorum, or raise the option "
+        + option;
   }
 
   private String describeCause(CallFailedException failed) {
     if (failed.status().getCode() == Status.Code.DEADLINE_EXCEEDED) {
-      return timeoutMessage(options.timeout());
+      return timeoutMessage(options.timeout(), "timeout");
+    }
+    // Before ConnectException, which it extends.
+    if (hasCause(failed, ConnectTimeoutException.class)) {
+      return connectTimeoutMessage();
     }
     if (hasCause(failed, UnknownHostException.class)
         || messageOf(failed).contains("resolve host")) {
@@ -146,7 +160,21 @@ public final class EtcdErrors {
     if (hasCause(failed, ConnectException.class)) {
       return "connection refused; check the address and that the server is running";
     }
-    return messageOf(failed);
+    String text = messageOf(failed);
+    return text.equals("no leader") || text.startsWith("request timed out")
+        ? text + "; check that a majority of the members is running and connected"
+        : text;
+  }
+
+  private static boolean isSilentClose(CallFailedException failed) {
+    return SILENT_CLOSE_MESSAGES.stream().anyMatch(messageOf(failed)::contains);
+  }
+
+  private String describeSilentClose() {
+    return "the connection was closed without an answer; check that etcd is running behind that port, and "
+        + (options.tls()
+            ? "that it accepts the client certificate, or write etcd:// if it has no TLS"
+            : "write etcds:// if it needs TLS");
   }
 
   /**
@@ -197,6 +225,12 @@ public final class EtcdErrors {
     if (text.contains("authentication failed") || text.contains("user name is empty")) {
       return "; check the user and password in the address or the credentials supplier"
           + options.loginHint();
+    }
+    if (text.contains("user name not found") && user.isEmpty()) {
+      return "; create the user that the client certificate's common name specifies, or give a user and password in the address";
+    }
+    if (failed.status().getCode() == Status.Code.UNIMPLEMENTED) {
+      return "; this gRPC server lacks etcd's API, so check the host and port";
     }
     if (text.contains("space exceeded")) {
       return "; compact and defragment etcd or raise its quota, then disarm the alarm. Held locks"
