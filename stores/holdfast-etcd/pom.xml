@@ -48,6 +48,8 @@
       <artifactId>grpc-api</artifactId>
       <!-- Not in the parent, where it would override only a part of the gRPC of Spring Boot. -->
       <version>${grpc.version}</version>
+      <!-- Applications get it through the transport, which may be another library's older one. -->
+      <optional>true</optional>
       <exclusions>
         <!-- Annotations that only compilers read. -->
         <exclusion>

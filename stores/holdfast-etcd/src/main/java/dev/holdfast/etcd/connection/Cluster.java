@@ -48,7 +48,12 @@ public final class Cluster {
         options.concurrencyLayout()
             ? Keys.concurrencyLayout(options.prefix())
             : new Keys(options.prefix());
-    this.members = new Members(options, context);
+    GrpcVersions.warnIfMixed();
+    try {
+      this.members = new Members(options, context);
+    } catch (LinkageError e) {
+      throw errors.translate(e, "");
+    }
     Login login = new Login(options, context, errors);
     this.rpcClient = new RpcClient(options, context, members, login);
     this.watches = new Watches(context, members, login, rpcClient.attemptTimeoutNanos());

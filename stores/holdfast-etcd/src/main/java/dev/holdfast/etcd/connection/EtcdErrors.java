@@ -71,7 +71,7 @@ public final class EtcdErrors {
     }
     var linkage = LinkageErrors.explain(cause, lockName, options.address());
     if (linkage.isPresent()) {
-      return linkage.get();
+      return GrpcVersions.withRemedy(linkage.get(), lockName, options.address());
     }
     CallFailedException failed = CallFailedException.from(cause);
     if (failed == null) {

@@ -36,7 +36,7 @@ final class Members {
 
   private static final long STOP_WAIT_MILLIS = 1_000;
 
-  @SuppressWarnings("deprecation") // The Netty in gRPC 1.82 lacks the replacement.
+  @SuppressWarnings("deprecation") // The Netty in gRPC 1.82 and older lacks the replacement.
   private final EventLoopGroup eventLoop =
       new NioEventLoopGroup(1, new DefaultThreadFactory("holdfast-etcd", true));
 

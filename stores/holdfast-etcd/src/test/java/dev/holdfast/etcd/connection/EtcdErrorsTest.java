@@ -32,6 +32,13 @@ class EtcdErrorsTest {
   }
 
   @Test
+  void incompatibleGrpcJars_nameTheBom() {
+    Error missing = new NoClassDefFoundError("io/grpc/InternalGlobalInterceptors");
+    assertThat(translate("etcd", Status.INTERNAL.withCause(missing)))
+        .hasMessageContainingAll("InternalGlobalInterceptors", "io.grpc:grpc-bom");
+  }
+
+  @Test
   void connectTimeout_isNotReportedAsARefusedConnection() {
     assertThat(translate("etcd", Status.UNAVAILABLE.withCause(new ConnectTimeoutException())))
         .hasMessageContaining("option connectTimeout");
