@@ -2,6 +2,7 @@ package dev.holdfast.testing.server;
 
 import dev.holdfast.testing.process.ServerProcess;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +41,7 @@ public final class EtcdProxy implements AutoCloseable {
   }
 
   private boolean isListening() {
-    try (Socket socket = new Socket(HOST, port)) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       return socket.isConnected();
     } catch (IOException notYet) {
       return false;
