@@ -1,15 +1,16 @@
 # shellcheck shell=sh
-# Servers and tools from conda-forge that Debian lacks, for tests. Source it after ensure.sh.
+# Servers and tools that Debian 12 lacks, for tests. Source it after ensure.sh.
 #
 #   ensure_valkey   exports HOLDFAST_TEST_VALKEY, the path of valkey-server
 #   ensure_redis8   exports HOLDFAST_TEST_REDIS8, the path of a redis-server of version 8
 #   ensure_mysql    exports HOLDFAST_TEST_MYSQL, the path of a mysqld of MySQL 8.4
 #   ensure_postgres exports HOLDFAST_TEST_POSTGRES, the path of a postgres of version 18
+#   ensure_newest_etcd exports HOLDFAST_TEST_ETCD, the path of the etcd of Debian unstable
 #   ensure_jdk25    exports HOLDFAST_TEST_JDK25, the home of a JDK 25; an installed one is preferred
 #   ensure_actionlint exports HOLDFAST_TEST_ACTIONLINT, the path of actionlint
 #
-# A variable that is already set is kept. Otherwise the server is installed once with micromamba,
-# into the user's cache folder. On failure, each prints the reason and returns 1.
+# A variable that is already set is kept. Otherwise the server is installed once into the user's
+# cache folder, from conda-forge unless noted. On failure, each prints the reason and returns 1.
 
 ensure_valkey() {
   HOLDFAST_TEST_VALKEY=$(_conda_server valkey-server 9.1.0 "${HOLDFAST_TEST_VALKEY:-}") &&
@@ -34,6 +35,52 @@ ensure_postgres() {
     _conda_server postgresql 18.6 "${HOLDFAST_TEST_POSTGRES:-}" postgres "$_cache"
   ) && export HOLDFAST_TEST_POSTGRES
 }
+
+# conda-forge has only etcd 3.4. The version can't be pinned, because Debian keeps only the latest.
+ensure_newest_etcd() {
+  if [ -z "${HOLDFAST_TEST_ETCD:-}" ]; then
+    _prefix=${XDG_CACHE_HOME:-$HOME/.cache}/holdfast/test-servers/etcd-unstable
+    HOLDFAST_TEST_ETCD=$_prefix/usr/bin/etcd
+    if ! "$HOLDFAST_TEST_ETCD" --version >/dev/null 2>&1; then
+      say "unpacking the etcd of Debian unstable into $_prefix"
+      _unpack_unstable "$_prefix" etcd-client etcd-server >&2 || rm -rf "$_prefix"
+    fi
+  fi
+  if ! "$HOLDFAST_TEST_ETCD" --version >/dev/null; then
+    say "could not run $HOLDFAST_TEST_ETCD; set HOLDFAST_TEST_ETCD to the path of an etcd."
+    return 1
+  fi
+  export HOLDFAST_TEST_ETCD
+}
+
+# Unpacks packages from the system's Debian mirror, and leaves the system's own packages and lists
+# alone. $1: the target folder; the rest: the packages.
+_unpack_unstable() (
+  _target=$1
+  shift
+  # shellcheck disable=SC2016 # apt expands it.
+  _mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
+  if [ -z "$_mirror" ]; then
+    say "apt knows no Debian mirror; on Debian, run 'apt-get update' first."
+    exit 1
+  fi
+  _work=$(mktemp -d) || exit 1
+  trap 'rm -rf "$_work"' EXIT
+  # For root, apt downloads as a user of its own.
+  [ "$(id -u)" -ne 0 ] || chown _apt "$_work"
+  cd "$_work" && mkdir -p lists/partial "$_target" || exit 1
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $_mirror sid main" >sid.list
+  cat >apt.conf <<END
+Dir::Etc::sourcelist "$_work/sid.list";
+Dir::Etc::sourceparts "-";
+Dir::State::lists "$_work/lists";
+Dir::Cache "$_work";
+END
+  apt-get -qq -c apt.conf update && apt-get -qq -c apt.conf download "$@" || exit 1
+  for _package in ./*.deb; do
+    dpkg-deb -x "$_package" "$_target" || exit 1
+  done
+)
 
 ensure_actionlint() {
   HOLDFAST_TEST_ACTIONLINT=$(_conda_server actionlint 1.7.12 "${HOLDFAST_TEST_ACTIONLINT:-}") &&
