@@ -202,14 +202,15 @@ public final class Committer {
 
   private GroupCommit newCommit(Tables tables) {
     return new GroupCommit(
-        tables,
-        clientId,
-        connection.generation(),
-        sessions,
-        clock,
-        contention,
-        time,
-        listening.getAsBoolean());
+        new CommitContext(
+            tables,
+            clientId,
+            connection.generation(),
+            sessions,
+            clock,
+            time,
+            listening.getAsBoolean()),
+        contention);
   }
 
   /** Fails the calls that were queued during a connection failure, or have run out of time. */
