@@ -38,6 +38,14 @@ public interface SessionListener {
   void onOthersWait(RequestId id);
 
   /**
+   * Reports the unanswered calls that wait for their own resources, such as locked rows, and delay
+   * no other call. They do not count against the engine's limit on calls in flight. Optional.
+   *
+   * @param count the current number of such calls
+   */
+  default void onCallsBlocked(int count) {}
+
+  /**
    * Prompts the engine to repeat a queued request. Despite the name, only the response to that call
    * decides whether it is refused, and the store must give the same response if this event is lost.
    *

@@ -5,6 +5,7 @@ import dev.holdfast.engine.flow.QueuedCall.State;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.ResourceBlockedException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -59,6 +60,7 @@ public final class CallQueue {
   private final CallWindow window;
   private int queued;
   private int inFlight;
+  private int blocked;
   private boolean draining;
   private boolean unlimited;
   private long lastResponseNanos;
@@ -165,19 +167,31 @@ public final class CallQueue {
     drain();
   }
 
+  /** Sets how many calls in flight wait only for their own resources, and so occupy no slot. */
+  public void setBlocked(int count) {
+    mutex.lock();
+    try {
+      blocked = count;
+    } finally {
+      mutex.unlock();
+    }
+    drain();
+  }
+
   private Set<QueuedCall<?>> queueOf(QueuedCall<?> call) {
     return queues.computeIfAbsent(call.priority, priority -> new LinkedHashSet<>());
   }
 
   private boolean hasSlot(Priority priority) {
     return unlimited
-        || inFlight < window.size() + (priority == Priority.LEASE ? RESERVED_LEASE_SLOTS : 0);
+        || inFlight - blocked
+            < window.size() + (priority == Priority.LEASE ? RESERVED_LEASE_SLOTS : 0);
   }
 
   private void markDispatched(QueuedCall<?> call) {
     call.state = State.DEQUEUED;
     if (call.usesSlot) {
-      call.inFlightWhenSent = ++inFlight;
+      call.inFlightWhenSent = Math.max(1, ++inFlight - blocked);
     }
   }
 
@@ -243,14 +257,18 @@ public final class CallQueue {
       return;
     }
     long nowNanos = time.nanos();
+    boolean wasBlocked = cause != null && ResourceBlockedException.isCauseOf(cause);
     boolean responded =
-        !(cause instanceof StoreUnavailableException || cause instanceof NotSentException);
+        wasBlocked
+            || !(cause instanceof StoreUnavailableException || cause instanceof NotSentException);
     List<QueuedCall<?>> dropped = List.of();
     boolean moreQueued;
     mutex.lock();
     try {
       inFlight--;
-      window.adapt(call.inFlightWhenSent, nowNanos - sentNanos, responded);
+      if (!wasBlocked) {
+        window.adapt(call.inFlightWhenSent, nowNanos - sentNanos, responded);
+      }
       if (responded) {
         lastResponseNanos = nowNanos;
       } else if (Math.min(nowNanos - sentNanos, nowNanos - lastResponseNanos)

@@ -81,6 +81,7 @@ public abstract class RequestDriver {
   private Call inFlight = Call.NONE;
   private @Nullable QueuedCall<?> queued;
   private Delivery delivery = Delivery.NOT_SENT;
+  private String inDoubtScope = "";
   // Incremented to discard the response to the call in flight.
   private int generation;
   private int failures;
@@ -215,8 +216,9 @@ public abstract class RequestDriver {
       StoreSession store,
       LongFunction<CompletionStage<T>> start,
       long sentNanos) {
+    String name = resource().name();
     Optional<HoldfastException> failure =
-        store.unavailable(resource().name()).or(flowControl.inDoubtLimiter()::failureIfFull);
+        store.unavailable(name).or(() -> flowControl.inDoubtLimiter().failureIfFull(name));
     return failure.isPresent()
         ? CompletableFuture.failedFuture(new NotSentException(failure.get()))
         : start.apply(sentNanos);
@@ -276,7 +278,7 @@ public abstract class RequestDriver {
         && (delivery == Delivery.NOT_SENT || delivery == Delivery.REFUSED)) {
       delivery = failure instanceof StoreRefusedException ? Delivery.REFUSED : Delivery.IN_DOUBT;
       if (delivery == Delivery.IN_DOUBT) {
-        flowControl().inDoubtLimiter().add(failure);
+        inDoubtScope = flowControl().inDoubtLimiter().add(resource().name(), failure);
       }
     }
     return failure;
@@ -291,7 +293,7 @@ public abstract class RequestDriver {
 
   private void setDelivery(Delivery next) {
     if (delivery == Delivery.IN_DOUBT) {
-      flowControl().inDoubtLimiter().remove();
+      flowControl().inDoubtLimiter().remove(inDoubtScope);
     }
     delivery = next;
   }

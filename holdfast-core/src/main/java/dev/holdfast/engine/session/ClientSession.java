@@ -390,6 +390,11 @@ public final class ClientSession implements SessionListener {
     members.notifyMember(id, SessionMember::onContended);
   }
 
+  @Override
+  public void onCallsBlocked(int count) {
+    calls.setBlocked(count);
+  }
+
   /**
    * The store asks for a queued request to be repeated. Despite the event's name, only the response
    * tells whether the request is refused.

@@ -29,6 +29,11 @@ public abstract class AbstractSessionListener implements SessionListener {
   }
 
   @Override
+  public void onCallsBlocked(int count) {
+    forward(target -> target.onCallsBlocked(count));
+  }
+
+  @Override
   public void onRefused(RequestId id) {
     forward(target -> target.onRefused(id));
   }
