@@ -25,14 +25,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SqlBatch {
 
+  /** {@code ifSeveral} is the error for a second row; null to ignore further rows. */
   private record Step(
-      String sql, boolean isQuery, @Nullable Consumer<long[]> result, List<Object> parameters) {}
+      String sql,
+      boolean isQuery,
+      @Nullable Consumer<long[]> result,
+      List<Object> parameters,
+      @Nullable String ifSeveral) {
+    Step(String sql, boolean isQuery, @Nullable Consumer<long[]> result, List<Object> parameters) {
+      this(sql, isQuery, result, parameters, null);
+    }
+  }
 
   /** Keeps the statement text and the drivers' buffers small under thousands of locks. */
   private static final int MAX_STEPS_PER_TRIP = 64;
 
   private static final Step COMMIT = new Step("COMMIT", false, null, List.of());
   private static final long[] NO_ROW = {};
+  private static final String CARDINALITY_VIOLATION = "21000";
 
   private final Connection connection;
   private final SqlDialect dialect;
@@ -104,6 +114,12 @@ public final class SqlBatch {
   /** Adds a query. {@code row} receives the first row, if any, with 1 for true and 0 for NULL. */
   public void query(String sql, Consumer<long[]> row, Object... parameters) {
     steps.add(new Step(sql, true, row, List.of(parameters)));
+  }
+
+  /** Like {@link #query}, but a second row fails the batch with the given message. */
+  public void queryUnique(
+      String sql, String ifSeveral, Consumer<long[]> row, Object... parameters) {
+    steps.add(new Step(sql, true, row, List.of(parameters), ifSeveral));
   }
 
   /**
@@ -215,7 +231,10 @@ public final class SqlBatch {
         if (!hasRows && answered.get(i).isQuery()) {
           throw new SQLException("The driver has not returned the result of each statement");
         }
-        results.add(hasRows ? firstRow(statement) : new long[] {statement.getUpdateCount()});
+        results.add(
+            hasRows
+                ? firstRow(statement, answered.get(i))
+                : new long[] {statement.getUpdateCount()});
       }
     } catch (RuntimeException failure) {
       if (!pipelined) {
@@ -255,7 +274,8 @@ public final class SqlBatch {
       for (Step step : part) {
         block.add(step.sql());
         if (step.result() != null) {
-          answered.add(new Step(step.sql(), true, step.result(), step.parameters()));
+          answered.add(
+              new Step(step.sql(), true, step.result(), step.parameters(), step.ifSeveral()));
           if (!step.isQuery()) {
             block.add("SELECT ROW_COUNT()");
           }
@@ -288,7 +308,7 @@ public final class SqlBatch {
     }
   }
 
-  private static long[] firstRow(Statement statement) throws SQLException {
+  private static long[] firstRow(Statement statement, Step step) throws SQLException {
     try (ResultSet rows = statement.getResultSet()) {
       if (!rows.next()) {
         return NO_ROW;
@@ -300,6 +320,9 @@ public final class SqlBatch {
             value instanceof Number number
                 ? number.longValue()
                 : Boolean.TRUE.equals(value) ? 1 : 0;
+      }
+      if (step.ifSeveral() != null && rows.next()) {
+        throw new SQLException(step.ifSeveral(), CARDINALITY_VIOLATION);
       }
       return row;
     }

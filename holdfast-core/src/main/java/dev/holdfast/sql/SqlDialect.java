@@ -156,9 +156,14 @@ public enum SqlDialect {
     return hasState(error, "25006") || (isInnoDb() && error.getErrorCode() == 1290);
   }
 
+  /** PostgreSQL's ON CONFLICT or InnoDB's FORCE INDEX has not found its key. */
+  public static boolean isMissingKey(SQLException error) {
+    return hasState(error, "42P10") || error.getErrorCode() == 1176;
+  }
+
   /** A missing table or privilege. */
   public static boolean isAccessError(SQLException error) {
-    return hasState(error, "42");
+    return hasState(error, "42") && !isMissingKey(error);
   }
 
   /** A deadlock or serialization failure. */

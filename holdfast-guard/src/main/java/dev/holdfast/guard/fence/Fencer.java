@@ -2,6 +2,7 @@ package dev.holdfast.guard.fence;
 
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.sql.LockRow;
+import dev.holdfast.sql.RestoreTools;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
 import java.sql.Connection;
@@ -35,6 +36,7 @@ public final class Fencer {
    */
   static final class Hint {
     final AtomicBoolean batchesRefused = new AtomicBoolean();
+    final RestoreTools restoreTools = new RestoreTools();
 
     /** The guard and lock tables that were found, if the server was writable. */
     volatile @Nullable Set<String> tables;
@@ -138,6 +140,25 @@ public final class Fencer {
       }
       createTable(session);
       return true;
+    }
+  }
+
+  /**
+   * Whether to leave the missing guard table to a restore, which would fail if it existed. Call it
+   * between transactions.
+   */
+  boolean yieldsToRestore(Session session) throws SQLException {
+    Set<String> seen = session.hint.tables;
+    boolean dropped = seen != null && seen.contains(table.name);
+    try (SqlReset unused = session.ownership::rollBack) {
+      if (dropped && session.dialect.isInnoDb()) {
+        // A dump creates a table with the statement after its DROP.
+        session.run(batch -> batch.query("SELECT SLEEP(1)", row -> {}));
+      }
+      return session.dialect == SqlDialect.POSTGRESQL
+          && session.hint.restoreTools.creatingTables(session.connection, dropped).isPresent();
+    } catch (SQLException refusedByFirewall) {
+      return false;
     }
   }
 

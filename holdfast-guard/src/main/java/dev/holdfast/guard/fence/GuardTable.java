@@ -1,11 +1,14 @@
 package dev.holdfast.guard.fence;
 
+import dev.holdfast.sql.KeyRepair;
 import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.sql.SqlDialect;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -39,6 +42,7 @@ public final class GuardTable {
 
   final String name;
   private final TokenColumn tokenColumn;
+  private final Map<SqlDialect, String> missingKeyMessages = new ConcurrentHashMap<>();
 
   /** The name must be a valid unquoted identifier. */
   public GuardTable(String name) {
@@ -143,9 +147,12 @@ public final class GuardTable {
       String extraColumns,
       String lockingClause,
       Consumer<Row> result) {
-    batch.query(
+    // Without the key, InnoDB's upsert inserts a second row, and its count then leads to this
+    // query.
+    batch.queryUnique(
         "SELECT token, checks%s FROM %s WHERE resource = ?%s"
             .formatted(extraColumns, name, lockingClause),
+        missingKey(batch.dialect()),
         row -> result.accept(row.length == 0 ? Row.MISSING : new Row(row[0], row[1])),
         batch.dialect().key(resource));
   }
@@ -219,12 +226,32 @@ public final class GuardTable {
     return Objects.requireNonNull(row.get());
   }
 
-  private static void run(Connection connection, Consumer<SqlBatch> builder) throws SQLException {
+  private void run(Connection connection, Consumer<SqlBatch> builder) throws SQLException {
     try {
       SqlBatch.run(connection, SqlDialect.require(connection), new AtomicBoolean(true), builder);
     } catch (SQLException error) {
-      throw translate(error);
+      throw explain(error);
     }
+  }
+
+  /** Like {@link #translate}, and adds the repair for a missing key. */
+  SQLException explain(SQLException error) {
+    return SqlDialect.isMissingKey(error)
+        ? new SQLException(missingKey(SqlDialect.POSTGRESQL), error.getSQLState(), error)
+        : translate(error);
+  }
+
+  private String missingKey(SqlDialect dialect) {
+    return missingKeyMessages.computeIfAbsent(
+        dialect,
+        unused ->
+            "The guard table %s has no primary key on resource; unless a restore is still running, %s"
+                .formatted(
+                    name,
+                    dialect.isInnoDb() || dialect == SqlDialect.POSTGRESQL
+                        ? "run "
+                            + KeyRepair.statements(dialect.isInnoDb(), name, "resource", "token")
+                        : "keep each resource's highest token and add the key"));
   }
 
   /** Gives MariaDB's snapshot conflict the SQLState that callers retry. */

@@ -289,6 +289,10 @@ final class Opening {
     if (!session.fencer.createsTable(connection)) {
       return false;
     }
+    if (session.fencer.yieldsToRestore(session)) {
+      throw last.rejectAsRetryable(
+          "its guard table is missing while psql or pg_restore may be restoring the database");
+    }
     try {
       session.fencer.createTable(session);
       session.primaries.admit();

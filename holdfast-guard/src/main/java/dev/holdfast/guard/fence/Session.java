@@ -222,7 +222,7 @@ final class Session {
           "LOCK TABLES hides " + tableNames(claim) + ". Lock rows with FOR UPDATE", error);
     }
     if (!SqlDialect.isAccessError(error)) {
-      return GuardTable.translate(error);
+      return table.explain(error);
     }
     LockRow row = claim.lockRow();
     if (row != null && String.valueOf(error.getMessage()).contains(unqualified(row.table()))) {
