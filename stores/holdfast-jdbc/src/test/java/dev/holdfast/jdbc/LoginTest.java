@@ -130,7 +130,9 @@ class LoginTest {
     Login login = createUser(database);
     login.databaseName = "misspelled";
 
-    login.assertFails(StoreRefusedException.class, "misspelled");
+    login.assertFails(
+        StoreRefusedException.class,
+        database.isPostgres() ? "misspelled.*existing database" : "misspelled");
   }
 
   @OnEachDatabase

@@ -4,6 +4,7 @@ import static dev.holdfast.testing.server.DatabaseProgram.MARIADB;
 import static dev.holdfast.testing.server.DatabaseProgram.MYSQL;
 import static dev.holdfast.testing.server.DatabaseProgram.POSTGRESQL;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.jdbc.connection.DriverSource;
@@ -109,6 +110,26 @@ class TlsAddressTest {
     assertMode("mysql", MYSQL.isAvailable() ? MYSQL : MARIADB, options, mysql);
   }
 
+  @ParameterizedTest
+  @CsvSource({"postgresql, POSTGRESQL", "mariadb, MARIADB", "mysql, MARIADB"})
+  void failures_nameTheRemedy(String scheme, DatabaseProgram program) throws IOException {
+    int plain = SharedServers.of(program).port();
+    int tls = serverWithTls(program).port();
+    String options = "sslmode=verify-full&CA";
+    Map.of(
+            address(scheme, "localhost:" + plain, options, issuer),
+            "enable TLS on the server",
+            address(scheme, "localhost:" + tls, options, otherIssuer),
+            "name the issuer",
+            address(scheme, "localhost:" + tls, "sslmode=verify-full", issuer),
+            "name the issuer",
+            address(scheme, "127.0.0.1:" + tls, options, issuer),
+            "use a host name")
+        .forEach(
+            (address, remedy) ->
+                assertThatThrownBy(() -> LockClient.connect(address)).hasMessageContaining(remedy));
+  }
+
   @Test
   void listenUrl_inheritsTheTlsOptions_unlessItHasItsOwn() throws Exception {
     DatabaseServer server = serverWithTls(POSTGRESQL);
@@ -153,18 +174,7 @@ class TlsAddressTest {
 
   private static String connect(String scheme, String host, String options, Path trusted) {
     boolean postgres = scheme.equals("postgresql");
-    String authority =
-        scheme.equals("mysql")
-            ? "trustCertificateKeyStoreUrl=" + trusted.resolve("ca.jks").toUri()
-            : "ca=" + trusted.resolve("ca.crt");
-    String address =
-        "%s://%s@%s/%s?connectTimeout=30s&%s"
-            .formatted(
-                scheme,
-                postgres ? "holdfast" : "root",
-                host,
-                postgres ? "postgres" : "",
-                options.replaceFirst("\\bCA$", authority));
+    String address = address(scheme, host, options, trusted);
     DriverSource source = new DriverSource(new JdbcOptions(StoreAddress.parse(address)), "test");
     Connection connection;
     try {
@@ -188,5 +198,20 @@ class TlsAddressTest {
       SERVERS.put(program, DatabaseServer.startWithTls(program, certificates));
     }
     return SERVERS.get(program);
+  }
+
+  private static String address(String scheme, String host, String options, Path trusted) {
+    boolean postgres = scheme.equals("postgresql");
+    String authority =
+        scheme.equals("mysql")
+            ? "trustCertificateKeyStoreUrl=" + trusted.resolve("ca.jks").toUri()
+            : "ca=" + trusted.resolve("ca.crt");
+    return "%s://%s@%s/%s?connectTimeout=30s&%s"
+        .formatted(
+            scheme,
+            postgres ? "holdfast" : "root",
+            host,
+            postgres ? "postgres" : "",
+            options.replaceFirst("\\bCA$", authority));
   }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.jdbc.commit;
 
-
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.TimeSource;

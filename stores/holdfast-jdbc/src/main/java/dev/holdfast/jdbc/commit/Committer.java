@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Applies all of a client's changes, on one thread and connection. Each cycle executes all pending
@@ -37,6 +38,7 @@ public final class Committer {
   private final Contention contention;
   private final SequenceFloor floor;
   private final RowSchedule schedule = new RowSchedule();
+  private final BlockedCalls blockedCalls = new BlockedCalls();
   private final Map<String, LocalSession> sessions = new HashMap<>();
 
   /** The rows for which a refresh is queued. Coalesces notifications. Thread-safe. */
@@ -79,7 +81,9 @@ public final class Committer {
     Runnable task =
         () -> {
           TrackedRow row = schedule.track(change.key(), () -> newRow(change.key()));
-          row.calls.add(call);
+          row.add(call, time.nanos());
+          blockedCalls.watch(row);
+          blockedCalls.onCallOf(change.session());
           if (change.mode() == Change.Mode.RELEASE && row.turnPauseNanos > 0) {
             // A release needs no turn.
             row.conflicts = 0;
@@ -194,8 +198,13 @@ public final class Committer {
       } catch (RuntimeException | Error failure) {
         due.forEach(row -> row.failCalls(failure));
       }
-      due.forEach(row -> schedule.reschedule(row, listening.getAsBoolean(), time.nanos()));
+      for (TrackedRow row : due) {
+        row.admitLaterCalls();
+        blockedCalls.watch(row);
+        schedule.reschedule(row, listening.getAsBoolean(), time.nanos());
+      }
     }
+    blockedCalls.report(sessions.values());
     hasRequests = schedule.hasActiveRows();
     return schedule.nanosUntilDue(time.nanos());
   }
@@ -216,12 +225,12 @@ public final class Committer {
   /** Fails the calls that were queued during a connection failure, or have run out of time. */
   private void failExpiredCalls(TrackedRow row) {
     long nowNanos = time.nanos();
-    row.calls.removeIf(
+    Predicate<PendingCall<?>> failIfExpired =
         call -> {
           DatabaseFailure failure = connection.failureSince(call.earlierFailure);
           if (failure == null && call.hasBeenRetriedFor(timeout, nowNanos)) {
             failure =
-                DatabaseFailure.unavailable(
+                DatabaseFailure.blocked(
                     (row.blocked
                             ? "another transaction has locked the row of '%s' for %s; holdfast doctor lists such transactions"
                             : "other clients have changed the row of '%s' at every attempt for %s")
@@ -231,10 +240,13 @@ public final class Committer {
             call.fail(failure);
           }
           return failure != null;
-        });
+        };
+    row.calls.removeIf(failIfExpired);
+    row.laterCalls.removeIf(failIfExpired);
     if (row.calls.isEmpty()) {
       row.clearCalls();
     }
+    row.admitLaterCalls();
   }
 
   /**

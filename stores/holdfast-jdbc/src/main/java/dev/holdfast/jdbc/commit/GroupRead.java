@@ -1,6 +1,5 @@
 package dev.holdfast.jdbc.commit;
 
-
 import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.state.RefusedChangeException;
 import dev.holdfast.jdbc.state.Row;

@@ -47,6 +47,10 @@ final class GroupWrite {
   private record Attempt(
       TrackedRow tracked, MutableRow edited, RowWrite write, @Nullable String unverifiedSession) {
 
+    boolean insertsAfterRead() {
+      return unverifiedSession == null && !write.before().exists();
+    }
+
     /** Whether it makes or confirms a grant with a floor that may be outdated. */
     boolean assumesFloor() {
       return unverifiedSession != null && write.after().entries().stream().anyMatch(Entry::granted);
@@ -248,6 +252,11 @@ final class GroupWrite {
       attempt.tracked.foundUnlocked =
           outcomes.get(i) == Outcome.CONFLICT && attempt.write.before().exists();
       onOutcome(attempt, outcomes.get(i));
+    }
+    if (!outcomes.contains(Outcome.WRITTEN)
+        && !outcomes.contains(Outcome.BLOCKED)
+        && statement.stream().anyMatch(Attempt::insertsAfterRead)) {
+      context.tables().writer().onInsertRejected();
     }
   }
 

@@ -38,15 +38,20 @@ final class PendingCall<T> {
 
   /** Applies the change to a copy of its row. The result is withheld until {@link #complete}. */
   void attempt(MutableRow edited, long nowNanos) {
-    if (!attempted) {
-      attempted = true;
-      firstAttemptNanos = nowNanos;
-    }
+    startTimeout(nowNanos);
     try {
       T answer = change.rule().apply(edited);
       completion = () -> result.complete(answer);
     } catch (RefusedChangeException refusal) {
       completion = () -> fail(refusal);
+    }
+  }
+
+  /** Has no effect after the first time. */
+  void startTimeout(long nowNanos) {
+    if (!attempted) {
+      attempted = true;
+      firstAttemptNanos = nowNanos;
     }
   }
 

@@ -5,9 +5,11 @@ import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.spi.RequestId;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 
 /**
@@ -23,11 +25,19 @@ final class TrackedRow {
   private static final long TURN_PAUSE_NANOS_MIN = Duration.ofMillis(1).toNanos();
   private static final long TURN_PAUSE_NANOS_MAX = Duration.ofMillis(20).toNanos();
 
+  /** Every attempt applies its calls anew, which delays the other rows. */
+  private static final int BLOCKED_CALLS_PER_ATTEMPT = 64;
+
+  private static final int CALLS_PER_ATTEMPT = 512;
+
   final RowKey key;
   final LocalRequests localRequests;
 
   /** In order of submission. */
   final List<PendingCall<?>> calls = new ArrayList<>();
+
+  /** The calls that follow those, and are not attempted yet. Only a locked row gathers any. */
+  final Queue<PendingCall<?>> laterCalls = new ArrayDeque<>();
 
   /** The requests that the calls may have released in an attempt with an unknown outcome. */
   final Set<RequestId> possiblyReleased = new HashSet<>();
@@ -89,6 +99,22 @@ final class TrackedRow {
     changedNanos = nowNanos;
   }
 
+  void add(PendingCall<?> call, long nowNanos) {
+    if (laterCalls.isEmpty() && !(blocked && calls.size() >= BLOCKED_CALLS_PER_ATTEMPT)) {
+      calls.add(call);
+    } else {
+      call.startTimeout(nowNanos);
+      laterCalls.add(call);
+    }
+  }
+
+  void admitLaterCalls() {
+    int limit = blocked ? BLOCKED_CALLS_PER_ATTEMPT : CALLS_PER_ATTEMPT;
+    while (calls.size() < limit && !laterCalls.isEmpty()) {
+      calls.add(laterCalls.remove());
+    }
+  }
+
   /** Whether the row can be forgotten. */
   boolean isIdle() {
     return calls.isEmpty() && localRequests.isEmpty() && !inDoubt;
@@ -136,6 +162,8 @@ final class TrackedRow {
 
   void failCalls(Throwable failure) {
     calls.forEach(call -> call.fail(failure));
+    laterCalls.forEach(call -> call.fail(failure));
+    laterCalls.clear();
     clearCalls();
   }
 

@@ -2,6 +2,7 @@ package dev.holdfast.jdbc.connection;
 
 import dev.holdfast.Credentials;
 import dev.holdfast.jdbc.table.Dialect;
+import dev.holdfast.jdbc.table.ReloadGate;
 import dev.holdfast.jdbc.table.Schema;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.jdbc.table.TableLocator;
@@ -37,7 +38,8 @@ public final class Connector {
   private final ConnectionSource source;
   private final JdbcOptions options;
   private final StoreContext context;
-  private final String creationAdvice;
+  private final TableSetup setup;
+  private final ReloadGate.Pair gates;
   private final AtomicInteger attemptsInProgress = new AtomicInteger();
 
   /** Set by the first connecting thread that finds the tables usable. */
@@ -54,7 +56,8 @@ public final class Connector {
     this.source = source;
     this.options = options;
     this.context = context;
-    this.creationAdvice = creationAdvice;
+    setup = new TableSetup(options, context.time(), creationAdvice);
+    gates = new ReloadGate.Pair(setup.patience());
     displayOptions = options;
   }
 
@@ -143,15 +146,13 @@ public final class Connector {
       if (options.usesDataSource()) {
         displayOptions = addressOf(connection);
       }
-      Schema schema = new Schema(tables);
-      schema.verifyPrimary();
+      new Schema(tables).verifyPrimary();
       // A data source can lead to other tables at any time.
       boolean unknown = !verified || (options.usesDataSource() && !locate(tables).equals(location));
       if (unknown || tablesMissing) {
-        if (options.createTables() && schema.create()) {
+        if (setup.prepare(tables, /* known= */ !unknown)) {
           warnOfNewTables(tables, /* dropped= */ !unknown);
         }
-        schema.verifyTables(creationAdvice);
         location = locate(tables);
         verified = true;
       }
@@ -206,12 +207,15 @@ public final class Connector {
       PostgresDriver.disableNamedStatements(connection);
     } else {
       // A PostgreSQL backend keeps waiting for a table lock after its client disconnects. Without a
-      // lock timeout, each client-side timeout would leak a backend.
+      // lock timeout, each client-side timeout would leak a backend. It must also give up before
+      // a restore that locks the two tables in the other order is aborted as a deadlock.
       sql.queryString(
-          "SELECT set_config('lock_timeout', ?, false)" + planSettings(connection),
-          options.timeout().toMillis() / 2 + "ms");
+          "SELECT set_config('lock_timeout', LEAST(?, ceil(500 * extract(epoch FROM"
+              + " current_setting('deadlock_timeout')::interval)))::int::text, false)"
+              + planSettings(connection),
+          options.timeout().toMillis() / 2);
     }
-    return new Tables(sql, dialect, options.names());
+    return new Tables(sql, dialect, options.names(), gates);
   }
 
   /**

@@ -6,6 +6,8 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.state.RefusedChangeException;
 import dev.holdfast.jdbc.table.UnusableDatabaseException;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.store.support.ResourceBlockedException;
 import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -57,6 +59,12 @@ public final class DatabaseFailure extends RuntimeException {
     return new DatabaseFailure("is unavailable: " + reason, false, null);
   }
 
+  /** A failure that concerns only one row. */
+  public static DatabaseFailure blocked(String reason) {
+    return new DatabaseFailure(
+        "is unavailable: " + reason, false, new ResourceBlockedException(reason));
+  }
+
   static DatabaseFailure noAnswer(Duration waited) {
     return new DatabaseFailure(
         "can't be reached: no answer in %s; check the address, and the network"
@@ -74,13 +82,17 @@ public final class DatabaseFailure extends RuntimeException {
   static DatabaseFailure of(SQLException error, boolean wasUsable) {
     String state = String.valueOf(error.getSQLState());
     int code = error.getErrorCode();
-    String text = describe(error);
+    String text = describe(error) + ConnectionAdvice.of(error, causes(error).toList());
     Throwable cause = containsJdbcUrl(error) ? null : error;
     if (state.equals(UnusableDatabaseException.READ_ONLY) || READ_ONLY_CODES.contains(code)) {
       return new DatabaseFailure("cannot hold locks: " + text, !wasUsable, cause);
     }
     if (error instanceof UnusableDatabaseException) {
       return new DatabaseFailure("cannot hold locks: " + text, true, null);
+    }
+    if (wasUsable && isMissingTableOrKey(error)) {
+      // A restore may be replacing them. The next connection finds out.
+      return new DatabaseFailure("is unavailable: " + text, false, cause);
     }
     if (state.equals("53300") || TOO_MANY_CONNECTIONS_CODES.contains(code)) {
       return new DatabaseFailure("has no free connection: " + text, false, cause);
@@ -116,6 +128,10 @@ public final class DatabaseFailure extends RuntimeException {
   /** Whether a statement names a table that does not exist. */
   public static boolean isMissingTable(SQLException error) {
     return MISSING_TABLE_STATES.contains(String.valueOf(error.getSQLState()));
+  }
+
+  static boolean isMissingTableOrKey(SQLException error) {
+    return isMissingTable(error) || SqlDialect.isMissingKey(error);
   }
 
   /** Returns the first line of the error's message, followed by that of its root cause. */

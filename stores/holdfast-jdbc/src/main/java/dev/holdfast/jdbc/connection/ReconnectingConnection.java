@@ -50,7 +50,8 @@ public final class ReconnectingConnection {
 
   /**
    * Runs statements. If they find that the server has closed the connection since the last call, or
-   * that a table is missing, they run once more on a new one, so they must be safe to repeat.
+   * that a table or key is missing, they run once more on a new one, so they must be safe to
+   * repeat.
    *
    * @param timeout bounds the wait for a connection, and for each response
    * @throws DatabaseFailure if they fail
@@ -70,7 +71,7 @@ public final class ReconnectingConnection {
       }
       disconnect();
       boolean inTime = time.nanos() - startNanos < timeout.toNanos() / 2;
-      tablesMissing = DatabaseFailure.isMissingTable(error);
+      tablesMissing = DatabaseFailure.isMissingTableOrKey(error);
       boolean newConnectionHelps =
           tablesMissing ? !preparesTables : reused && DatabaseFailure.isClosedConnection(error);
       if (inTime && newConnectionHelps) {
@@ -86,7 +87,18 @@ public final class ReconnectingConnection {
       Connector.setTimeout(connected.sql().connection(), timeout);
       networkTimeout = timeout;
     }
-    return statements.apply(connected);
+    long startNanos = time.nanos();
+    while (true) {
+      try {
+        return statements.apply(connected);
+      } catch (SQLException error) {
+        // PostgreSQL's lock timeout is short, to break deadlocks. The caller can wait longer.
+        if (!"55P03".equals(error.getSQLState())
+            || time.nanos() - startNanos >= timeout.toNanos() / 2) {
+          throw error;
+        }
+      }
+    }
   }
 
   /**

@@ -208,8 +208,8 @@ final class Renewer {
 
   /**
    * Refreshes the cached rows after a reconnect, because the connection for lock calls is then
-   * probably broken too, and notifications may have been missed. If the server process has changed,
-   * committed writes may be lost, so this also starts a {@link Reconciler}.
+   * probably broken too, and notifications may have been missed. If the server process or a table
+   * has changed, committed writes may be lost, so this also starts a {@link Reconciler}.
    */
   private void detectServerChange(Tables tables) throws SQLException {
     String current = tables.serverIdentity();

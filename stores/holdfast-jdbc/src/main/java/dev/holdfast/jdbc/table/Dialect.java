@@ -125,6 +125,40 @@ public enum Dialect {
             + " replace(current_setting('synchronous_commit'), 'off', 'on'), true) IS NOT NULL";
   }
 
+  /**
+   * Returns an expression that changes when a restore replaces a table. PostgreSQL's indexes are
+   * restored after the rows.
+   */
+  String tableIdentity(String table) {
+    int dot = table.indexOf('.');
+    return this == POSTGRESQL
+        ? "(SELECT max(indexrelid) FROM pg_index WHERE indrelid = to_regclass('%s'))"
+            .formatted(table)
+        : ("(SELECT max(create_time) FROM information_schema.tables"
+                + " WHERE table_schema = %s AND table_name = '%s')")
+            .formatted(
+                dot < 0 ? "DATABASE()" : "'" + table.substring(0, dot) + "'",
+                table.substring(dot + 1));
+  }
+
+  /** Returns a reference to a table that fails on InnoDB if the table has no primary key. */
+  String keyed(String table) {
+    return this == MYSQL ? table + " FORCE INDEX (PRIMARY)" : table;
+  }
+
+  /**
+   * Returns a condition that fails on PostgreSQL unless the resource table has both unique indexes.
+   * Plain SQL cannot raise an error, so it looks up a table whose name states the problem.
+   */
+  String requireKeys(String table) {
+    return this == MYSQL
+        ? "TRUE"
+        : ("(SELECT CASE WHEN bool_or(indnkeyatts = 1) AND bool_or(indnkeyatts = 2) THEN NULL"
+                + " ELSE '%1$s_unique_key' END::regclass IS NULL FROM pg_index"
+                + " WHERE indrelid = '%1$s'::regclass AND indisunique AND indisvalid)")
+            .formatted(table);
+  }
+
   /** Whether a statement was rolled back because of another transaction, and may be retried. */
   public static boolean isContention(SQLException error) {
     String state = String.valueOf(error.getSQLState());

@@ -18,10 +18,14 @@ import org.jspecify.annotations.Nullable;
 final class InnoDbWriter extends RowWriter {
 
   private final RowReader reader;
+  private final Tables tables;
+  private final ReloadGate gate;
 
   InnoDbWriter(Tables tables) {
     super(tables);
     reader = tables.reader();
+    this.tables = tables;
+    gate = tables.gates().resources();
   }
 
   @Override
@@ -31,6 +35,21 @@ final class InnoDbWriter extends RowWriter {
 
   @Override
   List<Outcome> execute(List<RowWrite> writes, Condition condition) throws SQLException {
+    List<Outcome> outcomes = send(writes, condition);
+    if (outcomes.contains(Outcome.WRITTEN)) {
+      gate.expectRows(true);
+    }
+    return outcomes;
+  }
+
+  @Override
+  public void onInsertRejected() throws SQLException {
+    if (!gate.isOpen() && reader.isEmpty()) {
+      gate.onRowsAbsent(tables, names.resource());
+    }
+  }
+
+  private List<Outcome> send(List<RowWrite> writes, Condition condition) throws SQLException {
     RowWrite first = writes.get(0);
     boolean update = first.before().exists();
     if (update && writes.size() == 1) {
@@ -69,11 +88,14 @@ final class InnoDbWriter extends RowWriter {
       Row row = write.after();
       values.addAll(List.of(write.name(), row.version(), row.fence(), row.state()));
     }
+    // Either form fails without the primary key, on which IGNORE relies.
+    String rows = "EXISTS (SELECT 1 FROM " + dialect.keyed(names.resource());
+    String admitted = gate.isOpen() ? "NOT " + rows + " WHERE name = '')" : rows + ")";
     return sql.update(
         ("INSERT IGNORE INTO " + names.resource() + " (name, version, fence, state)")
             + " SELECT * FROM (SELECT ? n, ? v, ? f, ? s"
             + " UNION ALL SELECT ?, ?, ?, ?".repeat(writes.size() - 1)
-            + (") w WHERE " + conditionSql(condition)),
+            + (") w WHERE " + admitted + " AND " + conditionSql(condition)),
         values,
         parameters(condition));
   }

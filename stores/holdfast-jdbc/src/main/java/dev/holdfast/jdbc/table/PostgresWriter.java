@@ -38,9 +38,11 @@ final class PostgresWriter extends RowWriter {
       inserted AS (
         INSERT INTO %1$s (name, version, fence, state)
         SELECT name, version, fence, changed FROM w WHERE expected = 0
-        ON CONFLICT DO NOTHING RETURNING name)
+        ON CONFLICT (name) DO NOTHING RETURNING name)
       SELECT n FROM updated UNION ALL SELECT n FROM w JOIN inserted USING (name)
       """;
+
+  private static final String UNIQUE_VIOLATION = "23505";
 
   PostgresWriter(Tables tables) {
     super(tables);
@@ -59,11 +61,19 @@ final class PostgresWriter extends RowWriter {
 
   @Override
   List<Outcome> execute(List<RowWrite> writes, Condition condition) throws SQLException {
-    if (writes.size() > 1) {
-      return writeMany(writes, condition);
+    try {
+      if (writes.size() > 1) {
+        return writeMany(writes, condition);
+      }
+      RowWrite write = writes.get(0);
+      return write.before().exists() ? update(write, condition) : insertOne(write, condition);
+    } catch (SQLException error) {
+      // A concurrent insert of the same name can be noticed in the index on (name, fence) first.
+      if (!UNIQUE_VIOLATION.equals(error.getSQLState())) {
+        throw error;
+      }
+      return Collections.nCopies(writes.size(), Outcome.CONFLICT);
     }
-    RowWrite write = writes.get(0);
-    return write.before().exists() ? update(write, condition) : insertOne(write, condition);
   }
 
   private List<Outcome> update(RowWrite write, Condition condition) throws SQLException {
@@ -94,7 +104,7 @@ final class PostgresWriter extends RowWriter {
             ("INSERT INTO " + names.resource() + " (name, version, fence, state)")
                 + (" SELECT ?, ?, ?, ? WHERE "
                     + conditionSql(condition)
-                    + " ON CONFLICT DO NOTHING"),
+                    + " ON CONFLICT (name) DO NOTHING"),
             write.name(),
             write.after().version(),
             write.after().fence(),

@@ -153,6 +153,10 @@ public final class RowReader {
     }
   }
 
+  boolean isEmpty() throws SQLException {
+    return sql.query("SELECT 1 FROM " + names.resource() + " LIMIT 1", row -> true).isEmpty();
+  }
+
   /** Summarizes the next {@link #PAGE_SIZE} rows in key order. */
   public List<Summary> scan(byte[] afterName, String searchedText) throws SQLException {
     return summarize(searchedText, "name > ?", List.of(afterName));

@@ -65,6 +65,9 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
    */
   public abstract Set<RowKey> findLocked(List<RowKey> keys) throws SQLException;
 
+  /** Notes that an insert wrote nothing, although a read had just found no row. */
+  public void onInsertRejected() throws SQLException {}
+
   abstract List<Outcome> execute(List<RowWrite> writes, Condition condition) throws SQLException;
 
   /** Writes rows in one statement, and returns their outcomes in the same order. */
@@ -110,12 +113,13 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
       throws SQLException {
     try {
       return sql.update(
-                  "UPDATE %s SET version = GREATEST(version + 1, %s), state = %s WHERE %s AND %s"
+                  "UPDATE %s SET version = GREATEST(version + 1, %s), state = %s WHERE %s AND %s AND %s"
                       .formatted(
-                          names.resource(),
+                          dialect.keyed(names.resource()),
                           dialect.clock,
                           state,
                           condition,
+                          dialect.requireKeys(names.resource()),
                           dialect.writeSettings(false)),
                   parameters)
               == 1
@@ -155,7 +159,7 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
             write.suffixStart());
     return outcomeOf(
         sql.update(
-            ("UPDATE " + names.resource() + " SET version = ?, fence = ?, state = ")
+            ("UPDATE " + dialect.keyed(names.resource()) + " SET version = ?, fence = ?, state = ")
                 + (dialect.splice("?", "?", "?") + " WHERE " + where),
             values,
             Arrays.asList(parameters),
@@ -168,6 +172,7 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
 
   final String conditionSql(Condition condition) {
     String text = dialect.writeSettings(condition.blocked()) + " AND " + dialect.clock + " < ?";
+    text += " AND " + dialect.requireKeys(names.resource());
     String exists = "EXISTS (SELECT 1 FROM " + names.session() + " WHERE id = ? AND expires > ";
     if (condition.session() != null) {
       text += " AND " + exists + dialect.clock + ")";

@@ -2,11 +2,14 @@ package dev.holdfast.jdbc.table;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.holdfast.sql.KeyRepair;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.sql.SQLException;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /** Creates the tables, and verifies that a database can hold locks safely. */
@@ -53,12 +56,34 @@ public final class Schema {
         // On PostgreSQL, IF NOT EXISTS fails if another client creates the table concurrently.
         boolean lostRace =
             List.of("23505", "42P07", "42710").contains(String.valueOf(error.getSQLState()));
+        // A missing privilege, or no schema on the search path that the role may use.
+        if (List.of("42501", "3F000").contains(String.valueOf(error.getSQLState()))
+            && sql.connection().getAutoCommit()) {
+          throw new SQLException(
+              "the tables %s_* cannot be created; %s"
+                  .formatted(names.prefix(), new TableLocator(tables).schemaAdvice()),
+              error.getSQLState(),
+              error);
+        }
         if (!(lostRace || Dialect.isContention(error)) || attempt == CREATE_ATTEMPTS_MAX) {
           throw error;
         }
       }
     }
     return false;
+  }
+
+  /** Returns how many of the two tables do not exist. */
+  public int missingTables() throws SQLException {
+    return (exists(names.session()) ? 0 : 1) + (exists(names.resource()) ? 0 : 1);
+  }
+
+  /** Lets inserts proceed at once if the tables are empty, because no restore has emptied them. */
+  public void acceptContents() throws SQLException {
+    if (tables.dialect() == Dialect.MYSQL) {
+      tables.gates().resources().expectRows(!tables.reader().isEmpty());
+      tables.gates().floor().expectRows(false);
+    }
   }
 
   private boolean exists(String table) throws SQLException {
@@ -79,16 +104,10 @@ public final class Schema {
    * @param creationAdvice a lower-case clause that says how to have missing tables created
    */
   public void verifyTables(String creationAdvice) throws SQLException {
-    verifyTable(names.session(), "id", "expires", creationAdvice);
-    verifyTable(names.resource(), "name", "version", creationAdvice);
-    if (tables.dialect() == Dialect.POSTGRESQL) {
-      // A fenced transaction locks the row with FOR KEY SHARE, which blocks only updates of columns
-      // in a unique index.
-      require(
-          hasUniqueIndex(names.resource(), "name,fence"),
-          "the table %1$s has no unique index on (name, fence), which fencing needs; run ALTER TABLE %1$s ADD UNIQUE (name, fence)"
-              .formatted(names.resource()));
-    } else {
+    verifyTable(names.session(), "expires", creationAdvice);
+    verifyTable(names.resource(), "version", creationAdvice);
+    verifyKeys();
+    if (tables.dialect() == Dialect.MYSQL) {
       // INSERT IGNORE would truncate values that do not fit.
       String tooSmall =
           "column_name IN ('name', 'state') AND (character_set_name IS NOT NULL"
@@ -100,8 +119,36 @@ public final class Schema {
     }
   }
 
-  private void verifyTable(
-      String table, String keyColumn, String numericColumn, String creationAdvice)
+  /** Reports all missing keys at once, because a failed restore leaves out several. */
+  private void verifyKeys() throws SQLException {
+    boolean innoDb = tables.dialect() == Dialect.MYSQL;
+    Map<String, String> repairs = new LinkedHashMap<>();
+    if (!hasUniqueIndex(names.session(), "id")) {
+      repairs.put(
+          "the table %s has no primary key on id".formatted(names.session()),
+          KeyRepair.statements(innoDb, names.session(), "id", "expires"));
+    }
+    if (!hasUniqueIndex(names.resource(), "name")) {
+      repairs.put(
+          "the table %s has no primary key on name".formatted(names.resource()),
+          KeyRepair.statements(innoDb, names.resource(), "name", "version"));
+    }
+    // A fenced transaction locks the row with FOR KEY SHARE, which blocks only updates of columns
+    // in a unique index.
+    if (!innoDb && !hasUniqueIndex(names.resource(), "name,fence")) {
+      repairs.put(
+          "the table %s has no unique index on (name, fence), which fencing needs"
+              .formatted(names.resource()),
+          "ALTER TABLE %s ADD UNIQUE (name, fence)".formatted(names.resource()));
+    }
+    require(
+        repairs.isEmpty(),
+        String.join(", and ", repairs.keySet())
+            + "; unless a restore is still running, run "
+            + String.join("; ", repairs.values()));
+  }
+
+  private void verifyTable(String table, String numericColumn, String creationAdvice)
       throws SQLException {
     if (!exists(table)) {
       // Creating tables beside those that other programs use would give both the same lock.
@@ -112,14 +159,11 @@ public final class Schema {
                   table,
                   others.isEmpty()
                       ? ""
-                      : "to share the locks of the database's existing tables, set %s. New tables would not exclude their holders; only if that is intended, "
-                          .formatted(String.join(" or ", others)),
+                      : "to share the locks of the database's existing tables, set %s%s. New tables would not exclude their holders; only if that is intended, "
+                          .formatted(String.join(" or ", others), TableLocator.SPRING_PROPERTY),
                   creationAdvice,
                   scriptPath(tables.dialect())));
     }
-    require(
-        hasUniqueIndex(table, keyColumn),
-        "the table %s has no primary key on %s".formatted(table, keyColumn));
     if (tables.dialect() == Dialect.MYSQL) {
       require(
           mysqlCatalog("engine", "tables", "TRUE", table).equals(List.of("InnoDB")),
@@ -149,7 +193,7 @@ public final class Schema {
         .contains(columns);
   }
 
-  private List<String> mysqlCatalog(String column, String view, String condition, String table)
+  List<String> mysqlCatalog(String column, String view, String condition, String table)
       throws SQLException {
     int dot = table.indexOf('.');
     require(

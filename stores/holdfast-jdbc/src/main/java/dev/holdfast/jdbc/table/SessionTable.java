@@ -30,16 +30,18 @@ public final class SessionTable {
    */
   private static final long FLOOR_KEPT_MICROS = MINUTES.toMicros(10);
 
+  private final Tables tables;
   private final Sql sql;
   private final Dialect dialect;
   private final String table;
   private final String clock;
   private final String settings;
 
-  SessionTable(Sql sql, Dialect dialect, String table) {
-    this.sql = sql;
-    this.dialect = dialect;
-    this.table = table;
+  SessionTable(Tables tables) {
+    this.tables = tables;
+    this.sql = tables.sql();
+    this.dialect = tables.dialect();
+    this.table = tables.names().session();
     this.clock = dialect.clock;
     this.settings = dialect.writeSettings(false);
   }
@@ -48,12 +50,20 @@ public final class SessionTable {
     return id.getBytes(UTF_8);
   }
 
+  /** Fails without the primary key, which PostgreSQL restores only after the other sessions. */
   public void insert(String id, Duration ttl) throws SQLException {
+    String requireKey =
+        dialect == Dialect.MYSQL ? "AND NOT " + hasRow("") : "ON CONFLICT (id) DO NOTHING";
     sql.update(
-        "INSERT INTO %s (id, expires) SELECT ?, %s + ? FROM (SELECT 1) one WHERE %s"
-            .formatted(table, clock, settings),
+        "INSERT INTO %s (id, expires) SELECT ?, %s + ? FROM (SELECT 1) one WHERE %s %s"
+            .formatted(table, clock, settings, requireKey),
         bytes(id),
         micros(ttl));
+  }
+
+  /** A condition that also fails on InnoDB without the primary key. The id must be a constant. */
+  private String hasRow(String id) {
+    return "EXISTS (SELECT 1 FROM %s WHERE s.id = '%s')".formatted(dialect.keyed(table + " s"), id);
   }
 
   /**
@@ -85,21 +95,25 @@ public final class SessionTable {
   /**
    * Raises the floor, unless the clock has long passed it.
    *
-   * @return false if the row was locked, so that the call must be repeated
+   * @return false if the row was locked or may be about to be restored, so that the call must be
+   *     repeated
    */
   public boolean raiseFloor(long floor) throws SQLException {
-    String orUpdate =
-        dialect == Dialect.MYSQL ? "ON DUPLICATE KEY UPDATE" : "ON CONFLICT (id) DO UPDATE SET";
-    long expiry = expiryOfFloor(floor);
+    ReloadGate gate = tables.gates().floor();
     try {
-      sql.update(
-          ("INSERT INTO %1$s (id, expires) SELECT ?, ? FROM (SELECT 1) one WHERE ? > %2$s AND %3$s"
-                  + " %4$s expires = GREATEST(%1$s.expires, ?)")
-              .formatted(table, clock, settings, orUpdate),
-          bytes(FLOOR_ID),
-          expiry,
-          expiry,
-          expiry);
+      if (dialect == Dialect.MYSQL && !gate.isOpen()) {
+        if (upsertFloor(floor, hasRow(FLOOR_ID))) {
+          return true;
+        }
+        Snapshot stored = tables.reader().read(List.of(), List.of(), List.of(FLOOR_ID));
+        long storedFloor = floorIn(stored.sessionExpiries());
+        if (storedFloor == 0) {
+          gate.onRowsAbsent(tables, table);
+        }
+        return storedFloor >= floor || expiryOfFloor(floor) <= stored.clock();
+      }
+      gate.expectRows(
+          upsertFloor(floor, dialect == Dialect.MYSQL ? "NOT " + hasRow("") : settings));
       return true;
     } catch (SQLException error) {
       if (!Dialect.isContention(error)) {
@@ -107,6 +121,21 @@ public final class SessionTable {
       }
       return false;
     }
+  }
+
+  private boolean upsertFloor(long floor, String condition) throws SQLException {
+    String orUpdate =
+        dialect == Dialect.MYSQL ? "ON DUPLICATE KEY UPDATE" : "ON CONFLICT (id) DO UPDATE SET";
+    long expiry = expiryOfFloor(floor);
+    return sql.update(
+            ("INSERT INTO %1$s (id, expires) SELECT ?, ? FROM (SELECT 1) one WHERE ? > %2$s AND %3$s"
+                    + " %4$s expires = GREATEST(%1$s.expires, ?)")
+                .formatted(table, clock, condition, orUpdate),
+            bytes(FLOOR_ID),
+            expiry,
+            expiry,
+            expiry)
+        > 0;
   }
 
   /** Deletes a session; returns whether it existed. */

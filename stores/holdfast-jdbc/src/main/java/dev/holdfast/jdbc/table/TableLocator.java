@@ -9,6 +9,10 @@ import java.util.stream.Collectors;
 /** Finds lock tables, so that programs with different search paths can agree on one set. */
 public final class TableLocator {
 
+  /** Follows advice that names the option {@code prefix}. */
+  static final String SPRING_PROPERTY =
+      " (in Spring Boot, the prefix is holdfast.jdbc.table-prefix)";
+
   private final Tables tables;
 
   public TableLocator(Tables tables) {
@@ -59,6 +63,32 @@ public final class TableLocator {
     return tables.names().equals(TableNames.DEFAULT)
         ? otherSets()
         : otherSets("name = lower(?)", tables.names().resource());
+  }
+
+  /** Returns a clause for a PostgreSQL role that may not create tables where its prefix leads. */
+  String schemaAdvice() throws SQLException {
+    List<String> existing = confusableSets();
+    if (!existing.isEmpty()) {
+      return "to use the existing lock tables, set "
+          + String.join(" or ", existing)
+          + SPRING_PROPERTY;
+    }
+    String table = tables.names().resource().replaceFirst(".*\\.", "");
+    List<String> allowed =
+        tables
+            .sql()
+            .query(
+                "SELECT quote_ident(nspname) FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema)'"
+                    + " AND has_schema_privilege(oid, 'CREATE') AND has_schema_privilege(oid, 'USAGE')"
+                    + " ORDER BY 1 LIMIT 5",
+                row -> describe(String.valueOf(row.getString(1)), table));
+    return allowed.isEmpty()
+        ? "create them in a migration, and name their schema with "
+            + describe("SCHEMA", table)
+            + SPRING_PROPERTY
+        : "to use a schema in which this role may create them, set "
+            + String.join(" or ", allowed)
+            + SPRING_PROPERTY;
   }
 
   /** Returns the options, as text, that select each of a few other sets in this database. */

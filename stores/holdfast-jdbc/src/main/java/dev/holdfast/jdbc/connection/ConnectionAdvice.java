@@ -1,0 +1,68 @@
+package dev.holdfast.jdbc.connection;
+
+import java.net.UnknownHostException;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Names the setting that fixes a connection error, which the drivers' messages leave out. */
+final class ConnectionAdvice {
+
+  private ConnectionAdvice() {}
+
+  /** Returns a text to append to the error's message; empty if nothing is known. */
+  static String of(SQLException error, List<Throwable> causes) {
+    if (has(causes, UnknownHostException.class)) {
+      return "; the host name is unknown, so check the address";
+    }
+    if (has(causes, CertificateExpiredException.class)
+        || has(causes, CertificateNotYetValidException.class)) {
+      return "; the server's certificate is not valid now, so renew it or correct this machine's clock";
+    }
+    if (has(causes, CertPathBuilderException.class)
+        || has(causes, CertPathValidatorException.class)
+        || says(causes, "Could not open SSL root certificate|Self signed certificates")) {
+      return "; name the issuer of the server's certificate with sslrootcert (PostgreSQL's driver),"
+          + " serverSslCert (MariaDB's) or trustCertificateKeyStoreUrl (MySQL's)";
+    }
+    if (says(
+        causes,
+        "could not be verified by hostnameverifier|SSL hostname verification failed|Server identity verification failed|No subject alternative")) {
+      return "; use a host name that the server's certificate contains";
+    }
+    if (says(
+        causes,
+        "server does not support SSL|ssl not enabled in the server|SSL Connection required, but not")) {
+      return "; enable TLS on the server, or lower sslmode on a trusted network";
+    }
+    if (says(causes, "insecure transport are prohibited")) {
+      return "; the server requires TLS, so set sslmode";
+    }
+    if (says(causes, "pg_hba.conf.*(no encryption|SSL off)")) {
+      return "; if the server requires TLS, set sslmode; otherwise admit this client in pg_hba.conf";
+    }
+    if (says(causes, "Public Key Retrieval is not allowed")) {
+      return "; the login method needs TLS, so set sslmode, or allowPublicKeyRetrieval=true on a trusted network";
+    }
+    // PostgreSQL, then MariaDB and MySQL.
+    if ("3D000".equals(error.getSQLState()) || error.getErrorCode() == 1049) {
+      return "; name an existing database after the host, as in /shop";
+    }
+    return "";
+  }
+
+  private static boolean has(List<Throwable> causes, Class<? extends Throwable> type) {
+    return causes.stream().anyMatch(type::isInstance);
+  }
+
+  /** The drivers give these errors no code of their own. */
+  private static boolean says(List<Throwable> causes, String pattern) {
+    return causes.stream()
+        .map(Throwable::toString)
+        .anyMatch(Pattern.compile(pattern).asPredicate());
+  }
+}
