@@ -56,6 +56,7 @@ final class LockTables {
 
   private final String prefix;
   private final Duration timeout;
+  private final Presence presence;
   private volatile @Nullable LockClient client;
 
   // Guarded by this object's monitor, which is never held during a query.
@@ -67,6 +68,7 @@ final class LockTables {
   LockTables(String prefix, Duration timeout) {
     this.prefix = prefix;
     this.timeout = timeout;
+    presence = new Presence(prefix);
   }
 
   /** Must be called before the client acquires a lock. */
@@ -90,6 +92,7 @@ final class LockTables {
           found = known;
         }
       }
+      presence.announce(connection, found.place.schema);
       admit(found, connection);
       return connection;
     } catch (SQLException | RuntimeException failure) {
@@ -128,7 +131,7 @@ final class LockTables {
       earlier = login.apply(known.source);
       // Settings that were changed in place lead to the new tables here too.
       if (place(earlier).equals(known.place)) {
-        if (isInUse(earlier)) {
+        if (isInUse(earlier) || presence.showsOthers(earlier, known.place.schema)) {
           LOGGER.log(
               Level.WARNING,
               "Locks stay where they are, because they are in use, although {0}. An instance that"
@@ -154,8 +157,32 @@ final class LockTables {
     if (!vacant && !sameTables && !leasesHaveExpired()) {
       throw notYet(change + ", where others may hold locks for one more session TTL");
     }
+    List<String> ownSessions = status().sessions().stream().map(own -> own.id()).toList();
     leave(known, found, sameTables, change);
+    if (vacant && !sameTables) {
+      endSessions(ownSessions, known, login);
+    }
     return null;
+  }
+
+  /** Otherwise they would keep an instance that reconnects next on the earlier tables. */
+  private void endSessions(
+      List<String> ids, Admitted left, SqlFunction<DataSource, Connection> login) {
+    Connection earlier = null;
+    try {
+      earlier = login.apply(left.source);
+      if (place(earlier).equals(left.place)) {
+        for (String id : ids) {
+          tables(earlier).sessions().delete(id);
+        }
+      }
+    } catch (SQLException | RuntimeException failure) {
+      LOGGER.log(Level.DEBUG, "Cannot end the session in the earlier lock tables");
+    } finally {
+      if (earlier != null) {
+        close(earlier);
+      }
+    }
   }
 
   private synchronized void leave(Admitted known, Admitted found, boolean sameTables, String change)

@@ -176,10 +176,13 @@ final class SqlStore {
 
   private static String action(
       StoreRefusedException refusal, Store store, Map<String, String> options) {
-    // PostgreSQL's insufficient_privilege; ER_TABLEACCESS_DENIED_ERROR of MariaDB and MySQL.
+    // PostgreSQL's insufficient_privilege and invalid_schema_name; ER_TABLEACCESS_DENIED_ERROR of
+    // MariaDB and MySQL.
     boolean lacksPrivilege =
         refusal.getCause() instanceof SQLException error
-            && ("42501".equals(error.getSQLState()) || error.getErrorCode() == 1142);
+            && ("42501".equals(error.getSQLState())
+                || "3F000".equals(error.getSQLState())
+                || error.getErrorCode() == 1142);
     if (!lacksPrivilege && !String.valueOf(refusal.getMessage()).contains("does not exist, or")) {
       return "Correct the database, or the connection settings in "
           + (store.isApplicationDatabase() ? "spring.datasource.*." : "holdfast.url.");
@@ -190,7 +193,9 @@ final class SqlStore {
             + " has these:\n\n"
             + "    Flyway:    classpath:dev/holdfast/jdbc/flyway/{vendor}\n"
             + "    Liquibase: dev/holdfast/jdbc/liquibase/changelog.yaml\n"
-            + "    SQL:       dev/holdfast/jdbc/schema/postgresql.sql and mysql.sql")
+            + "    SQL:       dev/holdfast/jdbc/schema/postgresql.sql and mysql.sql\n\n"
+            + "If the tables belong in another schema than the connection's default, such as Flyway's, set\n\n"
+            + "    holdfast.jdbc.table-prefix=SCHEMA.holdfast")
         .formatted(options.getOrDefault("prefix", "holdfast"), INITIALIZE_SCHEMA);
   }
 }

@@ -159,8 +159,8 @@ public final class Schema {
                   table,
                   others.isEmpty()
                       ? ""
-                      : "to share the locks of the database's existing tables, set %s%s. New tables would not exclude their holders; only if that is intended, "
-                          .formatted(String.join(" or ", others), TableLocator.SPRING_PROPERTY),
+                      : "to share the locks of the database's existing tables, set %s. New tables would not exclude their holders; only if that is intended, "
+                          .formatted(String.join(" or ", others)),
                   creationAdvice,
                   scriptPath(tables.dialect())));
     }

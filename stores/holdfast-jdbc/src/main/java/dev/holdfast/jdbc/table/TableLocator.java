@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 public final class TableLocator {
 
   /** Follows advice that names the option {@code prefix}. */
-  static final String SPRING_PROPERTY =
+  private static final String SPRING_PROPERTY =
       " (in Spring Boot, the prefix is holdfast.jdbc.table-prefix)";
 
   private final Tables tables;

@@ -199,6 +199,12 @@ class ChangingDataSourceTest {
                       .doesNotContain("locks move from");
                 }
                 assertReconnects(context, database, other);
+                String sessions =
+                    "SELECT id FROM %s.holdfast_session WHERE id <> 'floor'"
+                        .formatted(database.name());
+                await()
+                    .atMost(TIMEOUT)
+                    .until(() -> database.admin().queryForList(sessions).isEmpty());
                 LockClient client = context.getBean(LockClient.class);
                 assertThat(client.store()).contains(":" + other.server().port());
                 assertThat(client.location()).contains(":" + other.server().port(), other.name());
@@ -258,6 +264,34 @@ class ChangingDataSourceTest {
                           }
                         }));
     assertThat(other.tables()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(DatabaseProgram.class)
+  void otherTables_areNotUsed_whileAnInstanceThatNeverLockedIsConnected(DatabaseProgram program) {
+    TestDatabase database = TestDatabase.create(program);
+    TestDatabase other = TestDatabase.create(program);
+    DelegatingDataSource source = new DelegatingDataSource(pool(database));
+    String connections =
+        database.isPostgres()
+            ? "SELECT pid FROM pg_stat_activity WHERE usename = ?"
+            : "SELECT id FROM information_schema.processlist WHERE user = ?";
+    String kill = database.isPostgres() ? "SELECT pg_terminate_backend(%s, 30000)" : "KILL %s";
+    with(source)
+        .run(
+            first -> {
+              var ids = database.admin().queryForList(connections, Long.class, database.name());
+              with(source)
+                  .run(
+                      idle -> {
+                        source.setTargetDataSource(pool(other));
+                        ids.forEach(id -> database.admin().execute(kill.formatted(id)));
+                        try (Lease lease =
+                            first.getBean(LockClient.class).lock("a").acquire(TIMEOUT)) {
+                          assertThat(idle.getBean(LockClient.class).lock("a").tryLock()).isFalse();
+                        }
+                      });
+            });
   }
 
   @Test

@@ -45,6 +45,27 @@ class SqlStartupTest {
     assertThat(database.tables()).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"CREATE", "ALL"})
+  void roleThatMayNotUseThePublicSchema_isToldAboutThePrefix(String revoked) {
+    try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.POSTGRESQL)) {
+      TestDatabase role = new TestDatabase(server, "app");
+      role.admin().execute("CREATE USER app; CREATE SCHEMA shop AUTHORIZATION app");
+      role.admin().execute("REVOKE " + revoked + " ON SCHEMA public FROM PUBLIC");
+      for (String advice : List.of("may create them", "existing lock tables")) {
+        runner(role)
+            .run(
+                context ->
+                    assertThat(analysis(context))
+                        .contains(
+                            advice + ", set prefix=shop.holdfast", "holdfast.jdbc.table-prefix="));
+        runner(role)
+            .withPropertyValues("holdfast.jdbc.table-prefix=shop.holdfast")
+            .run(context -> assertThat(lockOnce(context)).isPositive());
+      }
+    }
+  }
+
   @Test
   void wrongPassword_failsStartup_withoutBeingPrinted() {
     String url = database.url() + "?user=" + database.name() + "&password=s3cr3t";
