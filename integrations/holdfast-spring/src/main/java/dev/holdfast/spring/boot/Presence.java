@@ -1,11 +1,13 @@
 package dev.holdfast.spring.boot;
 
-import dev.holdfast.jdbc.table.Dialect;
-import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.sql.SqlDialect;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
@@ -39,12 +41,12 @@ final class Presence {
   void announce(Connection connection, String schema) {
     try {
       String query =
-          Dialect.of(connection) == Dialect.MYSQL
+          SqlDialect.require(connection).isInnoDb()
               ? "SELECT CONNECTION_ID(), CASE %s END AS slot"
                   .formatted(forEachSlot("WHEN GET_LOCK(%s, 0) THEN 1", " ", schema))
               : "SELECT pg_backend_pid(), pg_try_advisory_lock_shared(%s, %s)"
                   .formatted(NAMESPACE, key(schema));
-      remember(new Sql(connection).queryString(query));
+      firstColumn(connection, query).forEach(this::remember);
     } catch (SQLException refused) {
       System.getLogger(Presence.class.getName())
           .log(Level.DEBUG, "Cannot take an advisory lock: SQLState {0}", refused.getSQLState());
@@ -53,13 +55,12 @@ final class Presence {
 
   boolean showsOthers(Connection connection, String schema) throws SQLException {
     String query =
-        Dialect.of(connection) == Dialect.MYSQL
+        SqlDialect.require(connection).isInnoDb()
             ? "SELECT id FROM (%s) slots WHERE id IS NOT NULL"
                 .formatted(forEachSlot("SELECT IS_USED_LOCK(%s) AS id", " UNION ", schema))
             : "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND classid = %s AND objid = %s"
                 .formatted(NAMESPACE, key(schema));
-    List<String> holders =
-        new Sql(connection).query(query, row -> String.valueOf(row.getString(1)));
+    List<String> holders = firstColumn(connection, query);
     synchronized (this) {
       return !own.containsAll(holders);
     }
@@ -80,5 +81,16 @@ final class Presence {
 
   private int key(String schema) {
     return (schema + "." + tablePrefix).toLowerCase(Locale.ROOT).hashCode() & Integer.MAX_VALUE;
+  }
+
+  private static List<String> firstColumn(Connection connection, String query) throws SQLException {
+    List<String> values = new ArrayList<>();
+    try (Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(query)) {
+      while (rows.next()) {
+        values.add(rows.getString(1));
+      }
+    }
+    return values;
   }
 }

@@ -286,6 +286,27 @@ class LockRowTest {
   }
 
   @Test
+  void droppedGuardTable_isCreatedAgain_onlyOncePgRestoreHasLeft() throws Exception {
+    // Other tests would notice the tool on a shared server.
+    try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+        Bank bank = new Bank.Setup(server.jdbcUrl(), Access.JDBC).store(Store.MEMORY).start();
+        Connection tool = DriverManager.getConnection(server.jdbcUrl())) {
+      String id = bank.openAccount();
+      Runnable deposit = () -> bank.calls.transactional(id, () -> bank.deposit(id, 1));
+      deposit.run();
+      tool.setClientInfo("ApplicationName", "pg_restore");
+      bank.externalJdbc.execute("DROP TABLE holdfast_guard");
+
+      assertThatThrownBy(deposit::run).hasStackTraceContaining("may be restoring");
+      assertThat(bank.hasGuardTable()).isFalse();
+
+      tool.setClientInfo("ApplicationName", "done");
+      deposit.run();
+      assertThat(bank.committedBalance(id)).isEqualTo(2);
+    }
+  }
+
+  @Test
   void guardBean_makesTheGuardTableMandatory() {
     Bank.Setup setup = setup(Database.POSTGRESQL.create(), Access.JDBC).beans(JdbcGuard.create());
     try (Bank bank = setup.start()) {
