@@ -36,8 +36,10 @@ final class GrantSequences {
    * Returns a holder's sequence. A failed assignment starts over at the next call.
    *
    * @param floor the floor, if it was read atomically with a queue in which the entry holds
+   * @param heldAt a revision at which the entry held; 0 if unknown
    */
-  CompletableFuture<Long> of(ResourceId resource, QueueEntry holder, Optional<FloorValue> floor) {
+  CompletableFuture<Long> of(
+      ResourceId resource, QueueEntry holder, Optional<FloorValue> floor, long heldAt) {
     Assignment fresh = new Assignment(holder, new CompletableFuture<>());
     Assignment current =
         assignments.compute(
@@ -49,7 +51,7 @@ final class GrantSequences {
                     ? known
                     : fresh);
     if (current.equals(fresh)) {
-      Futures.forward(() -> assign(resource, holder, floor), fresh.sequence());
+      Futures.forward(() -> assign(resource, holder, floor, heldAt), fresh.sequence());
     }
     if (session.table.entry(holder.id()).isEmpty()) {
       // A concurrent release has already called forget().
@@ -59,12 +61,12 @@ final class GrantSequences {
   }
 
   private CompletableFuture<Long> assign(
-      ResourceId resource, QueueEntry holder, Optional<FloorValue> known) {
+      ResourceId resource, QueueEntry holder, Optional<FloorValue> known, long heldAt) {
     SequenceFloor floor = session.store.floor();
     boolean exclusive = resource.kind() == ResourceKind.LOCK && holder.units() == Request.ALL;
     return known
         .map(CompletableFuture::completedFuture)
-        .orElseGet(() -> floor.readFor(holder))
+        .orElseGet(() -> floor.readFor(holder, heldAt))
         .thenCompose(seen -> floor.offsetFor(holder, exclusive, seen))
         .thenCompose(
             offset ->

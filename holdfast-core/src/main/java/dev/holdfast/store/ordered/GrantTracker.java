@@ -278,7 +278,8 @@ final class GrantTracker {
       if (!table.markGranted(entry)) {
         return;
       }
-      CompletableFuture<Long> sequence = sequences.of(resource, entry, Optional.empty());
+      CompletableFuture<Long> sequence =
+          sequences.of(resource, entry, Optional.empty(), queue.revision());
       if (sequence.isDone()) {
         var unused = sequence.whenComplete((number, failure) -> deliver(entry, number, contended));
         return;

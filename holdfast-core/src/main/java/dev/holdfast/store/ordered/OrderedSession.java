@@ -116,7 +116,7 @@ public abstract class OrderedSession implements StoreSession {
       Request request, QueueEntry entry, boolean contended, Optional<FloorValue> floor) {
     table.putHolder(entry);
     return sequences
-        .of(request.resource(), entry, floor)
+        .of(request.resource(), entry, floor, 0)
         .thenApply(sequence -> new Grant(sequence, contended || !store.notifiesHolders()))
         .thenCompose(
             grant -> applyLeaseTime(request, new RequestAnswer.Granted(grant, entry.units())));

@@ -12,6 +12,7 @@ import dev.holdfast.spi.Token;
 import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.codec.FloorValue;
 import dev.holdfast.store.codec.KeyValueCodec;
+import dev.holdfast.store.support.CallLimiter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +27,9 @@ import java.util.stream.Stream;
  *
  * <p>A holder adds the offset of a version that is no older than its becoming a holder. That offset
  * is at least its predecessors', so sequences increase along each queue. An entry that was created
- * before a raise may still be at or below the floor, and then increases the offset for everyone.
+ * before a raise may still be at or below the floor, and then increases the offset for everyone. If
+ * that write loses to another, the holder takes the sequence of a new revision instead, which needs
+ * no successful write of the floor. Frequent raises therefore cannot starve a slow client.
  *
  * <p>Thread-safe: any thread reads and writes the volatile and atomic fields. Concurrent callers
  * share one write, so only different clients conflict.
@@ -39,7 +42,11 @@ public abstract class SequenceFloor {
   private static final long SESSION_CHECK_NANOS = Duration.ofSeconds(5).toNanos();
   private static final String REMEDY = "every client to Holdfast 0.4 or later";
 
+  /** A revision at which no entry was created, and a version that was read at or after it. */
+  public record Ticket(long revision, FloorValue value) {}
+
   private final StoreContext context;
+  private final CallLimiter tickets = new CallLimiter();
   private final Duration timeout;
   private final SharedReads<String, FloorValue> writes = new SharedReads<>();
   private final SharedReads<String, Optional<String>> sessionChecks = new SharedReads<>();
@@ -63,6 +70,9 @@ public abstract class SequenceFloor {
   /** Writes the text if the expected version is current, and returns the version afterwards. */
   protected abstract CompletableFuture<FloorValue> replace(FloorValue expected, String text);
 
+  /** Uses up a revision in the given session, and reads the floor as soon as possible after it. */
+  protected abstract CompletableFuture<Ticket> drawTicket(long session);
+
   /** Reads the record of every live session. */
   protected abstract CompletableFuture<List<String>> readSessions();
 
@@ -74,9 +84,11 @@ public abstract class SequenceFloor {
 
   /**
    * Reads the version for an entry that has become a holder. May return {@link FloorValue#NONE} if
-   * it does so for every entry that was created before the first raise.
+   * all earlier holders of its queue got that too.
+   *
+   * @param heldAt a revision at which the entry held; 0 if unknown
    */
-  protected CompletableFuture<FloorValue> readFor(QueueEntry holder) {
+  protected CompletableFuture<FloorValue> readFor(QueueEntry holder, long heldAt) {
     return read();
   }
 
@@ -98,13 +110,40 @@ public abstract class SequenceFloor {
     // holder has no such peers, so it need not catch up with raises that happen meanwhile.
     Predicate<FloorValue> isAbove =
         value -> revision + value.offset() > (exclusive ? seen : value).floor();
-    return writeUntil(isAbove, seen, 0, revision, deadline())
+    long deadlineNanos = deadline();
+    return (isAbove.test(seen) ? completedFuture(seen) : joinWrite(0, revision))
+        .thenCompose(
+            value ->
+                isAbove.test(value)
+                    ? completedFuture(revision + value.offset())
+                    : newSequence(holder, deadlineNanos))
         .thenApply(
-            value -> {
-              if (revision + value.offset() > Token.SEQUENCE_MAX) {
+            sequence -> {
+              if (sequence > Token.SEQUENCE_MAX) {
                 throw refused("its fencing tokens are exhausted; use another prefix and new names");
               }
-              return value.offset();
+              return sequence - revision;
+            });
+  }
+
+  /**
+   * Takes the sequence that an entry created now would get. The entries behind the holder are
+   * older, so the floor must cover it. Every later version does, whoever writes it.
+   */
+  private CompletableFuture<Long> newSequence(QueueEntry holder, long deadlineNanos) {
+    return tickets
+        .submit(() -> drawTicket(holder.session()))
+        .thenCompose(
+            ticket -> {
+              long sequence = ticket.revision() + ticket.value().offset();
+              if (sequence <= ticket.value().floor()) {
+                return hasPassed(deadlineNanos)
+                    ? tooManyRaises()
+                    : newSequence(holder, deadlineNanos);
+              }
+              return writeUntil(
+                      value -> value.floor() >= sequence, ticket.value(), sequence, deadline())
+                  .thenApply(covering -> sequence);
             });
   }
 
@@ -113,7 +152,7 @@ public abstract class SequenceFloor {
     Predicate<FloorValue> inForce = value -> value.exists() && value.floor() >= floor;
     return read()
         .thenCompose(seen -> refuseEarlierReleases(seen).thenApply(checked -> seen))
-        .thenCompose(seen -> writeUntil(inForce, seen, floor, 0, deadline()))
+        .thenCompose(seen -> writeUntil(inForce, seen, floor, deadline()))
         .thenAccept(value -> {});
   }
 
@@ -121,21 +160,30 @@ public abstract class SequenceFloor {
     return context.time().nanos() + timeout.toNanos();
   }
 
+  private boolean hasPassed(long deadlineNanos) {
+    return context.time().nanos() - deadlineNanos >= 0;
+  }
+
+  private <T> CompletableFuture<T> tooManyRaises() {
+    return failedFuture(unavailable("has too many concurrent raises of its tokens; try again"));
+  }
+
   private CompletableFuture<FloorValue> writeUntil(
-      Predicate<FloorValue> goal, FloorValue seen, long floor, long revision, long deadlineNanos) {
+      Predicate<FloorValue> goal, FloorValue seen, long floor, long deadlineNanos) {
     if (goal.test(seen)) {
       return completedFuture(seen);
     }
-    if (context.time().nanos() - deadlineNanos >= 0) {
-      return failedFuture(unavailable("has too many concurrent raises of its tokens; try again"));
-    }
+    return hasPassed(deadlineNanos)
+        ? tooManyRaises()
+        : joinWrite(floor, 0).thenCompose(next -> writeUntil(goal, next, floor, deadlineNanos));
+  }
+
+  private CompletableFuture<FloorValue> joinWrite(long floor, long revision) {
     requestedFloor.accumulateAndGet(floor, Math::max);
     if (revision != 0) {
       oldestRevision.updateAndGet(oldest -> oldest == 0 ? revision : Math.min(oldest, revision));
     }
-    return writes
-        .read("", this::write)
-        .thenCompose(next -> writeUntil(goal, next, floor, revision, deadlineNanos));
+    return writes.read("", this::write);
   }
 
   private CompletableFuture<FloorValue> write() {

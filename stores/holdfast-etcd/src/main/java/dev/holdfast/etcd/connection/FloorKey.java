@@ -3,43 +3,54 @@ package dev.holdfast.etcd.connection;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.store.codec.FloorValue;
+import dev.holdfast.store.codec.KeyValueCodec;
 import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.SequenceFloor;
+import dev.holdfast.store.ordered.SessionGoneException;
 import dev.holdfast.store.ordered.SharedReads;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * The key that raises a prefix's sequences. Each acquiring transaction also reads it. Entries that
- * are older than the key ignore it, so a handoff on a store that was never raised needs no read.
- * The concurrency layout has no such key. Thread-safe.
+ * The key that raises a prefix's sequences. Each acquiring transaction also reads it. A waiter
+ * needs a read that is no older than its holding. The concurrency layout has no such key.
+ * Thread-safe.
  */
 public final class FloorKey extends SequenceFloor {
 
+  /** Ends the session record of a client that also raises entries that are older than the key. */
+  public static final String LIFT_MARKER = " lift=1";
+
   private final Cluster cluster;
+  private final SharedReads<String, TxnResult> localReads = new SharedReads<>();
+  private final SharedReads<String, TxnResult> sessionReads = new SharedReads<>();
   private final SharedReads<String, TxnResult> reads = new SharedReads<>();
-  // A revision at which the key did not exist. Reset when the key is seen, because a restore can
-  // make revisions repeat.
-  private final AtomicLong absentAt = new AtomicLong();
+  // The revision of the last response if it lacked the key, or else 0. Not the highest such
+  // revision, because a restore can make revisions repeat. Written by any thread.
+  private volatile long absentAt;
 
   FloorKey(Cluster cluster) {
     super(cluster.context(), cluster.rpcClient().timeout());
     this.cluster = cluster;
   }
 
-  /** Returns the operations, followed by the read that {@link #decode} expects. */
+  /**
+   * Returns the operations, followed by the read that {@link #decode} expects. The transaction is
+   * linearizable if one of the given operations is.
+   */
   public List<Op> withRead(List<Op> ops) {
+    String key = cluster.keys().floor();
     return cluster.keys().isConcurrencyLayout()
         ? ops
-        : Stream.concat(ops.stream(), Stream.of(Op.get(cluster.keys().floor()))).toList();
+        : Stream.concat(ops.stream(), Stream.of(Op.serializableRead(KeyRange.of(key), 0))).toList();
   }
 
   /** Decodes the response to operations from {@link #withRead}. */
@@ -48,8 +59,7 @@ public final class FloorKey extends SequenceFloor {
       return FloorValue.NONE;
     }
     OpResult found = response.results().get(response.results().size() - 1);
-    absentAt.updateAndGet(
-        known -> found.key().isEmpty() ? Math.max(known, response.revision()) : 0);
+    absentAt = found.key().isEmpty() ? response.revision() : 0;
     return observe(
         found
             .key()
@@ -66,7 +76,7 @@ public final class FloorKey extends SequenceFloor {
   }
 
   private CompletableFuture<TxnResult> readKey() {
-    return reads.read("", () -> cluster.call(Rpcs.read(withRead(List.of()))));
+    return reads.read("", () -> cluster.call(Rpcs.read(Op.get(cluster.keys().floor()))));
   }
 
   @Override
@@ -77,17 +87,55 @@ public final class FloorKey extends SequenceFloor {
   }
 
   @Override
-  protected CompletableFuture<FloorValue> readFor(QueueEntry holder) {
-    if (cluster.keys().isConcurrencyLayout() || holder.sequence() <= absentAt.get()) {
+  protected CompletableFuture<FloorValue> readFor(QueueEntry holder, long heldAt) {
+    if (cluster.keys().isConcurrencyLayout() || (heldAt != 0 && heldAt <= absentAt)) {
       return completedFuture(FloorValue.NONE);
     }
-    return readKey()
-        .thenApply(
+    return (heldAt == 0 ? readKey() : readKeySince(heldAt))
+        .thenCompose(
             response -> {
               FloorValue value = decode(response);
               long created =
                   response.results().get(0).key().map(KeyValue::createRevision).orElse(0L);
-              return created < holder.sequence() ? value : FloorValue.NONE;
+              return created < holder.sequence()
+                  ? completedFuture(value)
+                  : allLift(created).thenApply(all -> all ? value : FloorValue.NONE);
+            });
+  }
+
+  /** Does not wait for consensus, unless the member lags. */
+  private CompletableFuture<TxnResult> readKeySince(long revision) {
+    return localReads
+        .read("", () -> cluster.call(Rpcs.read(withRead(List.of()))))
+        .thenCompose(local -> local.revision() >= revision ? completedFuture(local) : readKey());
+  }
+
+  /**
+   * Whether all sessions from before the key raise their entries from before it. Release 0.4 does
+   * not, so its waiter's token would fall behind a raised predecessor's. Once true, this stays
+   * true.
+   */
+  private CompletableFuture<Boolean> allLift(long keyCreated) {
+    return readSessionKeys()
+        .thenApply(
+            sessions ->
+                sessions.stream()
+                    .filter(session -> session.createRevision() < keyCreated)
+                    .allMatch(session -> KeyValueCodec.parse(session.value()).containsKey("lift")));
+  }
+
+  @Override
+  protected CompletableFuture<Ticket> drawTicket(long session) {
+    String sessionKey = cluster.keys().session(session);
+    List<Op> ops = withRead(List.of(Op.put(sessionKey + "/ticket", "", session)));
+    return cluster
+        .call(Rpcs.txn(List.of(Compare.present(sessionKey)), ops, List.of()))
+        .thenApply(
+            response -> {
+              if (!response.succeeded()) {
+                throw new SessionGoneException();
+              }
+              return new Ticket(response.revision(), decode(response));
             });
   }
 
@@ -105,15 +153,18 @@ public final class FloorKey extends SequenceFloor {
 
   @Override
   protected CompletableFuture<List<String>> readSessions() {
+    return readSessionKeys().thenApply(keys -> keys.stream().map(KeyValue::value).toList());
+  }
+
+  private CompletableFuture<List<KeyValue>> readSessionKeys() {
     // The range also has the sessions' notices, whose keys are longer.
     int keyLength = cluster.keys().session(0).length();
-    return cluster
-        .call(Rpcs.read(Op.getRange(cluster.keys().sessions(), 0)))
+    return sessionReads
+        .read("", () -> cluster.call(Rpcs.read(Op.getRange(cluster.keys().sessions(), 0))))
         .thenApply(
             response ->
                 response.results().get(0).keys().stream()
                     .filter(stored -> stored.key().length() == keyLength)
-                    .map(KeyValue::value)
                     .toList());
   }
 

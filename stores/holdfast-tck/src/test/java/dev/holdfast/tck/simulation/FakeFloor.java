@@ -49,6 +49,12 @@ final class FakeFloor extends SequenceFloor {
   }
 
   @Override
+  protected CompletableFuture<Ticket> drawTicket(long session) {
+    return server.call(
+        client, EntryServer.TIMEOUT.toNanos(), () -> new Ticket(server.nextRevision(), current()));
+  }
+
+  @Override
   protected CompletableFuture<List<String>> readSessions() {
     return completedFuture(List.of());
   }

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.Op;
+import org.apache.zookeeper.OpResult;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
@@ -92,6 +93,28 @@ public final class FloorNode extends SequenceFloor {
         .thenCompose(
             result -> result.ok() ? completedFuture(parse(text, result.lastStat())) : read())
         .thenApply(this::observe);
+  }
+
+  @Override
+  protected CompletableFuture<Ticket> drawTicket(long session) {
+    // The node exists only inside the transaction.
+    String node = calls.paths().session(session) + "~ticket";
+    List<Op> ops =
+        List.of(
+            calls.create(node, "", CreateMode.EPHEMERAL),
+            SessionCalls.set(node, "", SessionCalls.ANY_VERSION),
+            Op.delete(node, SessionCalls.ANY_VERSION));
+    // A transaction cannot also read. Pipelining keeps the gap small at any distance.
+    return calls
+        .multi(ops, calls.deadline())
+        .thenCombine(
+            load(calls.deadline()),
+            (written, value) -> {
+              if (written.ok() && written.results().get(1) instanceof OpResult.SetDataResult set) {
+                return new Ticket(set.getStat().getMzxid(), observe(value));
+              }
+              throw unavailable("could not write " + node);
+            });
   }
 
   /** Implements {@link dev.holdfast.spi.LockStore#highestSequence}. */

@@ -12,9 +12,12 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.Token;
+import dev.holdfast.testing.proxy.Direction;
+import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.ZooKeeperEnsemble;
 import dev.holdfast.testing.server.ZooKeeperNode;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +30,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -156,6 +160,59 @@ class RaisedRevisionsTest {
 
     assertThat(tokens).isSorted().doesNotHaveDuplicates();
     assertThat(tokens.get(3)).isGreaterThan(HIGH);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void distantReadersAndPermits_areNotStarvedByConstantRaises(Store store) throws Exception {
+    LockClient near = client(store);
+    near.raiseTokens(HIGH);
+    near.semaphore("s").trySetPermits(2);
+    URI server = URI.create(store == Store.ETCD ? etcd.uri() : zooKeeper.uri());
+    ExecutorService raiser = Executors.newSingleThreadExecutor();
+    AtomicBoolean raising = new AtomicBoolean(true);
+    try (TcpProxy network = TcpProxy.ofBytes(server.getHost(), server.getPort());
+        LockClient distant =
+            LockClient.connect(
+                server.getScheme()
+                    + "://127.0.0.1:"
+                    + network.port()
+                    + OPTIONS
+                    + "&prefix="
+                    + prefix)) {
+      Lease writer = near.lock("k").acquire(WAIT);
+      var permits = near.semaphore("s").acquire(2, WAIT);
+      var permit = distant.semaphore("s").acquireAsync(1, WAIT);
+      var first = enqueue(near, distant.readWriteLock("k").readLock(), 0);
+      var second = enqueue(near, client(store).readWriteLock("k").readLock(), 1);
+      var nextWriter = enqueue(near, client(store).lock("k"), 2);
+      network.delay(Direction.TO_SERVER, Duration.ofMillis(150));
+      long floor = near.highestToken();
+      near.raiseTokens(floor);
+      Future<?> raises =
+          raiser.submit(
+              () -> {
+                while (raising.get()) {
+                  near.raiseTokens(near.highestToken() + Token.of(1, 0));
+                }
+              });
+
+      writer.close();
+      permits.close();
+
+      assertThat(permit).succeedsWithin(WAIT);
+      List<Long> readers = List.of(get(first).fencingToken(), get(second).fencingToken());
+      raising.set(false);
+      raises.get();
+      assertThat(shownTokens(near, "k")).isEqualTo(readers);
+      get(first).close();
+      get(second).close();
+      long next = get(nextWriter).fencingToken();
+      assertThat(readers).doesNotHaveDuplicates().allMatch(token -> floor < token && token < next);
+    } finally {
+      raising.set(false);
+      raiser.shutdown();
+    }
   }
 
   @ParameterizedTest

@@ -14,6 +14,7 @@ import dev.holdfast.spi.Token;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.ZooKeeperNode;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -118,6 +119,33 @@ class MixedRaiseTest {
       assertThat(next.fencingToken()).isGreaterThan(2 * HIGH);
       next.close();
       assertThat(raiser.lock("k").acquire(WAIT).fencingToken()).isGreaterThan(next.fencingToken());
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("raisers")
+  void waitersOfBothVersions_keepTheirOrderAcrossTheFirstRaise(
+      String store, Version one, Version other) throws Exception {
+    try (LockClient operator = LockClient.connect(uri(store));
+        LockClient first = one.connect(uri(store));
+        LockClient second = other.connect(uri(store))) {
+      Lease held = operator.lock("k").acquire(WAIT);
+      List<CompletableFuture<Lease>> waiters = new ArrayList<>();
+      for (LockClient client : List.of(first, second)) {
+        waiters.add(client.lock("k").acquireAsync(WAIT));
+        await()
+            .atMost(WAIT)
+            .until(() -> operator.inspect("k").get(0).queue().size() == waiters.size());
+      }
+
+      operator.raiseTokens(HIGH);
+
+      for (CompletableFuture<Lease> waiter : waiters) {
+        long earlier = held.fencingToken();
+        held.close();
+        held = waiter.get(WAIT.toSeconds(), TimeUnit.SECONDS);
+        assertThat(held.fencingToken()).isGreaterThan(earlier);
+      }
     }
   }
 
