@@ -8,17 +8,20 @@ import dev.holdfast.LockView;
 import dev.holdfast.LockView.Holder;
 import dev.holdfast.LockView.Party;
 import dev.holdfast.QueueHead;
+import dev.holdfast.StoreFinding;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.RevokeAnswer;
+import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.spi.Token;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -28,6 +31,7 @@ final class MovingAdmin {
 
   private static final String IN_PREVIOUS = "p";
   private static final String IN_NEXT = "n";
+  private static final int USE_PAGES_MAX = 300;
 
   private final Both<LockStore> stores;
 
@@ -94,7 +98,7 @@ final class MovingAdmin {
   }
 
   /** Ignores the note, to which each store appends its own end of a minimum hold. */
-  private static boolean isSame(Party one, Party other) {
+  static boolean isSame(Party one, Party other) {
     return one.pid() == other.pid()
         && one.host().equals(other.host())
         && one.client().equals(other.client())
@@ -114,6 +118,38 @@ final class MovingAdmin {
                       : Optional.of(page.next().map(IN_NEXT::concat).orElse(IN_PREVIOUS));
               return merged(page.found()).thenApply(found -> new ListPage(found, following));
             });
+  }
+
+  /**
+   * A wrong prefix excludes nobody, but looks like an idle store. So this only says what it sees.
+   */
+  CompletionStage<List<StoreFinding>> describePrevious() {
+    StoreCheck check = new StoreCheck("previous", "");
+    String location = stores.previous().location();
+    return previousIsUsed("", USE_PAGES_MAX)
+        .thenApply(
+            used ->
+                used
+                    ? "locks are in use at " + location
+                    : "found no lock in use at "
+                        + location
+                        + "; if the application holds one now, this address or prefix is wrong")
+        .thenApply(detail -> List.of(check.ok(detail)))
+        .exceptionally(unlisted -> List.of());
+  }
+
+  private CompletionStage<Boolean> previousIsUsed(String cursor, int pagesLeft) {
+    if (pagesLeft == 0) {
+      return CompletableFuture.failedFuture(new IllegalStateException("Too many pages"));
+    }
+    return stores
+        .previous()
+        .list(NamePattern.of("*"), cursor)
+        .thenCompose(
+            page ->
+                page.found().isEmpty() && page.next().isPresent()
+                    ? previousIsUsed(page.next().get(), pagesLeft - 1)
+                    : completedFuture(!page.found().isEmpty()));
   }
 
   /** Reads one lock at a time, so that a page does not flood the stores. */

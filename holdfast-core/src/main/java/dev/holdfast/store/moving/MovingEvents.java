@@ -85,7 +85,8 @@ final class MovingEvents {
     return disturbances.get();
   }
 
-  private void prompt(RequestId id) {
+  /** Makes the engine repeat a request that is not granted yet. */
+  void prompt(RequestId id) {
     MovingRequest request = requests.get(id);
     if (request != null && request.sequences == null) {
       request.prompted = true;

@@ -17,6 +17,12 @@ final class MovingRequest {
   /** Whether a store has sent news that no later call has fetched. */
   volatile boolean prompted;
 
+  /** The sequence of its grant in the previous store, once it has queued in the next; else 0. */
+  volatile long waitsWith;
+
+  /** Whether its next call must first leave both stores, to end a deadlock. */
+  volatile boolean givesWay;
+
   /** Whether a store has reported a waiter. */
   volatile boolean contended;
 

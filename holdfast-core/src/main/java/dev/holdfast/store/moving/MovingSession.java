@@ -25,6 +25,7 @@ import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,11 +52,20 @@ final class MovingSession implements StoreSession {
   private final Both<LockStore> stores;
   private final Both<StoreSession> sessions;
   private final MovingEvents events;
+  private final OppositeMoves opposite;
+  private final TimeSource time;
 
-  MovingSession(Both<LockStore> stores, Both<StoreSession> sessions, MovingEvents events) {
+  MovingSession(
+      Both<LockStore> stores,
+      Both<StoreSession> sessions,
+      MovingEvents events,
+      OppositeMoves opposite,
+      TimeSource time) {
     this.stores = stores;
     this.sessions = sessions;
     this.events = events;
+    this.opposite = opposite;
+    this.time = time;
   }
 
   @Override
@@ -99,20 +109,68 @@ final class MovingSession implements StoreSession {
     int disturbances = events.disturbances();
     // The lease time must not run in one store while the request waits in the other.
     Request untimed = request.withoutLeaseTime();
-    return sessions
-        .previous()
-        .request(untimed)
-        .thenCompose(
-            answer ->
-                answer instanceof Granted first
-                    ? requestInNext(untimed, state, first)
-                    : leaveNext(untimed, state).thenApply(left -> answer))
+    return giveWayIfAsked(untimed, state)
+        .thenCompose(ready -> requestInBoth(untimed, state, 0, time.nanos()))
         .thenCompose(answer -> finish(request, state, answer))
         .thenCompose(
             answer ->
                 answer instanceof Granted
                     ? events.inOrder(() -> requireUndisturbed(request, disturbances, answer))
                     : completedFuture(answer));
+  }
+
+  private CompletionStage<?> giveWayIfAsked(Request request, MovingRequest state) {
+    if (!state.givesWay || state.sequences != null) {
+      return completedFuture(true);
+    }
+    return leaveNext(request, state)
+        .thenCompose(left -> sessions.previous().release(request.resource(), request.id()))
+        .thenRun(() -> state.givesWay = false);
+  }
+
+  private CompletionStage<RequestAnswer> requestInBoth(
+      Request request, MovingRequest state, int retries, long startNanos) {
+    return sessions
+        .previous()
+        .request(request)
+        .thenCompose(
+            answer ->
+                answer instanceof Granted first
+                    ? requestInNext(request, state, first)
+                        .thenCompose(
+                            second -> retryIfCrossed(request, state, second, retries, startNanos))
+                    : leaveNext(request, state).thenApply(left -> answer));
+  }
+
+  private CompletionStage<RequestAnswer> retryIfCrossed(
+      Request request, MovingRequest state, RequestAnswer inNext, int retries, long startNanos) {
+    if (!(inNext instanceof RequestAnswer.Refused)) {
+      return completedFuture(inNext);
+    }
+    return opposite
+        .shouldRetry(request, retries, startNanos)
+        .thenCompose(
+            retry ->
+                retry
+                    ? requestInBoth(request, state, retries + 1, startNanos)
+                    : completedFuture(inNext));
+  }
+
+  private void watchForDeadlock(Request request, MovingRequest state, long sequence) {
+    if (state.waitsWith != sequence) {
+      state.waitsWith = sequence;
+      opposite.watch(
+          request,
+          sequence,
+          () ->
+              state.waitsWith == sequence
+                  && state.sequences == null
+                  && state.equals(events.requests.get(request.id())),
+          () -> {
+            state.givesWay = true;
+            events.prompt(request.id());
+          });
+    }
   }
 
   /**
@@ -145,6 +203,7 @@ final class MovingSession implements StoreSession {
 
   /** The previous store has lost its grant. Keeping the other could deadlock with the successor. */
   private CompletionStage<?> leaveNext(Request request, MovingRequest state) {
+    state.waitsWith = 0;
     return state.sentToNext
         ? sessions
             .next()
@@ -163,6 +222,9 @@ final class MovingSession implements StoreSession {
             answer -> {
               if (answer instanceof Granted second) {
                 return grant(request, state, new Both<>(first, second));
+              }
+              if (answer instanceof RequestAnswer.Queued) {
+                watchForDeadlock(request, state, first.grant().sequence());
               }
               return answer instanceof RequestAnswer.Refused
                   ? sessions

@@ -35,6 +35,7 @@ public final class MovingStore implements LockStore {
   private final FloorSync sync;
   private final MoveCheck check;
   private final MovingAdmin admin;
+  private final OppositeMoves opposite;
 
   /** Takes ownership of both stores, which have not connected yet. */
   public MovingStore(LockStore previous, LockStore next, StoreContext context) {
@@ -43,6 +44,7 @@ public final class MovingStore implements LockStore {
     this.sync = new FloorSync(stores, context.scheduler());
     this.check = new MoveCheck(stores, sync);
     this.admin = new MovingAdmin(stores);
+    this.opposite = new OppositeMoves(stores, context);
   }
 
   @Override
@@ -124,7 +126,14 @@ public final class MovingStore implements LockStore {
     return stores
         .call(store -> store.diagnose(ttl))
         .thenApply(
-            found -> Stream.concat(found.next().stream(), found.previous().stream()).toList());
+            found -> Stream.concat(found.next().stream(), found.previous().stream()).toList())
+        .thenCompose(
+            found ->
+                found.stream().anyMatch(it -> it.status() == StoreFinding.Status.FAILED)
+                    ? completedFuture(found)
+                    : admin
+                        .describePrevious()
+                        .thenApply(more -> Stream.concat(found.stream(), more.stream()).toList()));
   }
 
   @Override
@@ -166,7 +175,13 @@ public final class MovingStore implements LockStore {
                           }
                         })
                     .thenApply(
-                        next -> new MovingSession(stores, new Both<>(previous, next), events)));
+                        next ->
+                            new MovingSession(
+                                stores,
+                                new Both<>(previous, next),
+                                events,
+                                opposite,
+                                context.time())));
   }
 
   @Override

@@ -207,6 +207,24 @@ class MoveTest {
     assertThat(lease.isHeld()).isTrue();
   }
 
+  /** Two clients of one name stand for a swapped client of release 0.4, which never gives way. */
+  @Test
+  void deadlockWithAYoungerRequestThatStays_endsByGivingWay() throws Exception {
+    DistributedLock next =
+        connect(LockClient.builder(stores.get(1).uri()).clientName("swapped")).lock("a");
+    DistributedLock previous =
+        connect(LockClient.builder(stores.get(0).uri()).clientName("swapped")).lock("a");
+    Lease half = next.acquire(WAIT);
+    CompletableFuture<Lease> waiting = moving.lock("a").acquireAsync(WAIT);
+    await("the waiter").until(() -> next.inspect().queue().size() == 1);
+
+    previous.acquire(WAIT).close();
+
+    assertThat(waiting).isNotDone();
+    half.close();
+    assertThat(waiting).succeedsWithin(WAIT);
+  }
+
   @Test
   void semaphoresAndLatches_areRefusedByName() {
     assertThatThrownBy(() -> moving.semaphore("a"))
