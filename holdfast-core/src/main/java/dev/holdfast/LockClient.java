@@ -249,9 +249,14 @@ public interface LockClient extends AutoCloseable {
    * it after a restore, when guards have accepted higher tokens than the store now issues.
    *
    * <p>Idempotent, and safe while clients run. It never lowers a token, and cannot be undone.
-   * Leases that are already held keep their tokens.
+   * Leases that are already held keep their tokens. A token far beyond the clock logs a warning.
    *
-   * @param above a token, for example the highest one that a guard has accepted
+   * <p>It then lists the locks, and briefly waits for the cached ones so that their clients give
+   * them up. If another client holds a lock during the raise, it can still pass low tokens between
+   * its own threads, for up to a third of the session TTL.
+   *
+   * @param above a token that is at least every one issued so far, including those that no guard
+   *     has seen; a guard's exception suggests one
    * @throws IllegalArgumentException if it is not positive, or would leave too few tokens
    * @throws StoreUnavailableException if the store did not respond; repeat the call
    * @throws StoreRefusedException if the store's layout, or a client of an earlier release, would

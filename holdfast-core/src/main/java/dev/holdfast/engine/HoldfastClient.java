@@ -209,7 +209,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
 
   @Override
   public void raiseTokens(long above) {
-    new LockAdmin(this).raiseTokens(above);
+    new LockAdmin(this).raiseTokens(above, grantCache());
   }
 
   @Override

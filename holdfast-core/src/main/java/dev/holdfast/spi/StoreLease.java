@@ -30,6 +30,16 @@ public interface StoreLease {
   }
 
   /**
+   * Applies {@link TokenClock#raiseTarget} to this lease's store.
+   *
+   * @param known the highest token that is known to have been issued
+   * @return a token to raise the store above; by default, the given one
+   */
+  default long raiseTarget(long known) {
+    return known;
+  }
+
+  /**
    * Whether the lease excludes all others, unlike a read lease.
    *
    * @return true by default, which can only make concurrent readers reject each other

@@ -2,6 +2,7 @@ package dev.holdfast.cli;
 
 import dev.holdfast.cli.admin.DoctorTask;
 import dev.holdfast.cli.admin.GuardCheck;
+import dev.holdfast.cli.report.DriverLog;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -84,6 +85,8 @@ final class DoctorCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    // The guard's JDBC driver starts java.util.logging.
+    DriverLog.install();
     return store.run(environment, new DoctorTask(Optional.ofNullable(ttl), strict, guardCheck()));
   }
 

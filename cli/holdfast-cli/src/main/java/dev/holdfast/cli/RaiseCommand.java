@@ -29,12 +29,14 @@ import picocli.CommandLine.Spec;
       "safe while clients run, and can be repeated. It never lowers a token, and",
       "cannot be undone. Leases that are already held keep their tokens.",
       "",
+      "A token far beyond the clock causes a warning and, on a terminal, a question.",
+      "",
       "JSON fields: store and above.",
       "",
       "Exit code:",
       "    0  new leases get higher tokens",
       "    1  no --url, and no embedded Redis is running",
-      "   64  invalid command line",
+      "   64  invalid command line, or the raise was not confirmed",
       "   69  a store is unreachable or refused the request",
       "   70  internal error",
       "",
@@ -53,6 +55,9 @@ final class RaiseCommand implements Callable<Integer> {
       paramLabel = "TOKEN|URL",
       description = "A token, or the complete address of a store whose tokens to exceed.")
   private String above = "";
+
+  @Option(names = "--yes", description = "Do not ask before a raise far beyond the clock.")
+  private boolean yes;
 
   @Mixin private final StoreOptions store = new StoreOptions();
 
@@ -73,7 +78,7 @@ final class RaiseCommand implements Callable<Integer> {
     }
     if (above.contains(":")) {
       UsageMessages.parseAddress(spec, "--above", above);
-      return RaiseTask.aboveStore(above);
+      return RaiseTask.aboveStore(above, yes);
     }
     if (!above.matches("[1-9][0-9]*")
         || new BigInteger(above).compareTo(BigInteger.valueOf(Limits.RAISE_MAX)) > 0) {
@@ -82,6 +87,6 @@ final class RaiseCommand implements Callable<Integer> {
           "--above must be a token from 1 to %d or a store's address, not '%s'"
               .formatted(Limits.RAISE_MAX, Printable.text(StoreAddress.redact(above))));
     }
-    return RaiseTask.aboveToken(Long.parseLong(above));
+    return RaiseTask.aboveToken(Long.parseLong(above), yes);
   }
 }

@@ -9,11 +9,13 @@ import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreCheck;
+import dev.holdfast.spi.TokenClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +32,8 @@ public final class Diagnosis {
    * because every store call has its own timeout.
    */
   private static final int COMMAND_TIMEOUTS_PER_STEP = 30;
+
+  private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(10);
 
   private static final StoreCheck HANDOFF = new StoreCheck("handoff", "");
 
@@ -56,8 +60,38 @@ public final class Diagnosis {
       // No server is usable, so a handoff would only repeat the error.
       return List.copyOf(findings);
     }
-    findings.add(checkHandoffs());
+    StoreFinding handoff = checkHandoffs();
+    if (handoff.status() == Status.OK) {
+      checkTokens().ifPresent(findings::add);
+    }
+    findings.add(handoff);
     return List.copyOf(findings);
+  }
+
+  /** Has a finding only if the store reports tokens that are ahead of the clock. */
+  private Optional<StoreFinding> checkTokens() {
+    long highest;
+    try {
+      highest = new LockAdmin(client).highestToken();
+    } catch (HoldfastException unreported) {
+      return Optional.empty();
+    }
+    TokenClock clock = client.tokenClock();
+    if (clock.lead(highest).compareTo(CLOCK_TOLERANCE) < 0) {
+      return Optional.empty();
+    }
+    StoreCheck check = new StoreCheck("tokens", "");
+    String detail = "the store is at " + highest + ", " + clock.describeLead(highest);
+    boolean ignoresClock = store.kind().equals("etcd") || store.kind().equals("zookeeper");
+    return Optional.of(
+        ignoresClock && clock.warning(highest).isEmpty()
+            ? check.ok(detail)
+            : check.problem(
+                Status.WARNING,
+                detail,
+                TokenClock.consequence(),
+                "If this machine's clock is right, record the token, and raise the store well"
+                    + " above it after any loss of data."));
   }
 
   private StoreFinding checkHandoffs() {

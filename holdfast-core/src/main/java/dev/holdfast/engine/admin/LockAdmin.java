@@ -6,6 +6,7 @@ import dev.holdfast.LockView;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
@@ -13,6 +14,8 @@ import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Token;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -29,6 +32,8 @@ import java.util.stream.StreamSupport;
 
 /** Administrative operations on any client's locks. Blocks the caller. */
 public final class LockAdmin {
+
+  private static final Logger LOGGER = System.getLogger(LockAdmin.class.getName());
 
   private final SessionServices client;
 
@@ -77,7 +82,7 @@ public final class LockAdmin {
     return Token.of(Math.max(1, sequence), Token.HANDOFFS_MAX);
   }
 
-  public void raiseTokens(long above) {
+  public void raiseTokens(long above, GrantCache ownGrants) {
     long highest = Token.of(Token.FLOOR_MAX, Token.HANDOFFS_MAX);
     if (above <= 0 || above > highest) {
       throw new IllegalArgumentException(
@@ -86,6 +91,12 @@ public final class LockAdmin {
     client.checkOpen();
     var unused =
         await(client.context().store().raiseSequences(Token.sequence(above)).thenApply(done -> 0));
+    ownGrants.onRaised(Token.sequence(above));
+    client
+        .tokenClock()
+        .warning(above)
+        .ifPresent(text -> LOGGER.log(Level.WARNING, "The tokens were raised: {0}", text));
+    new CacheRecall(client, above).run();
   }
 
   private <T> T await(CompletionStage<T> call) {

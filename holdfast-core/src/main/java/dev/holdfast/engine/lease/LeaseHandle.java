@@ -206,6 +206,11 @@ public final class LeaseHandle implements Lease, StoreLease {
   }
 
   @Override
+  public long raiseTarget(long known) {
+    return client.tokenClock().raiseTarget(known);
+  }
+
+  @Override
   public boolean isExclusive() {
     return lease.exclusive();
   }

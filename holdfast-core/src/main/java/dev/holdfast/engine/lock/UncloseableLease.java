@@ -90,6 +90,11 @@ public record UncloseableLease(Lease lease, String howToRelease) implements Leas
   }
 
   @Override
+  public long raiseTarget(long known) {
+    return lease instanceof StoreLease storeLease ? storeLease.raiseTarget(known) : known;
+  }
+
+  @Override
   public boolean isExclusive() {
     return !(lease instanceof StoreLease storeLease) || storeLease.isExclusive();
   }

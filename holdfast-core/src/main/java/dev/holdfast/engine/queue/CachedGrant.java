@@ -88,6 +88,7 @@ public final class CachedGrant {
         && request.state() == RequestState.GRANTED
         && !request.releaseState().hasMinimumHold()
         && !request.budget().contended()
+        && queue.client().grantCache().isAboveFloor(request.grantSequence())
         && !request.failing()
         && request.remainingNanos(nowNanos) > 0
         && !queue.client().closed();

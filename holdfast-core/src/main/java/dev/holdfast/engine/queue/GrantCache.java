@@ -5,6 +5,7 @@ import dev.holdfast.spi.LockStore;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The limits of one client's lock cache. The entries ({@link CachedGrant}) are stored in each
@@ -18,6 +19,7 @@ public final class GrantCache {
   private static final Duration TIME_MAX = Duration.ofHours(1);
 
   private final AtomicInteger size = new AtomicInteger();
+  private final AtomicLong floor = new AtomicLong(-1);
   // Written once, by a thread that shuts the client down.
   private volatile boolean disabled;
 
@@ -49,6 +51,15 @@ public final class GrantCache {
 
   void remove() {
     size.decrementAndGet();
+  }
+
+  /** Ends the reuse of grants up to a sequence, above which this client has raised the store. */
+  public void onRaised(long sequence) {
+    floor.accumulateAndGet(sequence, Math::max);
+  }
+
+  boolean isAboveFloor(long sequence) {
+    return sequence > floor.get();
   }
 
   /** Refuses further grants, because the client is shutting down. */

@@ -156,6 +156,7 @@ final class StoreRequest extends RequestDriver {
   boolean handoffAllowed(int handoffs, long nowNanos) {
     return state.isGranted()
         && !session().isSuspect(nowNanos)
+        && queue.client().grantCache().isAboveFloor(grantSequence())
         && budget.allows(handoffs, nowNanos, session().ttl().toNanos());
   }
 

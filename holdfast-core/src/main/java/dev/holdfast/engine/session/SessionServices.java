@@ -7,6 +7,7 @@ import dev.holdfast.engine.flow.ErrorDetailLimiters;
 import dev.holdfast.engine.flow.ShardFlowControl;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.TokenClock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +46,10 @@ public interface SessionServices {
   /** The monotonic clock. */
   default long nanos() {
     return context().time().nanos();
+  }
+
+  default TokenClock tokenClock() {
+    return new TokenClock(context().store().kind(), context().time().wallMillis());
   }
 
   /** The store's address, without secrets. */

@@ -44,12 +44,13 @@ public final class Rejections {
       return new StaleTokenException(lease.name(), guard, lease.fencingToken(), accepted);
     }
     String advice = null;
-    if (store != null) {
+    if (store != null && lease instanceof StoreLease storeLease) {
       // Only a token that the store has never issued shows that it is behind.
       advice =
           store.highestToken() < accepted && accepted <= RAISABLE_MAX
               ? BEHIND.formatted(
-                  shellQuoted(store.location()), Math.max(accepted, table.highestToken(connection)))
+                  shellQuoted(store.location()),
+                  storeLease.raiseTarget(Math.max(accepted, table.highestToken(connection))))
               : NOT_BEHIND;
     }
     return new StaleTokenException(lease.name(), guard, lease.fencingToken(), accepted, advice);

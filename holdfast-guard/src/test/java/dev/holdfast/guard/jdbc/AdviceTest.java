@@ -31,6 +31,10 @@ class AdviceTest {
   @AutoClose private final LockClient client = LockClient.connect(store);
   private TestDatabase database = TestDatabase.H2;
 
+  private static long withMargin(long token) {
+    return (token + 3_600_000_000L * 1024) | 1023;
+  }
+
   private void accept(String resource, long token) throws SQLException {
     try (Connection connection = database.connect()) {
       guard.createTable(connection);
@@ -64,7 +68,8 @@ class AdviceTest {
               catchThrowableOfType(StaleTokenException.class, () -> guard.check(connection, lease)))
           .hasMessageStartingWith("Stale token " + lease.fencingToken() + " for 'a'")
           .hasMessageContaining("tokens are behind")
-          .hasMessageEndingWith("holdfast tokens raise --url " + store + " --above " + above);
+          .hasMessageEndingWith(
+              "holdfast tokens raise --url " + store + " --above " + withMargin(above));
       assertThat(guard.acceptedToken(connection, "a")).hasValue(AHEAD);
     }
   }
@@ -87,7 +92,7 @@ class AdviceTest {
   void multiLock_isExplainedToo() throws Exception {
     accept("b", AHEAD);
     try (Lease lease = client.multiLock(client.lock("a"), client.lock("b")).acquire(WAIT)) {
-      assertThat(check(lease)).hasMessageEndingWith("--above " + AHEAD);
+      assertThat(check(lease)).hasMessageEndingWith("--above " + withMargin(AHEAD));
     }
   }
 

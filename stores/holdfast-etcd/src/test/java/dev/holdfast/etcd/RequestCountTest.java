@@ -38,12 +38,15 @@ class RequestCountTest {
   }
 
   @Test
-  void raise_costsOneReadAndAtMostOneWrite() throws Exception {
+  void raise_costsOneReadAListingAndAtMostOneWrite() throws Exception {
     try (EtcdServer server = EtcdServer.start();
         LockClient client = LockClient.connect(server.uri() + "?timeout=1m")) {
       RawEtcd raw = server.raw();
       client.raiseTokens(1);
+      long beforeListing = requestCount(raw);
+      assertThat(client.list("*")).isEmpty();
       long requests = requestCount(raw);
+      long expected = ROUNDS * (3 + 2 * (requests - beforeListing));
       long startNanos = System.nanoTime();
 
       for (long i = 1; i <= ROUNDS; i++) {
@@ -52,7 +55,7 @@ class RequestCountTest {
       }
 
       long sessionChecks = 1 + Duration.ofNanos(System.nanoTime() - startNanos).toSeconds() / 5;
-      assertThat(requestCount(raw) - requests).isBetween(3L * ROUNDS, 3 * ROUNDS + sessionChecks);
+      assertThat(requestCount(raw) - requests).isBetween(expected, expected + sessionChecks);
     }
   }
 

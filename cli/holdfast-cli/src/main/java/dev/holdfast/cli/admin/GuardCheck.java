@@ -64,8 +64,10 @@ public final class GuardCheck {
     String detail =
         "%s has accepted %s, and the store is at %d"
             .formatted(table, accepted == 0 ? "no token" : "tokens up to " + accepted, issued);
+    long target = RaiseTask.clockOf(client).raiseTarget(Math.max(accepted, issued));
     if (accepted <= issued) {
-      return finding(Status.OK, detail, "", "");
+      // The table cannot show that the store has forgotten tokens that were never used.
+      return finding(Status.OK, detail + "; after a restore, raise it above " + target, "", "");
     }
     return finding(
         Status.FAILED,
@@ -75,7 +77,7 @@ public final class GuardCheck {
             + " it needs one: holdfast tokens raise"
             + (embedded ? "" : " --url " + Printable.shellQuoted(client.location()))
             + " --above "
-            + accepted);
+            + target);
   }
 
   private long highestAccepted() throws SQLException {

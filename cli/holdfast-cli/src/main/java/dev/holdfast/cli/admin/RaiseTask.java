@@ -3,8 +3,10 @@ package dev.holdfast.cli.admin;
 import dev.holdfast.LockClient;
 import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.Printable;
+import dev.holdfast.spi.TokenClock;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** {@code holdfast tokens raise}: raises the store's tokens above a token or another store's. */
@@ -12,18 +14,24 @@ public final class RaiseTask implements AdminCommand.Task {
 
   private final long token;
   private final @Nullable String otherStore;
+  private final boolean confirmed;
 
-  private RaiseTask(long token, @Nullable String otherStore) {
+  private RaiseTask(long token, @Nullable String otherStore, boolean confirmed) {
+    this.confirmed = confirmed;
     this.token = token;
     this.otherStore = otherStore;
   }
 
-  public static RaiseTask aboveToken(long token) {
-    return new RaiseTask(token, null);
+  public static RaiseTask aboveToken(long token, boolean confirmed) {
+    return new RaiseTask(token, null, confirmed);
   }
 
-  public static RaiseTask aboveStore(String address) {
-    return new RaiseTask(0, address);
+  public static RaiseTask aboveStore(String address, boolean confirmed) {
+    return new RaiseTask(0, address, confirmed);
+  }
+
+  static TokenClock clockOf(LockClient client) {
+    return new TokenClock(client.store().split(":", 2)[0], System.currentTimeMillis());
   }
 
   @Override
@@ -33,6 +41,15 @@ public final class RaiseTask implements AdminCommand.Task {
       // The password file belongs to --url, and must not be sent to another server.
       try (LockClient other = AdminConnection.connect(otherStore, builder -> {})) {
         above = other.highestToken();
+      }
+    }
+    // If nobody is asked, the client logs the warning.
+    Optional<String> warning = clockOf(client).warning(above);
+    if (warning.isPresent() && !confirmed && !command.isJson() && Question.hasTerminal()) {
+      command.printNotice(warning.get());
+      if (!Question.confirm("Raise the tokens?", command)) {
+        command.printNotice("nothing was raised; --yes skips the question");
+        return ExitCode.USAGE;
       }
     }
     client.raiseTokens(above);

@@ -65,6 +65,24 @@ class TokensTest {
     assertThat(token("--url " + second)).isGreaterThan(token);
   }
 
+  @Test
+  void raiseFarBeyondTheClock_warns_asksOnlyOnATerminal_andShowsInDoctor() throws IOException {
+    String url = "--url " + redis("far");
+    String raise = "tokens raise " + url + " --above " + AHEAD;
+    String onTerminal = " | SHELL=$BASH script -qec \"exec ${*@Q}\" /dev/null";
+    String distance = "years ahead of the clock";
+
+    assertThat(holdfast(raise).inScript("echo n" + onTerminal).run().expect(64).out())
+        .contains(distance, "[y/N]", "nothing was raised");
+    assertThat(token(url)).isLessThan(AHEAD);
+    holdfast(raise).inScript("echo y" + onTerminal).run().expect(0);
+    assertThat(holdfast("doctor " + url).run().expect(0).out())
+        .containsPattern("WARNING +tokens .*" + distance);
+
+    holdfast(raise + " --yes").inScript("echo n" + onTerminal).run().expect(0);
+    assertThat(holdfast(raise).run().expect(0).err()).contains(distance);
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -152,7 +170,7 @@ class TokensTest {
 
       String both = "--previous-url " + previous + " --url " + next;
       assertThat(holdfast(both + " show a").run().expect(0).out()).contains(Long.toString(during));
-      holdfast(both + " doctor").run().expect(0);
+      assertThat(holdfast(both + " doctor").run().expect(0).out()).contains("locks are in use at");
       holdfast(both + " release a --wait 20 --token " + during).run().expect(0);
       holder.awaitExit().expect(79);
 

@@ -38,6 +38,7 @@ import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.Token;
+import dev.holdfast.spi.TokenClock;
 import dev.holdfast.spi.fixture.SpiDependingOnEngine;
 import dev.holdfast.spring.fixture.SpringDependingOnEngine;
 import dev.holdfast.tck.fixture.ContractDependingOnStore;
@@ -181,7 +182,7 @@ enum ArchitectureRule {
           .resideInAPackage("dev.holdfast.cli..")
           .and(not(Exemptions.of(Exemptions.MAY_USE_STORE_INTERNALS)))
           .should()
-          .dependOnClassesThat(internalClasses()),
+          .dependOnClassesThat(internalClasses().and(not(belongToAnyOf(TokenClock.class)))),
       CliDependingOnEngine.class),
 
   DEMOS_USE_THE_API(

@@ -45,6 +45,12 @@ class RestoredStoreTest {
     try (EtcdServer etcd = EtcdServer.start()) {
       Path snapshot = etcd.saveSnapshot();
       checkRepair("etcd_guard", etcd.uri() + OPTIONS, () -> etcd.restoreSnapshot(snapshot));
+
+      // Now the clock is no upper bound.
+      try (LockClient client = LockClient.connect(etcd.uri() + OPTIONS)) {
+        client.raiseTokens(2 * client.highestToken());
+      }
+      checkRepair("raised_guard", etcd.uri() + OPTIONS, () -> etcd.restoreSnapshot(snapshot));
     }
   }
 
@@ -61,10 +67,16 @@ class RestoredStoreTest {
       guard.createTable(connection);
       connection.setAutoCommit(false);
       long highest = 0;
+      long unseen = 0;
       try (LockClient client = LockClient.connect(url)) {
         for (String name : NAMES) {
           for (int i = 0; i < 30; i++) {
             highest = write(client, name, guard, connection);
+          }
+        }
+        for (int i = 0; i < 30; i++) {
+          try (Lease lease = client.lock("late").acquire(WAIT)) {
+            unseen = lease.fencingToken();
           }
         }
       }
@@ -75,18 +87,16 @@ class RestoredStoreTest {
         StaleTokenException rejection =
             catchThrowableOfType(
                 StaleTokenException.class, () -> write(client, "early", guard, connection));
-        assertThat(rejection)
-            .hasMessageContaining("the store's tokens are behind")
-            .hasMessageEndingWith("--above " + highest);
+        assertThat(rejection).hasMessageContaining("the store's tokens are behind");
         String message = rejection.getMessage();
         runInShell(message.substring(message.indexOf("holdfast tokens raise")));
 
         assertThat(guard.acceptedToken(connection, "late")).hasValue(highest);
         for (String name : NAMES) {
-          assertThat(write(client, name, guard, connection)).isGreaterThan(highest);
+          assertThat(write(client, name, guard, connection)).isGreaterThan(unseen);
         }
       }
-      long stale = highest;
+      long stale = unseen;
       assertThatThrownBy(() -> guard.check(connection, "late", stale))
           .isInstanceOf(StaleTokenException.class);
     }

@@ -3,6 +3,7 @@ package dev.holdfast.verification.moving;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
@@ -182,6 +183,47 @@ class StorePairsTest {
       loop.get(120, SECONDS);
     }
     assertThat(jdbc.queryForObject(read, Integer.class, name)).isEqualTo(2 * ROUNDS);
+  }
+
+  @ParameterizedTest
+  @MethodSource("pairs")
+  void swappedAddresses_makeProgress(Store from, Store to) throws Exception {
+    List<Future<?>> loops = new ArrayList<>();
+    for (LockClient client :
+        List.of(
+            connect(builder(to).previousStore(ADDRESSES.get(from))),
+            connect(builder(from).previousStore(ADDRESSES.get(to))))) {
+      loops.add(repeat(() -> write(client.lock(name))));
+      loops.add(repeat(() -> read(client.readWriteLock(name).readLock())));
+    }
+    for (Future<?> loop : loops) {
+      loop.get(120, SECONDS);
+    }
+    assertThat(violations).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "MARIADB", mode = EnumSource.Mode.EXCLUDE)
+  void raise_endsTheReuseOfCachedGrants_inEveryClient(Store store) throws Exception {
+    LockClient raiser = connect(builder(store).lockCache(Duration.ofHours(1)));
+    LockClient other = connect(builder(store).lockCache(Duration.ofHours(1)));
+    List<DistributedLock> locks =
+        List.of(
+            raiser.lock(name + 1), other.lock(name + 2), other.readWriteLock(name + 3).readLock());
+    for (DistributedLock lock : locks) {
+      lock.acquire(WAIT).close();
+    }
+    Lease inUse = other.lock(name).acquire(WAIT);
+    long floor = raiser.highestToken();
+
+    raiser.raiseTokens(floor);
+
+    assertThat(inUse.isHeld()).isTrue();
+    inUse.close();
+    await().atMost(WAIT).until(() -> raiser.list(name + "*").findAny().isEmpty());
+    for (DistributedLock lock : locks) {
+      assertThat(lock.acquire(WAIT).fencingToken()).isGreaterThan(floor);
+    }
   }
 
   private static void assertOneLeaderAndOneJob(LockClient first, LockClient second, String name)

@@ -140,6 +140,7 @@ class MoveTest {
   @ExtendWith(OutputCaptureExtension.class)
   void storeIsBehind_failureAndLogHaveTheCommand(Database database, CapturedOutput output) {
     long ahead = 7_000_000_000_000_000_000L;
+    long withMargin = 7_000_003_686_400_001_023L;
     try (Bank bank = onDatabase(database.create()).start()) {
       bank.createGuardTable();
       String id = bank.openAccount();
@@ -151,8 +152,8 @@ class MoveTest {
           .hasCauseInstanceOf(StaleTokenException.class)
           .hasMessageContaining("tokens are behind")
           .hasMessageContaining(client(bank).location())
-          .hasMessageEndingWith("--above " + ahead);
-      assertThat(output).contains("holds its lock, but fails", "--above " + ahead);
+          .hasMessageEndingWith("--above " + withMargin);
+      assertThat(output).contains("holds its lock, but fails", "--above " + withMargin);
       bank.assertNothingLeaks();
 
       client(bank).raiseTokens(ahead);

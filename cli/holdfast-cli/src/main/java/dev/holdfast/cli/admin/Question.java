@@ -1,0 +1,43 @@
+package dev.holdfast.cli.admin;
+
+import java.io.Console;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Asks the operator for a confirmation. */
+final class Question {
+
+  /** A terminal may be unattended, as under {@code ssh -t}. */
+  private static final int ANSWER_SECONDS = 60;
+
+  private Question() {}
+
+  /** Whether standard input and output are both terminals. */
+  @SuppressWarnings("SystemConsoleNull") // Java 17 has no other test.
+  static boolean hasTerminal() {
+    Console console = System.console();
+    try {
+      // Java 22 can have a console without a terminal.
+      return console != null && (boolean) Console.class.getMethod("isTerminal").invoke(console);
+    } catch (ReflectiveOperationException beforeJava22) {
+      return true;
+    }
+  }
+
+  /** Returns whether the answer is yes. A daemon thread reads it. Needs a terminal. */
+  static boolean confirm(String question, AdminCommand command) throws InterruptedException {
+    command.write(question + " [y/N] ");
+    FutureTask<String> answer = new FutureTask<>(() -> String.valueOf(System.console().readLine()));
+    Thread reader = new Thread(answer, "holdfast-question");
+    reader.setDaemon(true);
+    reader.start();
+    try {
+      return answer.get(ANSWER_SECONDS, TimeUnit.SECONDS).strip().matches("(?i)y(es)?");
+    } catch (ExecutionException | TimeoutException unanswered) {
+      command.print("");
+      return false;
+    }
+  }
+}
