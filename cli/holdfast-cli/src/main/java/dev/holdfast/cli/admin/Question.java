@@ -1,6 +1,7 @@
 package dev.holdfast.cli.admin;
 
 import java.io.Console;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +30,8 @@ final class Question {
   /** Returns whether the answer is yes. A daemon thread reads it. Needs a terminal. */
   static boolean confirm(String question, AdminCommand command) throws InterruptedException {
     command.write(question + " [y/N] ");
-    FutureTask<String> answer = new FutureTask<>(() -> String.valueOf(System.console().readLine()));
+    Console console = Objects.requireNonNull(System.console());
+    FutureTask<String> answer = new FutureTask<>(() -> String.valueOf(console.readLine()));
     Thread reader = new Thread(answer, "holdfast-question");
     reader.setDaemon(true);
     reader.start();

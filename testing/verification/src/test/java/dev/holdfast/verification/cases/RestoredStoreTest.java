@@ -58,6 +58,14 @@ class RestoredStoreTest {
   void rebuiltZooKeeperEnsemble() throws Exception {
     try (ZooKeeperEnsemble ensemble = ZooKeeperEnsemble.start()) {
       checkRepair("zookeeper_guard", ensemble.uri() + OPTIONS, ensemble::rebuild);
+
+      runInShell(
+          "holdfast doctor --url '%s' --guard '%s' --guard-table zookeeper_guard"
+              .formatted(ensemble.uri() + OPTIONS, DATABASE.jdbcUrl()));
+      assertThat(folder.resolve("output"))
+          .content()
+          .contains("after a restore, raise it above")
+          .doesNotContain("INFO");
     }
   }
 

@@ -89,6 +89,12 @@ enum Version {
     return (LockClient) call(() -> connect.invoke(null, uri));
   }
 
+  LockClient connect(String uri, String previousUri) throws Exception {
+    Object builder = load(LockClient.class).getMethod("builder", String.class).invoke(null, uri);
+    builder.getClass().getMethod("previousStore", String.class).invoke(builder, previousUri);
+    return (LockClient) call(() -> builder.getClass().getMethod("connect").invoke(builder));
+  }
+
   /** Creates a depositor that is linked against this version. */
   Depositor depositor(Class<? extends Depositor> type, String databaseUrl, String storeUri)
       throws Exception {

@@ -101,12 +101,16 @@ class RedisAclTest {
         exercise(firstClient.semaphore("e"), secondClient.semaphore("e"));
         exerciseMultiLocks(firstClient, secondClient);
         exerciseMinimumHolds(firstClient, secondClient);
-        raiseTokens(firstClient, secondClient);
         revokeInEveryMode(firstClient, secondClient);
       }
       // A denied command in the background, or one with a fallback, fails no call.
       try (RawRedis raw = server.raw()) {
         assertThat((List<?>) raw.command("ACL", "LOG")).isEmpty();
+      }
+      // A raise succeeds although it may not scan for cached locks.
+      try (LockClient operator = LockClient.connect(uri(server));
+          LockClient client = LockClient.connect(uri(server))) {
+        raiseTokens(operator, client);
       }
     }
   }
