@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.etcd.connection.CallFailedException;
 import dev.holdfast.etcd.connection.Cluster;
+import dev.holdfast.etcd.connection.FloorKey;
 import dev.holdfast.etcd.connection.RpcClient;
 import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.Op;
@@ -84,7 +85,8 @@ public final class SessionEpoch {
   /** Returns the value to store in a session's key: the current time and the client's identity. */
   public static String sessionRecord(StoreContext context) {
     return new EntryValue(context.time().wallMillis(), EntryValue.clientIdentity(context)).format()
-        + SequenceFloor.SESSION_MARKER;
+        + SequenceFloor.SESSION_MARKER
+        + FloorKey.LIFT_MARKER;
   }
 
   /** Fails unless a read has found the session's key. */

@@ -108,7 +108,7 @@ final class PredecessorWatch {
             : Op.getRange(layout.range(), QueueLayout.READ_LIMIT);
     var unused =
         cluster
-            .runInBackground(() -> cluster.call(Rpcs.read(read)))
+            .runInBackground(() -> cluster.call(Rpcs.read(cluster.floor().withRead(List.of(read)))))
             .whenComplete(
                 (response, failure) ->
                     serial.run(() -> onRead(current, response, changedRevision, serializable)));
@@ -130,7 +130,9 @@ final class PredecessorWatch {
       fallback.accept(waiterAtRead.entry());
       return;
     }
-    QueueSnapshot queue = layout.snapshot(response.results(), 0);
+    // If the store was never raised, this saves the grant a read.
+    cluster.floor().decode(response);
+    QueueSnapshot queue = layout.snapshot(response.results(), 0).withRevision(response.revision());
     waiterAtRead.observer().onQueue(queue, !serializable);
     if (!queue.holds(waiterAtRead.entry().id())) {
       watchPredecessor(

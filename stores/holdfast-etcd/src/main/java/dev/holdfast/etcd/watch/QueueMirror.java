@@ -109,6 +109,7 @@ final class QueueMirror {
 
   /** The holders and the first waiters. */
   QueueSnapshot head() {
-    return QueueSnapshot.prefix(layout.resource(), permits, entriesByCreateRevision.values());
+    return QueueSnapshot.prefix(layout.resource(), permits, entriesByCreateRevision.values())
+        .withRevision(revision);
   }
 }

@@ -159,7 +159,7 @@ class RaisedRevisionsTest {
     }
 
     assertThat(tokens).isSorted().doesNotHaveDuplicates();
-    assertThat(tokens.get(3)).isGreaterThan(HIGH);
+    assertThat(tokens.get(1)).isGreaterThan(HIGH);
   }
 
   @ParameterizedTest
