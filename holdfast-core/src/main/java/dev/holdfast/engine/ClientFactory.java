@@ -69,6 +69,10 @@ public final class ClientFactory {
           new HoldfastClient(new ClientComponents(context, options, release, ttl, closeActions));
       connected = true;
       return client;
+    } catch (HoldfastException e) {
+      throw previousUri == null
+          ? e
+          : PreviousStoreErrors.mark(e, StoreAddress.parse(previousUri), address);
     } catch (LinkageError e) {
       throw LinkageErrors.explain(e, "", address.withoutSecrets()).orElseThrow();
     } finally {
@@ -83,8 +87,11 @@ public final class ClientFactory {
     if (previousUri == null) {
       return context -> provider.create(address, context);
     }
-    StoreAddress previous = ReleaseOptions.removeFrom(StoreAddress.parse(previousUri));
-    LockStoreProvider previousProvider = StoreProviders.find(previous, null);
+    StoreAddress previous =
+        PreviousStoreErrors.validating(
+            () -> ReleaseOptions.removeFrom(StoreAddress.parse(previousUri)));
+    LockStoreProvider previousProvider =
+        PreviousStoreErrors.validating(() -> StoreProviders.find(previous, null));
     return context -> {
       // The new store's credentials must not be sent to another server.
       StoreContext plain =
@@ -94,7 +101,8 @@ public final class ClientFactory {
               context.pid(),
               context.time(),
               context.scheduler());
-      LockStore previousStore = previousProvider.create(previous, plain);
+      LockStore previousStore =
+          PreviousStoreErrors.validating(() -> previousProvider.create(previous, plain));
       try {
         return new MovingStore(previousStore, provider.create(address, context), context);
       } catch (RuntimeException | Error invalid) {

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 
 /**
  * The address settings that all network stores share: servers, login, TLS and timeouts. Subclasses
- * add and validate their own options. Immutable; {@code toString} omits the secrets.
+ * add and validate their own options. Thread-safe; {@code toString} omits the secrets.
  */
 public abstract class StoreOptions {
 
@@ -24,6 +24,7 @@ public abstract class StoreOptions {
 
   private final StoreAddress address;
   private final boolean tls;
+  private final TlsSettings tlsSettings;
 
   /**
    * Validates the option names and the common options.
@@ -35,6 +36,7 @@ public abstract class StoreOptions {
     this.options = AddressOptions.of(address, tls, store, supported);
     this.address = address;
     this.tls = tls;
+    this.tlsSettings = new TlsSettings(options, address.scheme());
   }
 
   /** Throws {@link IllegalArgumentException} with the message unless the condition holds. */
@@ -96,6 +98,10 @@ public abstract class StoreOptions {
 
   public final boolean tls() {
     return tls;
+  }
+
+  public final TlsSettings tlsSettings() {
+    return tlsSettings;
   }
 
   /** Returns the file that an option names. */

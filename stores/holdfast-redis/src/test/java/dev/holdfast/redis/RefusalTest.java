@@ -61,8 +61,26 @@ class RefusalTest {
       assertThatThrownBy(() -> Peer.connect(uri.formatted(address), "a"))
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("Redis at " + address + " refused: ")
-          .hasMessageContaining("check the user and password in the address")
+          .hasMessageContaining(
+              uri.contains("@")
+                  ? "check the user and password in the address"
+                  : "the address has no password")
           .satisfies(failure -> assertThat(stackTrace(failure)).doesNotContain("wrong-secret"));
+    }
+  }
+
+  @Test
+  void refusalByThePreviousStore_saysSo() {
+    try (RedisServer server =
+        RedisServer.builder().version(version.assumeAvailable()).password("secret").start()) {
+      String previous = "redis://127.0.0.1:" + server.port();
+      assertThatThrownBy(() -> LockClient.builder("memory:").previousStore(previous).connect())
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining("This is the previous store");
+      assertThatThrownBy(
+              () -> LockClient.builder("memory:").previousStore(previous + "?x=1").connect())
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageStartingWith("The previous store's address");
     }
   }
 

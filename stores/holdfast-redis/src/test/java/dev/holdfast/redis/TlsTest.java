@@ -3,6 +3,7 @@ package dev.holdfast.redis;
 import static dev.holdfast.redis.Peer.waitingRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -14,8 +15,10 @@ import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import dev.holdfast.testing.server.TestCertificates;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,12 +60,11 @@ class TlsTest {
     }
   }
 
-  private static void assertRefused(String uri, String reason) {
+  private static void assertRefused(String uri, String... reasons) {
     assertThatThrownBy(() -> Peer.connect(uri, "a"))
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining("failed the TLS handshake")
-        .hasMessageContaining(reason)
-        .hasMessageContaining("?ca=FILE");
+        .hasMessageContainingAll(reasons);
   }
 
   @ParameterizedTest
@@ -75,15 +77,21 @@ class TlsTest {
   @Test
   void unknownIssuer_isRefused_unlessVerificationIsOff() throws Exception {
     startServer("IP:127.0.0.1", false);
-    assertRefused(server.uri(), "certification path");
+    assertRefused(server.uri(), "certification path", "?ca=FILE");
     assertRefused(server.uri() + "?verify=ca", "certification path");
     assertWorks(server.uri() + "?verify=none");
+    Path other = folder.resolve("client.crt");
+    assertRefused(server.uri() + "?ca=" + other, "an issuer in ca=" + other);
+    assertWorks(server.uri() + "?verify=none&ca=" + other);
   }
 
   @Test
   void wrongHostName_isRefused_unlessOnlyTheIssuerIsVerified() throws Exception {
     TestCertificates certificates = startServer("DNS:other.example", false);
-    assertRefused(server.uri() + "?ca=" + certificates.caCertificate(), "No subject alternative");
+    assertRefused(
+        server.uri() + "?ca=" + certificates.caCertificate(),
+        "No subject alternative",
+        "for another host");
     assertWorks(server.uri() + "?verify=ca&ca=" + certificates.caCertificate());
   }
 
@@ -95,7 +103,54 @@ class TlsTest {
         uri + "&cert=" + certificates.clientCertificate() + "&key=" + certificates.clientKey());
     assertThatThrownBy(() -> Peer.connect(uri, "a"))
         .isInstanceOfAny(StoreRefusedException.class, StoreUnavailableException.class)
-        .hasMessageContaining("127.0.0.1");
+        .hasMessageContainingAll("127.0.0.1", "no client certificate is set");
+    String wrongKey =
+        uri + "&cert=" + certificates.clientCertificate() + "&key=" + certificates.serverKey();
+    assertThatThrownBy(() -> Peer.connect(wrongKey, "a")).hasMessageContaining("does not belong");
+  }
+
+  @Test
+  void pastedFiles_andOtherKeyFormats_work() throws Exception {
+    TestCertificates files = startServer("IP:127.0.0.1", true);
+    String uri =
+        "%s?ca=%s&cert=%s&key=%s"
+            .formatted(
+                server.uri(), files.caCertificate(), files.clientCertificate(), files.clientKey());
+    Files.writeString(
+        files.caCertificate(),
+        "\uFEFF" + Files.readString(files.caCertificate()).replace("\n", " \r\n"));
+    for (String key :
+        List.of(
+            "genrsa -traditional",
+            "ecparam -genkey -name secp384r1",
+            "genpkey -algorithm ed25519")) {
+      files.replaceClientKey(key);
+      assertWorks(uri);
+    }
+  }
+
+  @Test
+  void halfWrittenFile_isNamed_untilItIsComplete() throws Exception {
+    TestCertificates files = startServer("IP:127.0.0.1", true);
+    String uri =
+        "%s?ca=%s&cert=%s&key=%s"
+            .formatted(
+                server.uri(), files.caCertificate(), files.clientCertificate(), files.clientKey());
+    String key = Files.readString(files.clientKey());
+    try (LockClient client = LockClient.connect(uri);
+        var admin = server.raw()) {
+      Files.writeString(files.clientKey(), key.substring(0, 100));
+      admin.command("CLIENT", "KILL", "USER", "default");
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> client.lock("n").isLocked())
+                      .isInstanceOf(StoreUnavailableException.class)
+                      .hasMessageContaining("key=" + files.clientKey()));
+      Files.writeString(files.clientKey(), key);
+      client.lock("n").acquire(Duration.ofSeconds(30)).close();
+    }
   }
 
   @Test

@@ -90,9 +90,8 @@ public final class EtcdErrors {
     }
     if (hasCause(failed, SSLException.class)) {
       return new StoreRefusedException(
-          ("etcd at %s failed the TLS handshake (%s); set the CA with ?ca=FILE and the client"
-                  + " certificate with ?cert= and ?key=, and check that TLS is enabled on that port")
-              .formatted(hosts, messageOf(failed)),
+          "etcd at %s failed the TLS handshake (%s); %s"
+              .formatted(hosts, messageOf(failed), options.tlsSettings().handshakeAdvice(failed)),
           lockName,
           options.address(),
           failed);
@@ -109,6 +108,14 @@ public final class EtcdErrors {
    */
   HoldfastException translateInitialCall(Throwable failure) {
     CallFailedException failed = CallFailedException.from(failure);
+    if (failed != null && options.tls() && isDroppedAfterHandshake(failed)) {
+      return unavailable(
+          "can't be reached: the connection was closed; check the port, and whether it needs etcd:// or"
+              + " etcds://; "
+              + options.tlsSettings().clientAdvice(),
+          "",
+          failed);
+    }
     return failed != null && failed.status().getCode() == Status.Code.DEADLINE_EXCEEDED
         ? unavailable("can't be reached: " + connectTimeoutMessage(), "", failed)
         : translate(failure, "");
@@ -132,6 +139,12 @@ public final class EtcdErrors {
                         && DROPPED_CONNECTION_MESSAGES.stream()
                             .anyMatch(messageOf(failed)::contains)))
         .map(EtcdErrors::messageOf);
+  }
+
+  private static boolean isDroppedAfterHandshake(CallFailedException failed) {
+    return CallFailedException.isTransient(failed)
+        && !hasCause(failed, SSLException.class)
+        && messageOf(failed).matches("Broken pipe|Network closed for unknown reason");
   }
 
   private String connectTimeoutMessage() {

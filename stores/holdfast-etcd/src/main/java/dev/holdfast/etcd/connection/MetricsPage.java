@@ -1,9 +1,6 @@
 package dev.holdfast.etcd.connection;
 
 import dev.holdfast.spi.TlsManagers;
-import io.grpc.netty.shaded.io.netty.handler.ssl.JdkSslContext;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -12,7 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
 
 /**
  * The Prometheus {@code /metrics} page of a cluster member. Before 3.6, etcd reports its storage
@@ -33,7 +29,8 @@ record MetricsPage(String text) {
       URI uri = URI.create((options.tls() ? "https://" : "http://") + server + "/metrics");
       HttpURLConnection http = (HttpURLConnection) uri.toURL().openConnection();
       if (http instanceof HttpsURLConnection https) {
-        https.setSSLSocketFactory(createSslContext(options, managers).getSocketFactory());
+        https.setSSLSocketFactory(
+            options.tlsSettings().load(managers).newContext().getSocketFactory());
       }
       http.setInstanceFollowRedirects(false);
       http.setRequestProperty("Connection", "close");
@@ -44,22 +41,9 @@ record MetricsPage(String text) {
       } finally {
         http.disconnect();
       }
-    } catch (IOException e) {
+    } catch (IOException | IllegalArgumentException e) {
       return UNAVAILABLE;
     }
-  }
-
-  private static SSLContext createSslContext(EtcdOptions options, Optional<TlsManagers> managers)
-      throws IOException {
-    SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
-    options.file("ca").ifPresent(ca -> builder.trustManager(ca.toFile()));
-    options
-        .file("cert")
-        .ifPresent(
-            cert -> builder.keyManager(cert.toFile(), options.file("key").orElseThrow().toFile()));
-    managers.flatMap(TlsManagers::issuers).ifPresent(builder::trustManager);
-    managers.flatMap(TlsManagers::keys).ifPresent(builder::keyManager);
-    return ((JdkSslContext) builder.build()).context();
   }
 
   /** Returns the server version, or an empty string if the page lacks it. */

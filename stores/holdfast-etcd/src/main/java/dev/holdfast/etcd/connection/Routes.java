@@ -2,14 +2,19 @@ package dev.holdfast.etcd.connection;
 
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.TlsManagers;
+import dev.holdfast.store.support.TlsMaterial;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.Status;
 import io.grpc.TlsChannelCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettySslContextChannelCredentials;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.grpc.netty.shaded.io.netty.util.NetUtil;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -166,25 +171,29 @@ final class Routes {
     if (!options.tls()) {
       return InsecureChannelCredentials.create();
     }
+    TlsMaterial material = options.tlsSettings().load(tlsManagers);
+    if (material.usesEdDsa()) {
+      return jdkCredentials(material);
+    }
     TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder();
+    material.issuers().ifPresent(it -> tls.trustManager(it.getTrustManagers()));
+    material.keys().ifPresent(it -> tls.keyManager(it.getKeyManagers()));
+    ChannelCredentials newCredentials = tls.build();
+    // Creating a builder makes gRPC check the managers, so that unusable ones are detected here.
+    var unused = builderForHostName(newCredentials);
+    return newCredentials;
+  }
+
+  /** gRPC prefers its bundled BoringSSL, with which it neither presents nor accepts EdDSA keys. */
+  private static ChannelCredentials jdkCredentials(TlsMaterial material) {
+    SslContextBuilder tls =
+        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
+    material.issuers().ifPresent(tls::trustManager);
+    material.keys().ifPresent(tls::keyManager);
     try {
-      if (options.file("ca").isPresent()) {
-        tls.trustManager(options.file("ca").get().toFile());
-      }
-      if (options.file("cert").isPresent() && options.file("key").isPresent()) {
-        tls.keyManager(options.file("cert").get().toFile(), options.file("key").get().toFile());
-      }
-      tlsManagers
-          .flatMap(TlsManagers::issuers)
-          .ifPresent(it -> tls.trustManager(it.getTrustManagers()));
-      tlsManagers.flatMap(TlsManagers::keys).ifPresent(it -> tls.keyManager(it.getKeyManagers()));
-      ChannelCredentials newCredentials = tls.build();
-      // Creating a builder makes gRPC parse the files, so that invalid ones are detected here.
-      var unused = builderForHostName(newCredentials);
-      return newCredentials;
-    } catch (IOException | IllegalArgumentException e) {
-      throw new IllegalArgumentException(
-          "The files in ca=, cert= or key= are not PEM files: " + e.getMessage(), e);
+      return NettySslContextChannelCredentials.create(tls.build());
+    } catch (IOException e) {
+      throw new IllegalArgumentException("The TLS certificates are unusable: " + e.getMessage(), e);
     }
   }
 }

@@ -4,7 +4,7 @@ import dev.holdfast.Credentials;
 import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TlsManagers;
-import dev.holdfast.store.support.KeyStores;
+import dev.holdfast.store.support.TlsMaterial;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ClientOptions.DisconnectedBehavior;
 import io.lettuce.core.RedisChannelHandler;
@@ -26,6 +26,7 @@ import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.handler.flush.FlushConsolidationHandler;
+import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -208,22 +209,18 @@ public final class LettuceDriver {
     }
   }
 
-  /** Builds the TLS options. The driver rereads the certificate files for each connection. */
   private SslOptions sslOptions() {
-    SslOptions.Builder ssl =
-        SslOptions.builder()
-            .jdkSslProvider()
-            .keyStoreType(KeyStores.inMemoryType())
-            .handshakeTimeout(options.connectTimeout());
-    options.file("ca").ifPresent(ca -> ssl.trustManager(ca.toFile()));
-    options
-        .file("cert")
-        .ifPresent(
-            cert ->
-                ssl.keyManager(
-                    cert.toFile(), options.file("key").orElseThrow().toFile(), new char[0]));
-    tls.flatMap(TlsManagers::keys).ifPresent(ssl::keyManager);
-    tls.flatMap(TlsManagers::issuers).ifPresent(ssl::trustManager);
-    return ssl.build();
+    return SslOptions.builder()
+        .jdkSslProvider()
+        .handshakeTimeout(options.connectTimeout())
+        .sslContext(this::loadCertificates)
+        .build();
+  }
+
+  /** The driver calls this for each connection, so the files can be replaced. */
+  private void loadCertificates(SslContextBuilder context) {
+    TlsMaterial material = options.tlsSettings().load(tls);
+    material.keys().ifPresent(context::keyManager);
+    material.issuers().ifPresent(context::trustManager);
   }
 }

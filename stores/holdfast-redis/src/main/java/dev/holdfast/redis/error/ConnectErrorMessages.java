@@ -28,6 +28,7 @@ final class ConnectErrorMessages {
 
   private static final String SCHEME_ADVICE =
       "; check the port, and whether it expects redis:// or rediss://";
+  static final String CLOSED_WHILE_CONNECTING = CLOSED + SCHEME_ADVICE;
 
   private static final Pattern CLASS_NAME =
       Pattern.compile("\\b(?:[a-z]\\w*\\.)+[A-Z][\\w$.]*(?:: )?");
@@ -56,20 +57,20 @@ final class ConnectErrorMessages {
       Optional<String> explanation = describeKnown(t);
       if (explanation.isPresent()) {
         return connecting && explanation.get().equals(CLOSED)
-            ? CLOSED + SCHEME_ADVICE
+            ? CLOSED_WHILE_CONNECTING
             : explanation.get();
       }
       innermostMessage = t.getMessage() == null ? innermostMessage : t.getMessage();
     }
     // "losed" matches both "Closed" and "closed".
     if (connecting && innermostMessage.contains("losed")) {
-      return CLOSED + SCHEME_ADVICE;
+      return CLOSED_WHILE_CONNECTING;
     }
     return innermostMessage.isEmpty() ? "cause unknown" : withoutClassNames(innermostMessage);
   }
 
   private Optional<String> describeKnown(Throwable failure) {
-    if (failure instanceof ConnectionDownException) {
+    if (failure instanceof ConnectionDownException || namesCertificateFile(failure)) {
       return Optional.ofNullable(failure.getMessage());
     } else if (failure instanceof UnknownHostException
         || failure instanceof UnresolvedAddressException) {
@@ -88,6 +89,12 @@ final class ConnectErrorMessages {
       return describeSocketError(failure);
     }
     return Optional.empty();
+  }
+
+  /** A file can become unusable after the client has started, as while it is being replaced. */
+  private static boolean namesCertificateFile(Throwable failure) {
+    return failure instanceof IllegalArgumentException
+        && String.valueOf(failure.getMessage()).matches("(?s)(ca|cert|key)=.*");
   }
 
   /** Returns the message for a connection attempt that timed out. */

@@ -52,6 +52,10 @@ public final class RedisErrors {
   private final RedisOptions options;
   private final String address;
   private final String hostAndPort;
+
+  /** Says who named a server that is not in the address; otherwise empty. */
+  private final String origin;
+
   private final ConnectErrorMessages connectErrors;
 
   /** Creates a translator whose messages name all servers of the address. */
@@ -59,20 +63,34 @@ public final class RedisErrors {
     this(
         options,
         options.hostAndPort(),
+        "",
         new ConnectErrorMessages(options.connectTimeout(), options.tls()));
   }
 
   private RedisErrors(
-      RedisOptions options, String hostAndPort, ConnectErrorMessages connectErrors) {
+      RedisOptions options, String hostAndPort, String origin, ConnectErrorMessages connectErrors) {
     this.options = options;
     this.address = options.address();
     this.hostAndPort = hostAndPort;
+    this.origin = origin;
     this.connectErrors = connectErrors;
   }
 
   /** Returns a translator whose messages name one server. */
   public RedisErrors forServer(Endpoint server) {
-    return new RedisErrors(options, server.toString(), connectErrors);
+    return new RedisErrors(options, server.toString(), originOf(server), connectErrors);
+  }
+
+  private String originOf(Endpoint server) {
+    if (options.endpoints().contains(server)) {
+      return "";
+    }
+    return switch (options.topology()) {
+      case SENTINEL ->
+          "; the sentinels announce this address (sentinel monitor, replica-announce-ip)";
+      case CLUSTER -> "; the Cluster announces this address (cluster-announce-ip)";
+      case SINGLE, INDEPENDENT -> "";
+    };
   }
 
   /** Returns a translator whose messages name the server at an index of the address. */
@@ -116,12 +134,20 @@ public final class RedisErrors {
       return refused(
           "failed the TLS handshake ("
               + tlsFailure.get()
-              + "); set the CA certificate with ?ca=FILE and the client certificate with"
-              + " ?cert= and ?key=, and check that rediss:// is right for this port",
+              + "); "
+              + options.tlsSettings().handshakeAdvice(cause)
+              + origin,
           lockName,
           cause);
     }
-    return unavailable("can't be reached: " + connectErrors.describe(cause), lockName, cause);
+    String reason = connectErrors.describe(cause);
+    if (options.tls() && reason.equals(ConnectErrorMessages.CLOSED_WHILE_CONNECTING)) {
+      reason += "; " + options.tlsSettings().clientAdvice();
+    }
+    // A connection that was lost has no advice: its address was right.
+    boolean addressInDoubt = reason.contains("; check the ");
+    return unavailable(
+        "can't be reached: " + reason + (addressInDoubt ? origin : ""), lockName, cause);
   }
 
   private static String keys(Throwable cause) {
@@ -134,6 +160,10 @@ public final class RedisErrors {
     String detail = error + Script.errorLocation(error).map(line -> " (" + line + ")").orElse("");
     if (isTemporary(error)) {
       return unavailable("can't serve now: " + detail, lockName, cause);
+    }
+    if (code.equals("NOAUTH")) {
+      // The server's own text explains the syntax of HELLO.
+      detail = "it requires a login (NOAUTH)";
     }
     return refused(detail + advice(code, error, keys), lockName, cause);
   }
@@ -195,10 +225,7 @@ public final class RedisErrors {
     return switch (code) {
       case "OOM" -> "; give it more memory, or remove other data. Held locks are not affected";
       case "NOPERM" -> PERMISSIONS_ADVICE;
-      case "WRONGPASS", "NOAUTH" ->
-          options.credentialsSupplied()
-              ? "; check the user, and the password from the credentials supplier or password file"
-              : "; check the user and password in the address" + options.loginHint();
+      case "WRONGPASS", "NOAUTH" -> loginAdvice();
       case "DENIED" -> "; it accepts no remote connections without a password";
       case "MISCONF" -> "; it refuses to write until it can save its data again";
       case "WRONGTYPE" ->
@@ -207,6 +234,16 @@ public final class RedisErrors {
               + ": choose another ?prefix=";
       default -> adviceWithoutCode(error);
     };
+  }
+
+  private String loginAdvice() {
+    if (options.credentialsSupplied()) {
+      return "; check the user, and the password from the credentials supplier or password file";
+    }
+    return options.password().isPresent()
+        ? "; check the user and password in the address" + options.loginHint()
+        : "; the address has no password: write :PASSWORD@HOST or USER:PASSWORD@HOST, or use a"
+            + " credentials supplier (CLI: --password-file)";
   }
 
   /**
@@ -219,6 +256,15 @@ public final class RedisErrors {
     }
     if (error.contains("cluster support disabled")) {
       return "; use redis:// for a standalone server";
+    }
+    if (error.contains("SELECT is not allowed in cluster mode")) {
+      return "; use redis-cluster://, without a database number";
+    }
+    if (error.matches("(?is)ERR unknown command .(cluster|select)\\b.*")) {
+      return "; if it is a sentinel, use redis-sentinel://HOSTS/MASTER";
+    }
+    if (error.contains("without any password configured")) {
+      return "; it needs no login, so remove the password";
     }
     if (error.contains("allowed in this context")) {
       return "; it runs no commands on a subscribed connection: add protocol=resp2 to the address";

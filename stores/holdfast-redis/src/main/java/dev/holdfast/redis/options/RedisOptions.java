@@ -208,6 +208,11 @@ public final class RedisOptions extends StoreOptions {
           "The address names two databases, " + address.path() + " in the path and db=" + option);
     }
     String text = option != null ? option : address.path();
+    require(
+        topology != Topology.SINGLE || !address.path().matches("\\p{Alpha}.*"),
+        "The database '"
+            + text
+            + "' is not a number, as in redis://localhost/0; a master name needs redis-sentinel://");
     return text.isEmpty() ? 0 : databaseNumber(text);
   }
 

@@ -45,7 +45,10 @@ public final class ServerCheck {
       throw errors.unavailable(
           options.topology() == Topology.INDEPENDENT
               ? "is a replica and cannot vote; use independent primaries"
-              : "is a replica now, and locks require a primary",
+              : "is a replica now, and locks require a primary"
+                  + (options.topology() == Topology.SINGLE
+                      ? "; name the primary, or its sentinels with redis-sentinel://"
+                      : ""),
           "",
           null);
     }

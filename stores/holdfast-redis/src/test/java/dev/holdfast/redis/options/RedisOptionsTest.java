@@ -180,7 +180,7 @@ class RedisOptionsTest {
     assertRefused(certAndKey + encrypted, "key=" + encrypted + " is encrypted");
     Path pkcs1 =
         Files.writeString(folder.resolve("older.pem"), "-----BEGIN RSA PRIVATE KEY-----\n");
-    assertRefused(certAndKey + pkcs1, "openssl pkcs8 -topk8 -nocrypt -in " + pkcs1);
+    assertRefused(certAndKey + pkcs1, "the RSA PRIVATE KEY at line 1 has no END line");
   }
 
   private static void assertRefused(String options, String message) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
 import java.net.ProtocolException;
 import java.net.Proxy;
 import java.net.Socket;
@@ -128,8 +129,9 @@ final class ServerProbe implements AutoCloseable {
     if (failure instanceof SSLHandshakeException && !(failure.getCause() instanceof IOException)) {
       return errors.refused(
           "failed the TLS handshake ("
-              + failure.getMessage()
-              + "); set ca=FILE for the server's issuer, and cert= and key= for a client certificate",
+              + String.valueOf(failure.getMessage()).replaceAll("[\\w.]+Exception: ", "")
+              + "); "
+              + options.tlsSettings().handshakeAdvice(failure),
           "");
     }
     String reason;
@@ -137,15 +139,17 @@ final class ServerProbe implements AutoCloseable {
       reason = "unknown host; check the address";
     } else if (failure instanceof ConnectException) {
       reason = "connection refused; check the address and that the server is running";
-    } else if (failure instanceof ProtocolException) {
+    } else if (failure instanceof NoRouteToHostException) {
+      reason = "no route to that host; check the address and the network";
+    } else if (failure instanceof ProtocolException
+        || String.valueOf(failure.getMessage()).contains("unrecognized SSL message")) {
       reason =
           "the server uses another protocol; check the port, and zookeeper:// versus zookeepers://";
     } else {
       reason =
           Objects.requireNonNullElse(failure.getMessage(), "connection closed")
-              + "; check the port, zookeeper:// versus zookeepers://, "
-              + (tls == null ? "" : "the client certificate, ")
-              + "and the server's maxClientCnxns";
+              + "; check the port, zookeeper:// versus zookeepers://, and the server's maxClientCnxns"
+              + (tls == null ? "" : "; " + options.tlsSettings().clientAdvice());
     }
     return errors.unavailable("can't be reached: " + reason, "");
   }

@@ -1,13 +1,8 @@
 package dev.holdfast.zookeeper.connection;
 
 import dev.holdfast.spi.TlsManagers;
-import dev.holdfast.store.support.KeyStores;
-import io.netty.handler.ssl.JdkSslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
 import org.apache.zookeeper.Version;
 
 /** The TLS context of a store. PEM files are read for every connection, so they can be renewed. */
@@ -38,30 +33,6 @@ final class Tls {
   }
 
   private SSLContext load() {
-    SslContextBuilder builder =
-        SslContextBuilder.forClient()
-            .sslProvider(SslProvider.JDK)
-            .keyStoreType(KeyStores.inMemoryType());
-    managers
-        .flatMap(TlsManagers::issuers)
-        .ifPresentOrElse(
-            builder::trustManager,
-            () -> options.file("ca").ifPresent(ca -> builder.trustManager(ca.toFile())));
-    managers
-        .flatMap(TlsManagers::keys)
-        .ifPresentOrElse(
-            builder::keyManager,
-            () ->
-                options
-                    .file("cert")
-                    .ifPresent(
-                        cert ->
-                            builder.keyManager(
-                                cert.toFile(), options.file("key").orElseThrow().toFile())));
-    try {
-      return ((JdkSslContext) builder.build()).context();
-    } catch (SSLException e) {
-      throw new IllegalArgumentException("The TLS certificates are unusable: " + e.getMessage(), e);
-    }
+    return options.tlsSettings().load(managers).newContext();
   }
 }

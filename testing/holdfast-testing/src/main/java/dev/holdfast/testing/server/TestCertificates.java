@@ -131,8 +131,18 @@ public final class TestCertificates {
     openssl("req -x509 -new -key ca.key -days 1 -subj /CN=holdfast-test-ca -out ca.crt");
   }
 
+  /** Replaces the client's key with the result of an openssl command, and certifies it. */
+  public void replaceClientKey(String command) throws IOException {
+    openssl(command + " -out client.key");
+    sign("client", "extendedKeyUsage=clientAuth");
+  }
+
   private void createSignedCertificate(String name, String extension) throws IOException {
     createKey(name);
+    sign(name, extension);
+  }
+
+  private void sign(String name, String extension) throws IOException {
     Files.writeString(folder.resolve(name + ".ext"), extension + "\n");
     openssl(
         "req -new -key %s.key -subj /CN=holdfast-test-%s -out %s.csr".formatted(name, name, name));
@@ -146,7 +156,8 @@ public final class TestCertificates {
     openssl("genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out " + name + ".key");
   }
 
-  private void openssl(String arguments) throws IOException {
+  /** Runs openssl in the folder of the files. */
+  public void openssl(String arguments) throws IOException {
     List<String> command = List.of(("openssl " + arguments).split(" ", -1));
     Process process =
         new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true).start();

@@ -41,8 +41,6 @@ final class Exemptions {
   /** Class name to reason. */
   static final Map<String, String> MAY_USE_DRIVER_LIBRARIES =
       Map.of(
-          "dev.holdfast.zookeeper.connection.Tls",
-          "It parses PEM files with Netty, which the Apache client also uses.",
           "dev.holdfast.spring.intercept.ReactiveCalls",
           "Methods of Spring beans return Reactor types, which the Redis driver also uses.");
 
