@@ -47,6 +47,11 @@ final class PasswordOption {
     }
   }
 
+  /** Names the setting that {@link #credentials} used. Omits its value, which may be a password. */
+  String source() {
+    return file != null ? "--password-file" : "HOLDFAST_PASSWORD_FILE";
+  }
+
   /**
    * Returns the URL with the file's password inserted. The demos need this because their clients
    * accept only a URL.

@@ -33,12 +33,17 @@ final class PreviousUrlOption {
     if (address.isEmpty()) {
       return Optional.empty();
     }
-    String source = option != null ? NAME : VARIABLE;
+    String source = source();
     if (newStore.isEmpty()) {
       throw new ParameterException(
           spec.commandLine(), source + " needs the new store: name it with --url");
     }
     UsageMessages.parseAddress(spec, source, address);
     return Optional.of(address);
+  }
+
+  /** Names the setting that {@link #address} used. */
+  String source() {
+    return option != null ? NAME : VARIABLE;
   }
 }

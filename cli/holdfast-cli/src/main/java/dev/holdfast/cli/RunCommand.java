@@ -229,6 +229,8 @@ final class RunCommand implements Callable<Integer> {
           "the name '%s' is not in Unicode form NFC: its NFC spelling is a different lock"
               .formatted(name));
     }
+    Optional<String> previousStore = previous.address(store, environment);
+    var credentials = password.credentials(store, environment);
     return new RunOptions(
         name,
         arguments.command(),
@@ -239,8 +241,13 @@ final class RunCommand implements Callable<Integer> {
         fair,
         Optional.ofNullable(note),
         store,
-        previous.address(store, environment),
-        password.credentials(store, environment),
+        previousStore,
+        credentials,
+        SettingSources.describe(
+            store,
+            url,
+            credentials.map(used -> password.source()),
+            previousStore.map(used -> previous.source())),
         busyExitCode == null ? OptionalInt.empty() : OptionalInt.of(busyExitCode),
         killAfter,
         !noPdeathsig);

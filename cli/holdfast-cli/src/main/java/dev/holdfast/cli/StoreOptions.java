@@ -20,8 +20,8 @@ class StoreOptions {
     @Mixin private final PreviousUrlOption previous = new PreviousUrlOption();
 
     @Override
-    Optional<String> previous(Optional<String> store, Map<String, String> environment) {
-      return previous.address(store, environment);
+    Optional<PreviousUrlOption> previous() {
+      return Optional.of(previous);
     }
   }
 
@@ -44,11 +44,20 @@ class StoreOptions {
     DriverLog.install();
     Optional<String> store =
         address(url, environment, new TextNotices(System.err, Verbosity.NORMAL));
+    Optional<String> previousStore =
+        previous().flatMap(option -> option.address(store, environment));
+    var credentials = password.credentials(store, environment);
+    String sources =
+        SettingSources.describe(
+            store,
+            url,
+            credentials.map(used -> password.source()),
+            previousStore.flatMap(used -> previous()).map(PreviousUrlOption::source));
     return new AdminCommand(json, System.out, System.err)
-        .run(store, previous(store, environment), password.credentials(store, environment), task);
+        .run(store, previousStore, credentials, sources, task);
   }
 
-  Optional<String> previous(Optional<String> store, Map<String, String> environment) {
+  Optional<PreviousUrlOption> previous() {
     return Optional.empty();
   }
 

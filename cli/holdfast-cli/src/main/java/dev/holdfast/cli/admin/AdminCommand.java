@@ -71,12 +71,14 @@ public final class AdminCommand {
    * @param url the store; empty for the embedded one
    * @param previousUrl the previous store during a move
    * @param credentials overrides the password in the URL
+   * @param sources where the connection settings came from, for errors
    * @return the exit code
    */
   public int run(
       Optional<String> url,
       Optional<String> previousUrl,
       Optional<CredentialsSupplier> credentials,
+      String sources,
       Task task)
       throws InterruptedException {
     Optional<AdminConnection> opened = Optional.empty();
@@ -94,11 +96,15 @@ public final class AdminCommand {
         return fail(ExitCode.NO_MATCH, NO_EMBEDDED_SERVER);
       }
       ExitCode code = task.run(opened.get().client(), this);
+      if (code == ExitCode.UNAVAILABLE && !json && !embedded) {
+        // doctor reports a failure to connect as a finding, not as an exception.
+        printNotice(sources);
+      }
       return isOutputClosed() && !isOutputAPipe()
           ? fail(ExitCode.INTERNAL, "cannot write to standard output")
           : code.code();
     } catch (IllegalArgumentException | EmbeddedRedisException | HoldfastException e) {
-      Failure failure = Failure.of(e);
+      Failure failure = opened.isEmpty() ? Failure.ofConnecting(e, sources) : Failure.of(e);
       return fail(failure.code(), failure.message());
     } finally {
       out.flush();

@@ -12,6 +12,14 @@ import dev.holdfast.embedded.EmbeddedRedisException;
  */
 public record Failure(ExitCode code, String message) {
 
+  /** Like {@link #of}, and adds where the connection settings came from, unless that is empty. */
+  public static Failure ofConnecting(Throwable cause, String sources) {
+    Failure failure = of(cause);
+    return sources.isEmpty()
+        ? failure
+        : new Failure(failure.code, failure.message + " (" + sources + ")");
+  }
+
   /** Maps an exception to its exit code and message. */
   public static Failure of(Throwable cause) {
     String message = String.valueOf(cause.getMessage());

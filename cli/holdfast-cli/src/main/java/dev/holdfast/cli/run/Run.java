@@ -57,13 +57,15 @@ public final class Run {
       return fail(new Failure(problem.get().code(), problem.get().message()));
     }
     Signals.route(this::onSignal);
+    boolean connected = false;
     try (Posix posix = new Posix(environment, () -> onSignal(Signal.QUIT));
         RunStore store = RunStore.open(options.url(), notices);
         LockClient client = connect(store);
         Launcher launcher = new Launcher(options, environment, store, posix)) {
+      connected = true;
       return acquireAndSupervise(store, client, launcher);
     } catch (IllegalArgumentException | EmbeddedRedisException | HoldfastException e) {
-      return fail(Failure.of(e));
+      return fail(connected ? Failure.of(e) : Failure.ofConnecting(e, options.sources()));
     }
   }
 

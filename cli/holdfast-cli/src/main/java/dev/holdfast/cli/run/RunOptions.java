@@ -20,6 +20,7 @@ import java.util.OptionalInt;
  * @param url the store; empty for the embedded one
  * @param previousUrl the previous store during a move
  * @param credentials overrides the password in the URL
+ * @param sources where the connection settings came from, for errors
  * @param busyExitCode the exit code when the lock was not acquired
  * @param killAfter the time between TERM and KILL
  * @param killOnParentDeath whether the command is killed if the CLI dies
@@ -36,6 +37,7 @@ public record RunOptions(
     Optional<String> url,
     Optional<String> previousUrl,
     Optional<CredentialsSupplier> credentials,
+    String sources,
     OptionalInt busyExitCode,
     Duration killAfter,
     boolean killOnParentDeath) {

@@ -127,7 +127,7 @@ class ExitCodeTest {
             "holdfast: Redis at "
                 + unreachable
                 + " can't be reached: connection refused;"
-                + " check the address and that the server is running\n");
+                + " check the address and that the server is running (address from --url)\n");
   }
 
   @Test

@@ -46,7 +46,7 @@ class ReleasePropertiesTest {
     assertThat(log.lines())
         .singleElement()
         .asString()
-        .endsWith(cached ? "lock cache 1h" : "TTL 1h");
+        .contains(cached ? "lock cache 1h." : "TTL 1h.");
   }
 
   @Test
@@ -66,6 +66,6 @@ class ReleasePropertiesTest {
                 }
               });
     }
-    assertThat(log.lines()).singleElement().asString().endsWith(", asynchronous release");
+    assertThat(log.lines()).singleElement().asString().contains(", asynchronous release.");
   }
 }

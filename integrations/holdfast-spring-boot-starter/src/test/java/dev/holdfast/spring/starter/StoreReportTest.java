@@ -39,7 +39,11 @@ class StoreReportTest {
   void oneLine_showsStoreLayoutAndTtl_withoutSecrets() {
     start("holdfast.url=redis://:s3cret@localhost:PORT/1?ttl=10s holdfast.redis.layout=redisson");
     assertThat(log.lines())
-        .containsExactly(
+        .singleElement()
+        .asString()
+        .doesNotContain("s3cret")
+        .contains(". The address is from holdfast.url (")
+        .startsWith(
             "INFO Holdfast keeps locks in redis://localhost:%d/1?layout=redisson, layout redisson, session TTL 10s"
                 .formatted(redis.port()));
   }

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.boot;
 
 import dev.holdfast.CredentialsSupplier;
+import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
 import dev.holdfast.LockListener;
@@ -205,6 +206,8 @@ public class HoldfastAutoConfiguration {
             customizers.orderedStream().forEach(it -> it.customize(builder));
             return builder;
           };
+      StoreOrigin origin = choice.origin(store);
+      ConnectFailures failures = new ConnectFailures(store, origin, previous, environment);
       try {
         Store withLayout = store.withLayout(properties.redis().layout());
         LockClient client;
@@ -219,18 +222,15 @@ public class HoldfastAutoConfiguration {
                   ? connect.apply(!properties.failFast())
                   : connectForMove(connect, properties.failFast());
         }
-        StoreReport.connected(client, withLayout, release, properties.keyPrefix());
+        StoreReport.connected(client, withLayout, origin, release, properties.keyPrefix());
         if (previous != null) {
           StoreReport.moving(previous);
         }
         return client;
       } catch (IllegalArgumentException invalid) {
-        throw new HoldfastConfigurationException(
-            "Invalid lock client configuration: " + invalid.getMessage(),
-            store.isSql()
-                ? "Correct the properties holdfast.*."
-                : "Correct the properties holdfast.*, or spring.data.redis.* where no holdfast.url"
-                    + " is set.");
+        throw failures.invalid(invalid);
+      } catch (HoldfastException | HoldfastConfigurationException failure) {
+        throw failures.withOrigin(failure);
       }
     }
 
@@ -243,7 +243,7 @@ public class HoldfastAutoConfiguration {
         HoldfastConfigurationException failure =
             new HoldfastConfigurationException(
                 "Holdfast cannot move its locks. " + refusal.getMessage(),
-                "Correct holdfast.previous-url, which needs its own login, or the new store.");
+                "Correct the new store, or holdfast.previous-url.");
         failure.initCause(refusal);
         throw failure;
       } catch (StoreUnavailableException outage) {

@@ -1,6 +1,5 @@
 package dev.holdfast.spring.boot;
 
-import dev.holdfast.LockFailure;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spring.LockedDeclarationException;
@@ -28,22 +27,29 @@ public final class HoldfastFailureAnalyzer implements FailureAnalyzer {
   }
 
   private static @Nullable FailureAnalysis analyzeCause(Throwable cause) {
+    String origin = StoreOrigin.adviceOf(cause).map(advice -> "\n\n" + advice).orElse("");
     if (cause instanceof HoldfastConfigurationException invalid) {
-      return new FailureAnalysis(invalid.getMessage(), invalid.action(), invalid);
+      return new FailureAnalysis(invalid.getMessage(), invalid.action() + origin, invalid);
     }
     if (cause instanceof LockedDeclarationException invalid) {
       return new FailureAnalysis(
           invalid.getMessage(), "Correct the @Locked method as described above.", invalid);
     }
-    if (cause instanceof StoreUnavailableException || cause instanceof StoreRefusedException) {
-      String store = ((LockFailure) cause).store();
-      String fix =
-          StoreChoice.storeLabel(store).equals("jdbc")
-              ? "Start the database, or correct holdfast.url or spring.datasource.*"
-              : "Start the store at " + store + ", or correct holdfast.url or spring.data.redis.*";
+    if (cause instanceof StoreRefusedException) {
+      return new FailureAnalysis(
+          "The lock store refused the client: " + cause.getMessage(),
+          "Correct the store or the connection settings, as described above." + origin,
+          cause);
+    }
+    if (cause instanceof StoreUnavailableException) {
+      // Without an origin, the application made the call itself, and fail-fast has no effect on it.
+      String failFast =
+          origin.isEmpty()
+              ? ""
+              : "\n\nTo let the application start without the store, set\n\n    holdfast.fail-fast=false";
       return new FailureAnalysis(
           "The lock store is unavailable: " + cause.getMessage(),
-          fix + ". To let the application start without it, set\n\n    holdfast.fail-fast=false",
+          "Start the store, or correct its address." + origin + failFast,
           cause);
     }
     return null;

@@ -160,6 +160,22 @@ final class StoreChoice {
     }
   }
 
+  /** Returns where the selected store's settings came from. */
+  StoreOrigin origin(Store store) {
+    if (details.getIfAvailable() != null) {
+      return StoreOrigin.detailsBean();
+    }
+    if (store.isApplicationDatabase()) {
+      return StoreOrigin.dataSource(environment);
+    }
+    if (hasText(properties.url())) {
+      return StoreOrigin.url(environment, store.isSql());
+    }
+    String firstHost = parse(store.url()).hosts().replaceAll("(:\\d+)?(,.*)?$|[\\[\\]]", "");
+    return StoreOrigin.redis(
+        environment, firstHost.isEmpty() ? "localhost" : firstHost, defaultsToLocalhost(store));
+  }
+
   /** Whether the selected store is on localhost only because no setting names a host. */
   boolean defaultsToLocalhost(Store store) {
     StoreAddress address = parse(store.url());
@@ -196,6 +212,7 @@ final class StoreChoice {
     }
     String url = properties.url();
     if (url != null && !url.isBlank()) {
+      requireValid(url, "holdfast.url");
       String bundle = properties.ssl().bundle();
       return new Store(
           withCredentials(url.strip()),
@@ -212,6 +229,16 @@ final class StoreChoice {
         "spring.data.redis.* without TLS",
         "It applies only to holdfast.url. Set that, or spring.data.redis.ssl.bundle.");
     return store;
+  }
+
+  private void requireValid(String url, String property) {
+    try {
+      var unused = StoreAddress.parse(url.strip());
+    } catch (IllegalArgumentException malformed) {
+      throw new HoldfastConfigurationException(
+          "The address of the lock store is invalid: " + malformed.getMessage(),
+          "Correct " + StoreOrigin.named(environment, property) + ".");
+    }
   }
 
   private Store applicationRedis() {

@@ -20,7 +20,11 @@ final class StoreReport {
   private StoreReport() {}
 
   static void connected(
-      LockClient client, Store store, HoldfastReleaseProperties properties, String keyPrefix) {
+      LockClient client,
+      Store store,
+      StoreOrigin origin,
+      HoldfastReleaseProperties properties,
+      String keyPrefix) {
     Map<String, String> options = StoreChoice.parse(store.url()).options();
     String release = Objects.toString(properties.release(), options.getOrDefault("release", ""));
     Duration lockCache = properties.lockCache();
@@ -29,13 +33,14 @@ final class StoreReport {
     }
     LOGGER.log(
         Level.INFO,
-        "Holdfast keeps locks in {0}, layout {1}, session TTL {2}{3}{4}{5}",
+        "Holdfast keeps locks in {0}, layout {1}, session TTL {2}{3}{4}{5}. The address is from {6}",
         client.location(),
         store.layout(),
         DurationText.of(client.sessionTtl()),
         keyPrefix.isEmpty() ? "" : ", key prefix '" + keyPrefix + "'",
         release.strip().equalsIgnoreCase("async") ? ", asynchronous release" : "",
-        lockCache.isZero() ? "" : ", lock cache " + DurationText.of(lockCache));
+        lockCache.isZero() ? "" : ", lock cache " + DurationText.of(lockCache),
+        origin.address());
   }
 
   static void unavailable(StoreUnavailableException outage) {
