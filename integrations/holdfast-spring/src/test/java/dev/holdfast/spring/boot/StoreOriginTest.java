@@ -2,6 +2,7 @@ package dev.holdfast.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ class StoreOriginTest {
 
   @BeforeAll
   static void reservePort() throws Exception {
-    RESERVED.bind(new InetSocketAddress("127.0.0.1", 0));
+    RESERVED.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     url = "redis://:s3cret@127.0.0.1:" + RESERVED.getLocalPort();
   }
 
