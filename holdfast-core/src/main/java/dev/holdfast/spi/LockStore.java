@@ -172,11 +172,11 @@ public interface LockStore {
   }
 
   /**
-   * Whether a server has just announced that another one takes over, so that failed calls should
-   * soon succeed. An acquisition without wait time left is then retried for as long as a slow
-   * response would be awaited. Must not block or call the engine.
+   * Whether another server is just taking over, so that failed calls should soon succeed. An
+   * acquisition without wait time left is then retried for as long as a slow response would be
+   * awaited. Must not block or call the engine.
    *
-   * @return true only for a few seconds after such an announcement
+   * @return true only for a few seconds after the switch has begun
    */
   default boolean isSwitchingServers() {
     return false;

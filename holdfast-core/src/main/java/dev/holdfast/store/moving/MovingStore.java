@@ -117,6 +117,11 @@ public final class MovingStore implements LockStore {
   }
 
   @Override
+  public boolean isSwitchingServers() {
+    return stores.stream().anyMatch(LockStore::isSwitchingServers);
+  }
+
+  @Override
   public List<String> warnings() {
     return stores.stream().flatMap(store -> store.warnings().stream()).toList();
   }

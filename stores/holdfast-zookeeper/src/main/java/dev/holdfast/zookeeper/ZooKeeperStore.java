@@ -117,6 +117,11 @@ final class ZooKeeperStore implements LockStore {
   }
 
   @Override
+  public boolean isSwitchingServers() {
+    return connector.isSwitchingServers();
+  }
+
+  @Override
   public CompletionStage<Void> connect() {
     return sessions.query("", calls -> completedFuture(null));
   }

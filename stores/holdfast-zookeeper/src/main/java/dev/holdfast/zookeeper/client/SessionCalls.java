@@ -521,6 +521,9 @@ public final class SessionCalls {
         future.complete(result);
       } else {
         deadlines.remove(future);
+        if (code == Code.CONNECTIONLOSS) {
+          handle.onConnectionLoss();
+        }
         future.completeExceptionally(new CallException(code, path));
       }
     }

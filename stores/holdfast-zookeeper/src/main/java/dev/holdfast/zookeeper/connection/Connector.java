@@ -173,6 +173,12 @@ public final class Connector {
     }
   }
 
+  /** Whether a session has just lost its server, and can continue on another one. */
+  public boolean isSwitchingServers() {
+    return options.endpoints().size() > 1
+        && handles.stream().anyMatch(SessionHandle::isSwitchingServers);
+  }
+
   /** Checks each server, and that all belong to one ensemble. */
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
     return new ZooKeeperDoctor(this, options, context, ttl).run();

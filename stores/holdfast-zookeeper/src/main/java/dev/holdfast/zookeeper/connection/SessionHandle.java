@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.WatchedEvent;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 public final class SessionHandle {
 
   private static final System.Logger LOG = System.getLogger(SessionHandle.class.getName());
+
+  /** The Apache client pauses for up to a second before it tries the next server. */
+  private static final Duration SWITCH_TIME = Duration.ofSeconds(3);
 
   private static final class Client extends ZooKeeper {
     Client(String address, Duration ttl, Watcher watcher, HostProvider servers, ClientConfig config)
@@ -49,6 +53,7 @@ public final class SessionHandle {
 
   private final ZooKeeperOptions options;
   private final Scheduler scheduler;
+  private final LongSupplier clock;
   private final ZooKeeperErrors errors;
   private final long openedAtNanos;
   private final Client client;
@@ -62,6 +67,9 @@ public final class SessionHandle {
   private volatile boolean refreshRefusalLogged;
   private volatile boolean abandoned;
 
+  /** When the connection was lost, or null while connected. The client's event thread writes it. */
+  private volatile @Nullable Long disconnectedAtNanos;
+
   SessionHandle(
       ZooKeeperOptions options,
       StoreContext context,
@@ -72,6 +80,7 @@ public final class SessionHandle {
       throws IOException {
     this.options = options;
     this.scheduler = context.scheduler();
+    this.clock = context.time()::nanos;
     this.errors = errors;
     openedAtNanos = context.time().nanos();
     client = new Client(options.hosts() + options.chroot(), ttl, this::onEvent, servers, config);
@@ -92,7 +101,10 @@ public final class SessionHandle {
       return;
     }
     if (state == KeeperState.SyncConnected) {
+      disconnectedAtNanos = null;
       connected.complete(null);
+    } else if (state == KeeperState.Disconnected) {
+      onConnectionLoss();
     } else if (state == KeeperState.AuthFailed) {
       connected.completeExceptionally(failure(Code.AUTHFAILED, "/", ""));
     }
@@ -100,6 +112,18 @@ public final class SessionHandle {
     if (current != null) {
       current.process(event);
     }
+  }
+
+  /** Records a lost connection. Pending calls fail before the state change is delivered. */
+  public void onConnectionLoss() {
+    if (disconnectedAtNanos == null) {
+      disconnectedAtNanos = clock.getAsLong();
+    }
+  }
+
+  boolean isSwitchingServers() {
+    Long since = disconnectedAtNanos;
+    return since != null && clock.getAsLong() - since < SWITCH_TIME.toNanos();
   }
 
   /** Completes when the session is usable; {@code stateWatcher} receives the events after that. */
