@@ -77,7 +77,7 @@ public final class DepositRun {
   public static List<DepositResult> run(Settings settings, Duration delay, Consumer<String> report)
       throws IOException, InterruptedException {
     try (DatabaseServer postgres =
-            DatabaseServer.startDurable(DatabaseProgram.POSTGRESQL, "--shared_buffers=128MB");
+            DatabaseServer.startOnDisk(DatabaseProgram.POSTGRESQL, "--shared_buffers=128MB");
         RedisServer redis = RedisServer.builder().executable(settings.redis()).start();
         DelayProxy proxy = new DelayProxy();
         Bank onRedis =

@@ -36,7 +36,7 @@ abstract class SqlBenchServer implements BenchServer {
   private final Map<Long, Duration> cpuByPid = new HashMap<>();
 
   SqlBenchServer(DatabaseProgram program, String... options) {
-    server = DatabaseServer.startDurable(program, options);
+    server = DatabaseServer.startOnDisk(program, options);
     connection = new SingleConnectionDataSource(server.jdbcUrl(), /* suppressClose= */ true);
     sql = new JdbcTemplate(connection);
     String vendor = program == DatabaseProgram.POSTGRESQL ? "postgresql" : "mysql";

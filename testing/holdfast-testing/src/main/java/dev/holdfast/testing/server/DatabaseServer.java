@@ -24,6 +24,7 @@ public final class DatabaseServer implements AutoCloseable {
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(60);
   private static final int BIND_ATTEMPTS_MAX = 10;
+  private static final String FOLDER_PREFIX = "holdfast-database-";
 
   private final DatabaseProgram program;
   private final Path folder;
@@ -36,11 +37,13 @@ public final class DatabaseServer implements AutoCloseable {
       DatabaseProgram program,
       List<String> options,
       Function<Path, List<String>> initCommand,
-      Map<String, String> files)
+      Map<String, String> files,
+      boolean onDisk)
       throws IOException {
     this.program = program;
     this.options = options;
-    this.folder = Files.createTempDirectory("holdfast-database-");
+    this.folder =
+        onDisk ? Files.createTempDirectory(FOLDER_PREFIX) : TmpfsFolder.create(FOLDER_PREFIX);
     Path data = Files.createDirectory(folder.resolve("data"));
     // PostgreSQL requires a data folder that only its owner can access, and pg_basebackup does not
     // set these permissions.
@@ -122,12 +125,19 @@ public final class DatabaseServer implements AutoCloseable {
             "server.key", Files.readString(certificates.serverKey())));
   }
 
-  /** Starts a server that syncs every commit to disk, as it does by default in production. */
+  /** Starts a server that syncs every commit, as it does by default in production. */
   public static DatabaseServer startDurable(DatabaseProgram program, String... options) {
-    return startWith(
-        program,
-        Stream.concat(program.durableOptions().stream(), Stream.of(options))
-            .toArray(String[]::new));
+    return start(program, durable(program, options), program::initCommand);
+  }
+
+  /** Starts a durable server whose files are never in memory, so that benchmarks pay for syncs. */
+  public static DatabaseServer startOnDisk(DatabaseProgram program, String... options) {
+    return start(
+        program, durable(program, options), program::initCommand, Map.of(), /* onDisk= */ true);
+  }
+
+  private static List<String> durable(DatabaseProgram program, String... options) {
+    return Stream.concat(program.durableOptions().stream(), Stream.of(options)).toList();
   }
 
   /**
@@ -172,9 +182,18 @@ public final class DatabaseServer implements AutoCloseable {
       List<String> options,
       Function<Path, List<String>> initCommand,
       Map<String, String> files) {
+    return start(program, options, initCommand, files, /* onDisk= */ false);
+  }
+
+  private static DatabaseServer start(
+      DatabaseProgram program,
+      List<String> options,
+      Function<Path, List<String>> initCommand,
+      Map<String, String> files,
+      boolean onDisk) {
     DatabaseServer server;
     try {
-      server = new DatabaseServer(program, options, initCommand, files);
+      server = new DatabaseServer(program, options, initCommand, files, onDisk);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -8,7 +8,8 @@ import java.nio.file.Path;
  * Creates folders for disposable server data.
  *
  * <p>Uses tmpfs if it has enough space. etcd calls fsync on every write, and a Redis sentinel does
- * so on every state change. On a busy disk, an fsync can outlast any timeout.
+ * so on every state change. Databases sync when they create a table. On a busy disk, an fsync can
+ * outlast any timeout.
  */
 final class TmpfsFolder {
 
