@@ -119,6 +119,8 @@ ensure_databases() {
   # mariadb-install-db runs this program, which Debian packages with the client.
   command -v my_print_defaults >/dev/null 2>&1 ||
     _install "MariaDB's tools" "MariaDB's my_print_defaults" mariadb-client-core mariadb-client
+  command -v mariadb-dump >/dev/null 2>&1 ||
+    _install "MariaDB's dump tool" "mariadb-dump" mariadb-client
 }
 
 ensure_pgbouncer() {

@@ -24,7 +24,9 @@ ensure_redis8() {
 
 ensure_mysql() {
   HOLDFAST_TEST_MYSQL=$(_conda_server mysql-server 8.4.2 "${HOLDFAST_TEST_MYSQL:-}" mysqld) &&
-    export HOLDFAST_TEST_MYSQL
+    HOLDFAST_TEST_MYSQL_CLIENT=$(
+      _conda_server mysql-client 8.4.2 "${HOLDFAST_TEST_MYSQL_CLIENT:-}" mysql
+    ) && export HOLDFAST_TEST_MYSQL HOLDFAST_TEST_MYSQL_CLIENT
 }
 
 # PostgreSQL refuses to run as root, and the user that tests choose instead cannot read root's home.

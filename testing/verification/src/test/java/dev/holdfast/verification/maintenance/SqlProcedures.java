@@ -101,7 +101,11 @@ final class SqlProcedures {
 
   private static DatabaseServer start(DatabaseProgram program) throws SQLException {
     Prerequisites.assume(program.isAvailable(), program + " is not installed");
-    DatabaseServer server = DatabaseServer.startWithLogins(program);
+    // Without logins, MariaDB lacks the system tables of a real installation.
+    DatabaseServer server =
+        program == DatabaseProgram.MARIADB
+            ? DatabaseServer.startWithLogins(program)
+            : DatabaseServer.start(program);
     try (Connection connection = DriverManager.getConnection(server.jdbcUrl())) {
       JdbcLocks.createTables(connection);
       return server;
