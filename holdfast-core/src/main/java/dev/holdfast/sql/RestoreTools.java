@@ -66,6 +66,9 @@ public final class RestoreTools {
   private String observed = "";
   private double observedSinceSeconds;
 
+  /** Creates an instance for one database. */
+  public RestoreTools() {}
+
   /**
    * Returns a clause that names a tool which may be about to create missing tables.
    *
