@@ -195,6 +195,7 @@ class RedissonInteropTest {
                 Optional.of(SINGLE.uri() + InstanceProcess.REDISSON_LAYOUT),
                 Optional.empty(),
                 Optional.empty(),
+                "",
                 command))
         .isZero();
     return bytes.toString(StandardCharsets.UTF_8);
