@@ -8,9 +8,13 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.testing.proxy.Direction;
+import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.EtcdProxy;
 import dev.holdfast.testing.server.EtcdServer;
+import java.net.URI;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +41,42 @@ class EtcdProxyTest {
             .hasMessageContainingAll("etcd grpc-proxy", "etcd gateway");
         assertThat(client.lock("n").inspect().inUse()).isFalse();
       }
+    }
+  }
+
+  @Test
+  void slowGrpcProxy_grantsNothing() throws Exception {
+    try (EtcdServer server = EtcdServer.start();
+        EtcdProxy proxy = EtcdProxy.start("grpc-proxy", server);
+        TcpProxy link =
+            TcpProxy.ofBytes("127.0.0.1", URI.create("//" + proxy.hostAndPort()).getPort());
+        LockClient client =
+            LockClient.connect("etcd://127.0.0.1:" + link.port() + "?connectTimeout=30s")) {
+      link.delay(Direction.TO_SERVER, Duration.ofMillis(800));
+      assertThatThrownBy(() -> client.lock("n").acquire(WAIT).close())
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining("etcd grpc-proxy");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void grpcProxyListedSecond_confirmsNoRenewal() throws Exception {
+    try (EtcdServer server = EtcdServer.start();
+        EtcdProxy proxy = EtcdProxy.start("grpc-proxy", server);
+        TcpProxy link = TcpProxy.ofBytes("127.0.0.1", URI.create(server.uri()).getPort());
+        LockClient client =
+            LockClient.connect(
+                "etcd://127.0.0.1:"
+                    + link.port()
+                    + ","
+                    + proxy.hostAndPort()
+                    + "?timeout=30s&connectTimeout=30s&ttl=5s")) {
+      Lease held = client.lock("n").acquire(WAIT);
+      link.refuse();
+      link.cut();
+      await().atMost(WAIT).until(() -> !held.isHeld());
+      link.restore();
     }
   }
 

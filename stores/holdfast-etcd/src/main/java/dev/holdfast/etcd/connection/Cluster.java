@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -140,9 +141,10 @@ public final class Cluster {
   }
 
   private CompletableFuture<Void> refuseProxies(long deadlineNanos, int attempts) {
-    // A watch that gets no response must not use up the caller's time.
-    long timeoutNanos = (deadlineNanos - context.time().nanos()) / 2;
     Member member = members.choose();
+    // A watch that gets no response must leave time to continue, where that is possible.
+    long timeoutNanos =
+        (deadlineNanos - context.time().nanos()) / (attempts > 1 || member.isDirect() ? 2 : 1);
     return ProxyCheck.refuseProxy(rpcClient, member, keys.session(0), timeoutNanos)
         .exceptionallyCompose(
             refusal -> {
@@ -151,6 +153,18 @@ public final class Cluster {
                   ? refuseProxies(deadlineNanos, attempts - 1)
                   : CompletableFuture.failedFuture(refusal);
             });
+  }
+
+  /** Renews a lease at the next member in turn, and returns its TTL in seconds. */
+  CompletableFuture<Long> keepAlive(
+      long lease, Duration timeout, @Nullable Consumer<Long> onLateResponse) {
+    return ProxyCheck.keepAlive(
+        rpcClient,
+        members.chooseForRenewal(),
+        lease,
+        keys.session(0),
+        timeout.toNanos(),
+        onLateResponse);
   }
 
   private void checkVersion(String version) {

@@ -60,7 +60,7 @@ public final class KeepAlive {
   }
 
   private CompletableFuture<Long> renew(Duration timeout) {
-    return cluster.rpcClient().callRoundRobin(Rpcs.keepAlive(lease), timeout, onLateResponse);
+    return cluster.keepAlive(lease, timeout, onLateResponse);
   }
 
   private static CompletableFuture<Long> completed(long seconds) {

@@ -45,6 +45,7 @@ final class Member {
 
   // Written by the network thread, whenever a watch shows what is behind the endpoint.
   private volatile boolean proxy;
+  private volatile boolean checked;
 
   private record Reply(long sentNanos, long receivedNanos) {}
 
@@ -80,6 +81,17 @@ final class Member {
 
   void setProxy(boolean isProxy) {
     proxy = isProxy;
+    checked = true;
+  }
+
+  /** Whether this endpoint has answered a watch, and did not turn out to be a gRPC proxy. */
+  boolean isDirect() {
+    return checked && !proxy;
+  }
+
+  /** Records a refused watch, which reveals nothing. */
+  void markChecked() {
+    checked = true;
   }
 
   void markHealthy() {

@@ -4,9 +4,13 @@ import dev.holdfast.etcd.wire.KeyRange;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.WatchMessage;
+import dev.holdfast.store.support.Futures;
 import io.grpc.Status;
 import java.lang.System.Logger;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes {@code etcd grpc-proxy}, through which a session is unsafe: the proxy can answer a
@@ -43,20 +47,55 @@ final class ProxyCheck {
   }
 
   /**
-   * Fails if the member is known to be a proxy. A watch that fails or is refused proves nothing,
-   * and locks also work without watches.
+   * Fails if the member is a proxy, or has never answered a watch. A refusal counts as an answer,
+   * because locks also work without watches.
    */
   static CompletableFuture<Void> refuseProxy(
       RpcClient client, Member member, String readableKey, long timeoutNanos) {
     Rpc<WatchMessage> watch = Rpcs.trialWatch(FIRST_WATCH_ID, KeyRange.of(readableKey));
     return client
         .callMember(member, watch, timeoutNanos)
-        .handle((message, failure) -> failure == null ? observe(member, message) : member.isProxy())
+        .handle(
+            (message, failure) -> {
+              if (failure == null) {
+                observe(member, message);
+              } else if (CallFailedException.isTransient(failure)
+                  && !member.isDirect()
+                  && !member.isProxy()) {
+                throw new CompletionException(Futures.cause(failure));
+              }
+              member.markChecked();
+              return member.isProxy();
+            })
         .thenAccept(
             proxy -> {
               if (proxy) {
                 throw new CallFailedException(Status.FAILED_PRECONDITION.withDescription(PROBLEM));
               }
             });
+  }
+
+  /** Sends a keep-alive, and accepts its response only from an endpoint that passed the check. */
+  static CompletableFuture<Long> keepAlive(
+      RpcClient client,
+      Member member,
+      long lease,
+      String readableKey,
+      long timeoutNanos,
+      @Nullable Consumer<Long> onLateResponse) {
+    if (member.isDirect()) {
+      return client.callMember(member, Rpcs.keepAlive(lease), timeoutNanos, onLateResponse);
+    }
+    return refuseProxy(client, member, readableKey, timeoutNanos)
+        // The next attempt goes to another endpoint.
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    member.isProxy()
+                        ? new CallFailedException(Status.UNAVAILABLE.withDescription(PROBLEM))
+                        : failure))
+        .thenCombine(
+            client.callMember(member, Rpcs.keepAlive(lease), timeoutNanos),
+            (checked, seconds) -> seconds);
   }
 }

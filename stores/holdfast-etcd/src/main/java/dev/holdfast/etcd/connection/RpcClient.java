@@ -123,17 +123,7 @@ public final class RpcClient {
 
   /** Sends a call without retries, choosing the member round-robin. */
   public <T> CompletableFuture<T> callRoundRobin(Rpc<T> rpc, Duration timeout) {
-    return callRoundRobin(rpc, timeout, null);
-  }
-
-  /**
-   * Sends a call round-robin, and also accepts a response after the timeout: see {@link
-   * Member#call}.
-   */
-  <T> CompletableFuture<T> callRoundRobin(
-      Rpc<T> rpc, Duration timeout, @Nullable Consumer<T> onLateResponse) {
-    return callMember(
-        members.chooseForRenewal(), rpc, timeout.toNanos(), onLateResponse, LOGIN_RETRIES_MAX);
+    return callMember(members.chooseForRenewal(), rpc, timeout.toNanos());
   }
 
   /** Sends a call to the given member without retries, allowing time to connect. */
@@ -142,7 +132,13 @@ public final class RpcClient {
   }
 
   <T> CompletableFuture<T> callMember(Member member, Rpc<T> rpc, long timeoutNanos) {
-    return callMember(member, rpc, timeoutNanos, null, LOGIN_RETRIES_MAX);
+    return callMember(member, rpc, timeoutNanos, null);
+  }
+
+  /** Also accepts a response after the timeout: see {@link Member#call}. */
+  <T> CompletableFuture<T> callMember(
+      Member member, Rpc<T> rpc, long timeoutNanos, @Nullable Consumer<T> onLateResponse) {
+    return callMember(member, rpc, timeoutNanos, onLateResponse, LOGIN_RETRIES_MAX);
   }
 
   private <T> CompletableFuture<T> callMember(
