@@ -13,6 +13,7 @@ import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import dev.holdfast.testing.server.SlotMigration;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -69,6 +70,53 @@ class HandoverTest {
 
       release.get();
       attempt.get().orElseThrow().close();
+    }
+  }
+
+  @Test
+  void slotMigration_hidesNoLoss() throws Exception {
+    String sessions =
+        ShardKeys.inCluster("hf", ShardKeys.shardOf("{n}", ShardKeys.shardCount(true))).sessions();
+    try (RedisCluster cluster = RedisCluster.builder().replicas(0).nodeTimeout(WAIT).start();
+        LockClient client = LockClient.connect(cluster.uri() + "?ttl=10m")) {
+      Lease held = client.lock("{n}held").acquire(WAIT);
+      RedisServer from = cluster.primaryOf(sessions).orElseThrow();
+      RedisServer to =
+          cluster.primaries().stream().filter(server -> server != from).findFirst().orElseThrow();
+      try (RawRedis raw = from.raw()) {
+        ((List<?>) raw.command("KEYS", "*:l:*")).forEach(key -> raw.command("DEL", key.toString()));
+      }
+      SlotMigration migration = cluster.slotMigration(sessions, from, to).begin();
+
+      var release = held.closeAsync();
+      awaitInfo(from, "errorstat_TRYAGAIN");
+      migration.complete();
+
+      assertThatThrownBy(release::get).hasCauseInstanceOf(ReleaseUnknownException.class);
+    }
+  }
+
+  @Test
+  void pendingReleaseOfAHandoffThatWasLost_fails() throws Exception {
+    try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
+        LockClient first = LockClient.connect(server.uri());
+        LockClient second = LockClient.connect(server.uri())) {
+      Lease earlier = first.lock("n").acquire(WAIT);
+      var waiting = second.lock("n").acquireAsync(WAIT).toCompletableFuture();
+      await().atMost(WAIT).until(() -> !first.lock("n").inspect().queue().isEmpty());
+      try (RawRedis raw = server.raw()) {
+        raw.command("SAVE");
+      }
+      earlier.close();
+      // Its recovery would repeat the handoff.
+      first.close();
+      Lease held = waiting.get();
+      server.kill();
+
+      var release = held.closeAsync();
+      server.restartWithData();
+
+      assertThatThrownBy(release::get).hasCauseInstanceOf(ReleaseUnknownException.class);
     }
   }
 

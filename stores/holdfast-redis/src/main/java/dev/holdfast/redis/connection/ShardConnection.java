@@ -152,6 +152,11 @@ public final class ShardConnection implements ScriptRunner {
     return gate;
   }
 
+  /** Whether calls are waiting for the end of a failover, instead of for the server. */
+  public boolean isHoldingBack() {
+    return !gate.isOpen();
+  }
+
   /** Counts the replies which said that the shard's slot is migrating. */
   public long migrationReplies() {
     return gate.migrationReplies();

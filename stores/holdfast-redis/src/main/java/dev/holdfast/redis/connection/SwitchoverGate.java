@@ -77,7 +77,7 @@ final class SwitchoverGate {
     }
   }
 
-  private boolean isOpen() {
+  boolean isOpen() {
     return heldBack.isEmpty() && !switchover.isSuspended(connection.server());
   }
 

@@ -11,7 +11,6 @@ import dev.holdfast.redis.session.PendingReleases;
 import dev.holdfast.redis.session.RedisSession;
 import dev.holdfast.redis.session.SessionOpener;
 import dev.holdfast.redis.session.ShardContext;
-import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.ShrinkAnswer;
@@ -74,7 +73,7 @@ final class FailoverRecovery {
         .thenCompose(
             requests ->
                 inChunks(requests, 0, request -> moveRequest(caller, oldIds, request))
-                    .thenCompose(moved -> completeReleases(caller, requests)))
+                    .thenCompose(moved -> completeReleases(caller, oldIds, requests)))
         .thenCompose(moved -> closeOldSessions(oldIds, newId))
         .thenApply(closed -> Set.copyOf(lostGrants));
   }
@@ -95,27 +94,30 @@ final class FailoverRecovery {
    * session would free them too, but notify no waiter and leave them indistinguishable from lost
    * ones.
    */
-  private CompletionStage<Void> completeReleases(SessionIdentity caller, List<Known> moved) {
+  private CompletionStage<Void> completeReleases(
+      SessionIdentity caller, List<String> oldIds, List<Known> moved) {
     List<Known> releasing = events.releasing();
     pendingReleases.retainOnly(idsOf(releasing));
     Set<RequestId> movedIds = idsOf(moved);
     List<Known> remaining =
         releasing.stream().filter(request -> !movedIds.contains(request.id())).toList();
-    return inChunks(remaining, 0, request -> completeRelease(caller, request));
+    return inChunks(remaining, 0, request -> completeRelease(caller, oldIds, request));
   }
 
   /** Never fails: the client repeats the release, and one lock must not cost the session. */
-  private CompletionStage<Void> completeRelease(SessionIdentity caller, Known request) {
-    return LockScripts.release(
-            connection, shard.keys.lock(request.resource()), caller, request.id())
-        .thenApply(result -> result.get().outcome() == ReleaseAnswer.Outcome.RELEASED)
-        .exceptionally(failure -> false)
-        .thenAccept(
-            found -> {
-              if (found) {
+  private CompletionStage<Void> completeRelease(
+      SessionIdentity caller, List<String> oldIds, Known request) {
+    LockKeys keys = shard.keys.lock(request.resource());
+    // A release alone cannot tell a holder from a waiter whose grant the server has lost.
+    return LockScripts.move(connection, keys, caller, request.id(), oldIds)
+        .thenCompose(
+            stored -> {
+              if (valueOf(stored).heldUnits() > 0) {
                 pendingReleases.markIntact(request.id());
               }
-            });
+              return LockScripts.release(connection, keys, caller, request.id());
+            })
+        .handle((released, failure) -> null);
   }
 
   private static Set<RequestId> idsOf(List<Known> requests) {

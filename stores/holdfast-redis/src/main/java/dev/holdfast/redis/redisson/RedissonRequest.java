@@ -3,6 +3,7 @@ package dev.holdfast.redis.redisson;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.flow.KeyRenewals;
 import dev.holdfast.redis.script.HashScripts.ExpireReply;
 import dev.holdfast.spi.Grant;
@@ -342,7 +343,11 @@ final class RedissonRequest {
           return hashRelease
               .handle(
                   (result, failure) -> {
-                    hashMayBeReleased |= failure != null || result.wasHeld();
+                    hashMayBeReleased |=
+                        failure == null
+                            ? result.wasHeld()
+                            : !RedisErrors.isSlotMigrating(failure)
+                                && !RedisErrors.isReplicaError(failure);
                     return result == ExpireReply.NOTIFIED;
                   })
               .thenCompose(notified -> notified ? yieldToRedisson() : completedFuture(true))

@@ -1,6 +1,7 @@
 package dev.holdfast.redis.session;
 
 import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.script.LockScripts;
@@ -82,8 +83,11 @@ final class LockOperations {
         .whenComplete(
             (answer, failure) -> {
               // The server still had the slot after the work ended, and a migration loses nothing.
-              // The attempt may have been applied: the end of a migration discards replies.
-              if (failure != null && connection.migrationReplies() != migrationReplies) {
+              // Unless it was rejected, the attempt may have been applied: the end of a migration
+              // discards replies.
+              if (failure != null
+                  && !RedisErrors.isSlotMigrating(failure)
+                  && connection.migrationReplies() != migrationReplies) {
                 session.pendingReleases().markIntact(id);
               }
             })

@@ -66,12 +66,13 @@ final class SessionRenewal {
       return;
     }
     long replies = connection.replyCount();
+    boolean heldBack = connection.isHoldingBack();
     Runnable check =
         () -> {
           if (reply.isDone()) {
             return;
           }
-          if (connection.replyCount() == replies) {
+          if (connection.replyCount() == replies && !heldBack && !connection.isHoldingBack()) {
             connection.failNodeConnections(
                 new ConnectionDownException(
                     "a renewal timed out after " + DurationText.of(replyTimeout)));
