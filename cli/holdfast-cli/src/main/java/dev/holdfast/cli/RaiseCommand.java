@@ -78,7 +78,7 @@ final class RaiseCommand implements Callable<Integer> {
     }
     if (above.contains(":")) {
       UsageMessages.parseAddress(spec, "--above", above);
-      return RaiseTask.aboveStore(above, yes);
+      return RaiseTask.aboveStore(above);
     }
     if (!above.matches("[1-9][0-9]*")
         || new BigInteger(above).compareTo(BigInteger.valueOf(Limits.RAISE_MAX)) > 0) {

@@ -82,16 +82,11 @@ public final class Diagnosis {
     }
     StoreCheck check = new StoreCheck("tokens", "");
     String detail = "the store is at " + highest + ", " + clock.describeLead(highest);
-    boolean ignoresClock = store.kind().equals("etcd") || store.kind().equals("zookeeper");
+    // Not a warning: nothing can undo a raise, so a strict check would fail until the clock catches
+    // up.
     return Optional.of(
-        ignoresClock && clock.warning(highest).isEmpty()
-            ? check.ok(detail)
-            : check.problem(
-                Status.WARNING,
-                detail,
-                TokenClock.consequence(),
-                "If this machine's clock is right, record the token, and raise the store well"
-                    + " above it after any loss of data."));
+        check.ok(
+            clock.warning(highest).isEmpty() ? detail : detail + ". " + TokenClock.consequence()));
   }
 
   private StoreFinding checkHandoffs() {

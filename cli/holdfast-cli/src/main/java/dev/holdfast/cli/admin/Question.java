@@ -27,11 +27,16 @@ final class Question {
     }
   }
 
-  /** Returns whether the answer is yes. A daemon thread reads it. Needs a terminal. */
+  /**
+   * Returns whether the answer is yes, or missing: scripts may run on a terminal too. A daemon
+   * thread reads it. Needs a terminal.
+   */
   static boolean confirm(String question, AdminCommand command) throws InterruptedException {
-    command.write(question + " [y/N] ");
+    command.write(
+        question + " Without any input, it continues in " + ANSWER_SECONDS + " s. [y/N] ");
     Console console = Objects.requireNonNull(System.console());
-    FutureTask<String> answer = new FutureTask<>(() -> String.valueOf(console.readLine()));
+    FutureTask<String> answer =
+        new FutureTask<>(() -> Objects.requireNonNullElse(console.readLine(), "y"));
     Thread reader = new Thread(answer, "holdfast-question");
     reader.setDaemon(true);
     reader.start();
@@ -39,7 +44,7 @@ final class Question {
       return answer.get(ANSWER_SECONDS, TimeUnit.SECONDS).strip().matches("(?i)y(es)?");
     } catch (ExecutionException | TimeoutException unanswered) {
       command.print("");
-      return false;
+      return true;
     }
   }
 }

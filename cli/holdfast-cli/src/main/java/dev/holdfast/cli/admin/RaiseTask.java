@@ -26,8 +26,8 @@ public final class RaiseTask implements AdminCommand.Task {
     return new RaiseTask(token, null, confirmed);
   }
 
-  public static RaiseTask aboveStore(String address, boolean confirmed) {
-    return new RaiseTask(0, address, confirmed);
+  public static RaiseTask aboveStore(String address) {
+    return new RaiseTask(0, address, /* confirmed= */ true);
   }
 
   static TokenClock clockOf(LockClient client) {

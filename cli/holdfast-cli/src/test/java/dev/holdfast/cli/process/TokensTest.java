@@ -77,8 +77,9 @@ class TokensTest {
     assertThat(token(url)).isLessThan(AHEAD);
     holdfast(raise).inScript("echo y" + onTerminal).run().expect(0);
     assertThat(holdfast("doctor " + url).run().expect(0).out())
-        .containsPattern("WARNING +tokens .*" + distance);
+        .containsPattern("ok +tokens .*" + distance);
 
+    holdfast(raise).inScript("true" + onTerminal).run().expect(0);
     holdfast(raise + " --yes").inScript("echo n" + onTerminal).run().expect(0);
     assertThat(holdfast(raise).run().expect(0).err()).contains(distance);
   }
