@@ -112,6 +112,8 @@ final class MovingEvents {
     /** Confined to tasks of the engine. */
     private boolean detached;
 
+    private volatile int blockedCalls;
+
     Side(Function<Both<Long>, Long> ownSequence) {
       super(engine);
       this.ownSequence = ownSequence;
@@ -131,6 +133,12 @@ final class MovingEvents {
         // A second grant: the store has lost the first.
         engine.onMissing(Set.of(id));
       }
+    }
+
+    @Override
+    public void onCallsBlocked(int count) {
+      blockedCalls = count;
+      super.onCallsBlocked(previous.blockedCalls + next.blockedCalls);
     }
 
     @Override

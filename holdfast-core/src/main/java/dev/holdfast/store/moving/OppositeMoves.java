@@ -11,6 +11,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.Token;
 import dev.holdfast.store.ordered.SharedReads;
+import dev.holdfast.store.support.CallLimiter;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -46,6 +47,7 @@ final class OppositeMoves {
   private final Both<LockStore> stores;
   private final StoreContext context;
   private final SharedReads<ResourceId, Both<LockView>> reads = new SharedReads<>();
+  private final CallLimiter limiter = new CallLimiter();
   private final AtomicBoolean seen = new AtomicBoolean();
 
   OppositeMoves(Both<LockStore> stores, StoreContext context) {
@@ -119,7 +121,7 @@ final class OppositeMoves {
       ResourceId lock = request.resource();
       var unused =
           reads
-              .read(lock, () -> stores.call(store -> store.inspect(lock)).toCompletableFuture())
+              .read(lock, () -> limiter.submit(() -> stores.call(store -> store.inspect(lock))))
               .whenComplete(
                   (views, failure) -> {
                     if (views != null && waits.getAsBoolean() && mustGiveWay(views)) {

@@ -279,7 +279,8 @@ final class GrantTracker {
         return;
       }
       CompletableFuture<Long> sequence =
-          sequences.of(resource, entry, Optional.empty(), queue.revision());
+          sequences.of(
+              resource, entry, Optional.empty(), queue.holds(entry.id()) ? queue.revision() : 0);
       if (sequence.isDone()) {
         var unused = sequence.whenComplete((number, failure) -> deliver(entry, number, contended));
         return;
