@@ -44,6 +44,11 @@ public final class GuardCheck {
     long accepted;
     long issued;
     try {
+      String repair = keyRepair();
+      if (!repair.isEmpty()) {
+        return finding(
+            Status.FAILED, table + " has no primary key", "Guarded writes fail", "Run: " + repair);
+      }
       // The table comes first: a token that it accepts later could exceed the store's answer.
       accepted = highestAccepted();
       issued = client.highestToken();
@@ -88,6 +93,13 @@ public final class GuardCheck {
       try (ResultSet highest = statement.executeQuery("SELECT MAX(token) FROM " + table)) {
         return highest.next() ? highest.getLong(1) : 0;
       }
+    }
+  }
+
+  private String keyRepair() throws SQLException {
+    try (Connection connection = source.open(null)) {
+      connection.setNetworkTimeout(Runnable::run, QUERY_SECONDS * 1_000);
+      return GuardKey.repair(connection, table).orElse("");
     }
   }
 

@@ -131,6 +131,11 @@ class TokensTest {
           program == DatabaseProgram.POSTGRESQL ? "&sslMode=verify-full" : "&sslmode=verify-full";
       assertThat(holdfast(doctor + tls).run().expect(69).out()).containsIgnoringCase("ssl");
 
+      statement.execute("CREATE TABLE holdfast_guard (resource VARCHAR(99), token BIGINT)");
+      assertThat(holdfast(doctor).run().expect(69).out()).contains("has no primary key");
+      statement.execute("ALTER TABLE holdfast_guard ADD PRIMARY KEY (resource)");
+      holdfast(doctor).run().expect(0);
+
       statement.execute("CREATE TABLE fences (token BIGINT)");
       statement.execute("INSERT INTO fences VALUES (1), (" + AHEAD + ")");
       doctor += " --guard-table fences";
