@@ -44,12 +44,25 @@ final class Presence {
           SqlDialect.require(connection).isInnoDb()
               ? "SELECT CONNECTION_ID(), CASE %s END AS slot"
                   .formatted(forEachSlot("WHEN GET_LOCK(%s, 0) THEN 1", " ", schema))
-              : "SELECT pg_backend_pid(), pg_try_advisory_lock_shared(%s, %s)"
-                  .formatted(NAMESPACE, key(schema));
+              : "SELECT pg_backend_pid(), pg_try_advisory_lock_shared(%s, %s) WHERE pg_backend_pid() = %s"
+                  .formatted(NAMESPACE, key(schema), announcedPid(connection));
       firstColumn(connection, query).forEach(this::remember);
     } catch (SQLException refused) {
       System.getLogger(Presence.class.getName())
           .log(Level.DEBUG, "Cannot take an advisory lock: SQLState {0}", refused.getSQLState());
+    }
+  }
+
+  /**
+   * A pooler announces a process id of its own. No lock is taken then, because it would outlast the
+   * client on a server connection that others share.
+   */
+  private static int announcedPid(Connection connection) throws SQLException {
+    try {
+      Class<?> driver = Class.forName("org.postgresql.PGConnection");
+      return (int) driver.getMethod("getBackendPID").invoke(connection.unwrap(driver));
+    } catch (ReflectiveOperationException anotherDriver) {
+      return 0;
     }
   }
 

@@ -16,6 +16,7 @@ import dev.holdfast.spi.Token;
 import dev.holdfast.spring.starter.LogCapture;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.PgBouncer;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
@@ -36,6 +37,7 @@ import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.ClassUtils;
 
 /** The client reconnects with the settings that the application's data source has by then. */
@@ -292,6 +294,19 @@ class ChangingDataSourceTest {
                         }
                       });
             });
+  }
+
+  @Test
+  void behindPgBouncer_noAdvisoryLockIsLeft() {
+    try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+        PgBouncer pooler = PgBouncer.inFrontOf(server)) {
+      with(new DriverManagerDataSource(pooler.jdbcUrl()))
+          .run(context -> context.getBean(LockClient.class).lock("a").acquire(TIMEOUT).close());
+
+      JdbcTemplate admin = new JdbcTemplate(new DriverManagerDataSource(server.jdbcUrl()));
+      assertThat(admin.queryForList("SELECT pid FROM pg_locks WHERE locktype = 'advisory'"))
+          .isEmpty();
+    }
   }
 
   @Test
