@@ -163,7 +163,8 @@ public enum SqlDialect {
 
   /** A missing table or privilege. */
   public static boolean isAccessError(SQLException error) {
-    return hasState(error, "42") && !isMissingKey(error);
+    // 42P05 is a prepared statement that another client of a pooler has left.
+    return hasState(error, "42") && !isMissingKey(error) && !hasState(error, "42P05");
   }
 
   /** A deadlock or serialization failure. */

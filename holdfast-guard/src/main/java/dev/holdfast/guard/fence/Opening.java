@@ -391,7 +391,7 @@ final class Opening {
         throw last.rejectAsUnfenceable(
             "it reads from a database where it cannot write the guard table, and knows no other"
                 + " data source that can. Grant INSERT and UPDATE on the"
-                + " table, or make the primary the default target of the router",
+                + " table, or make the primary the default target of the router. A restore in progress can also cause this",
             null);
       }
       awaitShown(List.of(), REPLICA_LAGS);

@@ -227,8 +227,12 @@ final class Session {
     LockRow row = claim.lockRow();
     if (row != null && String.valueOf(error.getMessage()).contains(unqualified(row.table()))) {
       throw claim.rejectAsUnfenceable(
-          "the lock's table %s is not accessible to its transaction. Grant SELECT and UPDATE on it"
-              .formatted(row.table()),
+          "the lock's table %s is not accessible to its transaction. %s"
+              .formatted(
+                  row.table(),
+                  dialect.isMissingTable(error)
+                      ? "It is missing there, as during a restore"
+                      : "Grant SELECT and UPDATE on it"),
           error);
     }
     throw claim.rejectAsUnfenceable(

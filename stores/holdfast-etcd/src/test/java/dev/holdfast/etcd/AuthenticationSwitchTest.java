@@ -30,6 +30,8 @@ class AuthenticationSwitchTest {
           LockClient waiter = LockClient.connect(uri);
           Lease kept = holder.lock("kept").acquire(WAIT)) {
         warnings.awaitMessageContaining("authentication disabled");
+        assertThat(holder.diagnose())
+            .anyMatch(it -> it.detail().equals("authentication is disabled"));
         handOver(holder, waiter, "before");
         server.raw().enableAuth("root");
         handOver(holder, waiter, "enabled");

@@ -64,8 +64,8 @@ final class EtcdDoctor {
       Member member, String readableKey, Duration ttl) {
     // Logs in separately, because the client's shared login could be stuck at a member that is
     // down.
-    RpcClient memberClient =
-        new RpcClient(options, context, members, new Login(options, context, errors));
+    Login login = new Login(options, context, errors);
+    RpcClient memberClient = new RpcClient(options, context, members, login);
     // Needs no synchronization, because the stages run sequentially.
     List<StoreFinding> findings = new ArrayList<>();
     return emptyIfPermissionDenied(memberClient.callMember(member, Rpcs.status()))
@@ -92,6 +92,15 @@ final class EtcdDoctor {
             (latency, failure) -> {
               if (failure == null) {
                 healthyMembers.put(member, memberClient);
+              }
+              if (login.wasIgnored()) {
+                findings.add(
+                    new StoreCheck("login", member.name())
+                        .problem(
+                            StoreFinding.Status.WARNING,
+                            "authentication is disabled",
+                            "The password and the permissions were not checked.",
+                            "Run this check again after 'etcdctl auth enable'."));
               }
               findings.add(
                   failure == null

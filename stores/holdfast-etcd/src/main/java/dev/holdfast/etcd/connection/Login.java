@@ -52,6 +52,11 @@ final class Login {
     return headers;
   }
 
+  /** Whether the last login found authentication disabled. */
+  boolean wasIgnored() {
+    return warnedSinceLogin.get();
+  }
+
   boolean isAnonymous() {
     return options.user().isEmpty() && context.credentials().isEmpty();
   }

@@ -14,8 +14,13 @@ final class ConnectionAdvice {
 
   private ConnectionAdvice() {}
 
-  /** Returns a text to append to the error's message; empty if nothing is known. */
-  static String of(SQLException error, List<Throwable> causes) {
+  /** Returns the message with the advice, if there is any. */
+  static String append(String message, SQLException error, List<Throwable> causes) {
+    String advice = of(error, causes);
+    return advice.isEmpty() ? message : message.replaceFirst("\\.$", "") + advice;
+  }
+
+  private static String of(SQLException error, List<Throwable> causes) {
     if (has(causes, UnknownHostException.class)) {
       return "; the host name is unknown, so check the address";
     }
@@ -38,6 +43,9 @@ final class ConnectionAdvice {
         causes,
         "server does not support SSL|ssl not enabled in the server|SSL Connection required, but not")) {
       return "; enable TLS on the server, or lower sslmode on a trusted network";
+    }
+    if (says(causes, "An error occurred while setting up the SSL connection")) {
+      return "; check that the port is PostgreSQL's";
     }
     if (says(causes, "insecure transport are prohibited")) {
       return "; the server requires TLS, so set sslmode";

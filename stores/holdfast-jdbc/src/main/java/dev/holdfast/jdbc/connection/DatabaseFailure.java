@@ -82,7 +82,7 @@ public final class DatabaseFailure extends RuntimeException {
   static DatabaseFailure of(SQLException error, boolean wasUsable) {
     String state = String.valueOf(error.getSQLState());
     int code = error.getErrorCode();
-    String text = describe(error) + ConnectionAdvice.of(error, causes(error).toList());
+    String text = ConnectionAdvice.append(describe(error), error, causes(error).toList());
     Throwable cause = containsJdbcUrl(error) ? null : error;
     if (state.equals(UnusableDatabaseException.READ_ONLY) || READ_ONLY_CODES.contains(code)) {
       return new DatabaseFailure("cannot hold locks: " + text, !wasUsable, cause);
