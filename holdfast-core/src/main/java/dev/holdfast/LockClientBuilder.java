@@ -37,6 +37,7 @@ public final class LockClientBuilder {
   private boolean lazyConnect;
   private boolean shutdownHook = true;
   private Duration shutdownGrace = Duration.ofSeconds(20);
+  private Duration leakThreshold = Duration.ZERO;
   private @Nullable Executor callbackExecutor;
   private @Nullable TlsManagers tls;
   private @Nullable CredentialsSupplier credentials;
@@ -124,6 +125,23 @@ public final class LockClientBuilder {
       throw new IllegalArgumentException("The maximum backlog must be at least 1: " + max);
     }
     maxBacklog = max;
+    return this;
+  }
+
+  /**
+   * Sets how long a lock or permits may be held before a warning shows where they were acquired.
+   * The lease stays held, and is reported once. Default: zero, which disables the warning.
+   *
+   * <p>With a threshold, every acquisition records a stack trace. Leases are checked four times per
+   * threshold, but at most once a second. The leader of an election is never reported.
+   *
+   * @param threshold not negative
+   * @return this builder
+   * @throws IllegalArgumentException if it is negative
+   */
+  public LockClientBuilder leakThreshold(Duration threshold) {
+    leakThreshold =
+        requireNonNegative("Leak threshold", Objects.requireNonNull(threshold, "threshold"));
     return this;
   }
 
@@ -364,6 +382,7 @@ public final class LockClientBuilder {
             lazyConnect,
             shutdownHook,
             shutdownGrace,
+            leakThreshold,
             Optional.ofNullable(callbackExecutor),
             listeners,
             Optional.ofNullable(tls),

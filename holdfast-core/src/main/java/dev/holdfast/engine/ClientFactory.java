@@ -7,6 +7,7 @@ import dev.holdfast.engine.session.CallbackExecutors;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.session.LeaseLogs;
 import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.engine.time.SystemTime;
 import dev.holdfast.engine.time.TimerThread;
@@ -159,7 +160,9 @@ public final class ClientFactory {
     Executor executor = options.callbackExecutor().orElse(null);
     Callbacks callbacks = new Callbacks(executor, executors, time, options.listeners());
     Scheduler waitTimer = simulated ? scheduler : createTimer("waits", options, closeActions);
-    return new EngineContext(store, time, scheduler, waitTimer, callbacks);
+    LeaseLogs logs =
+        LeaseLogs.of(time, scheduler, simulated ? Runnable::run : pool.newSerialSubPool());
+    return new EngineContext(store, time, scheduler, waitTimer, callbacks, logs);
   }
 
   private static Scheduler createTimer(

@@ -245,6 +245,8 @@ final class ClientLifecycle {
           "disconnecting",
           List.of(components.context().store().close().toCompletableFuture()),
           untilNanos);
+      // The JVM may exit next, and the log is written by a daemon thread.
+      Blocking.await(components.context().logs().close(), MIN_DISCONNECT_TIMEOUT_NANOS, time);
       components.close();
       RecordLinkage.forgetTypes();
     } finally {

@@ -24,6 +24,7 @@ public record ClientOptions(
     boolean lazyConnect,
     boolean shutdownHook,
     Duration shutdownGrace,
+    Duration leakThreshold,
     Optional<Executor> callbackExecutor,
     List<LockListener> listeners,
     Optional<TlsManagers> tls,

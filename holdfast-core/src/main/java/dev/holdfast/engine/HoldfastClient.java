@@ -33,6 +33,7 @@ import dev.holdfast.engine.queue.LeakDetector;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.LockMode;
 import dev.holdfast.engine.queue.LockOptions;
+import dev.holdfast.engine.queue.LongHoldDetector;
 import dev.holdfast.engine.queue.LostHolds;
 import dev.holdfast.engine.queue.QueueServices;
 import dev.holdfast.engine.queue.ThreadHold;
@@ -96,7 +97,14 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
     this.backlog = new Backlog(components.options().maxBacklog(), store());
     this.latches = new LatchRegistry(this, new Backlog(components.options().maxBacklog(), store()));
     this.asyncReleases = new AsyncReleases(context);
-    this.defaultLockOptions = LockOptions.NONE.withCacheTime(components.release().lockCache());
+    Duration leakThreshold = components.options().leakThreshold();
+    this.defaultLockOptions =
+        LockOptions.NONE
+            .withCacheTime(components.release().lockCache())
+            .withTraced(!leakThreshold.isZero());
+    if (defaultLockOptions.traced()) {
+      closingTasks.add(new LongHoldDetector(context, leakThreshold, queues.values())::stop);
+    }
     List<SessionManager> perShard = new ArrayList<>();
     for (int shard = 0; shard < context.store().shards(); shard++) {
       perShard.add(new SessionManager(context, shard, components.sessionTtl()));
@@ -137,7 +145,9 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
     requireSharedLocks("semaphores");
     context.store().checkKind(ResourceKind.SEMAPHORE);
     return new EngineSemaphore(
-        this, new ResourceId(ResourceKind.SEMAPHORE, name), LockOptions.NONE);
+        this,
+        new ResourceId(ResourceKind.SEMAPHORE, name),
+        LockOptions.NONE.withTraced(defaultLockOptions.traced()));
   }
 
   private void requireSharedLocks(String feature) {

@@ -64,6 +64,7 @@ final class InterceptedClients {
             false,
             false,
             Duration.ZERO,
+            Duration.ZERO,
             Optional.empty(),
             List.of(),
             Optional.empty(),

@@ -1,7 +1,6 @@
 package dev.holdfast.engine.lease;
 
 import dev.holdfast.LockKind;
-import dev.holdfast.LossReason;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.ReleaseOutcome;
@@ -72,15 +71,7 @@ public final class BackgroundRelease {
   private static void report(
       LeaseServices client, EngineLease lease, ReleaseOutcome outcome, boolean failureReported) {
     try {
-      LossReason loss = LeaseRelease.reportOutcome(client, lease, outcome);
-      if (loss != null) {
-        LOGGER.log(
-            Level.WARNING,
-            "{0}: the store reports that the lease had been lost ({1}). Unless a guard fenced the"
-                + " work, check it",
-            LeaseRelease.messagePrefix(lease.queue().resource()),
-            loss);
-      }
+      var unused = LeaseRelease.reportOutcome(client, lease, outcome);
     } catch (ReleaseUnknownException unknown) {
       if (!failureReported) {
         reportFailure(client, lease, unknown);

@@ -7,6 +7,7 @@ import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.flight.FlightEvents;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.LeaseWarnings;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.time.Blocking;
@@ -193,6 +194,7 @@ public final class LeaseRelease {
     if (lossReason != null) {
       // The release discovered the loss.
       lease.notifyLost(client.context().callbacks(), lossReason);
+      LeaseWarnings.lost(lease, lossReason);
     }
     return lossReason;
   }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param caller the acquiring thread; it may later pass the lease handle to another thread
  * @param threadName the caller's name at the time of the call
  * @param batchPart its place in a {@link BatchRequest}; null if it is sent on its own
+ * @param site where the caller acquires; null without a leak threshold
  */
 public record AcquireSpec(
     int units,
@@ -28,26 +29,37 @@ public record AcquireSpec(
     @Nullable Thread owner,
     Thread caller,
     String threadName,
-    BatchRequest.@Nullable Part batchPart) {
+    BatchRequest.@Nullable Part batchPart,
+    @Nullable AcquireSite site) {
 
   /** An acquisition by the calling thread, which will either own the lock or get a handle. */
   public static AcquireSpec of(
       int units, long waitNanos, long nowNanos, LockOptions options, boolean owned) {
     Thread caller = Thread.currentThread();
     Thread owner = owned ? caller : null;
+    AcquireSite site = options.traced() ? new AcquireSite() : null;
     return new AcquireSpec(
-        units, waitNanos, nowNanos + waitNanos, options, owner, caller, caller.getName(), null);
+        units,
+        waitNanos,
+        nowNanos + waitNanos,
+        options,
+        owner,
+        caller,
+        caller.getName(),
+        null,
+        site);
   }
 
   /** A copy that waits no longer than {@code limitNanos} from now. */
   public AcquireSpec withWaitLimit(long limitNanos, long nowNanos) {
     long untilNanos = nowNanos + Math.min(limitNanos, deadlineNanos - nowNanos);
-    return new AcquireSpec(units, limitNanos, untilNanos, options, owner, caller, threadName, null);
+    return new AcquireSpec(
+        units, limitNanos, untilNanos, options, owner, caller, threadName, null, site);
   }
 
   /** A copy that is sent in a batch and does not wait. */
   public AcquireSpec inBatch(BatchRequest.Part part) {
-    return new AcquireSpec(units, 0, deadlineNanos, options, owner, caller, threadName, part);
+    return new AcquireSpec(units, 0, deadlineNanos, options, owner, caller, threadName, part, site);
   }
 
   public boolean mayWait() {

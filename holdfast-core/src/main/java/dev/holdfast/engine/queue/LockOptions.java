@@ -15,12 +15,18 @@ import java.util.Optional;
  * @param atLeast the minimum hold time, for which the lock stays held even if it is released
  *     earlier; zero for none
  * @param cacheTime how long the client keeps the grant after the release; zero for not at all
+ * @param traced whether acquisitions record their stack trace, for the leak threshold
  */
 public record LockOptions(
-    boolean fair, Optional<Duration> leaseTime, String note, Duration atLeast, Duration cacheTime) {
+    boolean fair,
+    Optional<Duration> leaseTime,
+    String note,
+    Duration atLeast,
+    Duration cacheTime,
+    boolean traced) {
 
   public static final LockOptions NONE =
-      new LockOptions(false, Optional.empty(), "", Duration.ZERO, Duration.ZERO);
+      new LockOptions(false, Optional.empty(), "", Duration.ZERO, Duration.ZERO, false);
   public static final int NOTE_LENGTH_MAX = 256;
 
   public LockOptions {
@@ -67,23 +73,27 @@ public record LockOptions(
   }
 
   public LockOptions withAtLeast(Duration atLeast) {
-    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime);
+    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime, traced);
   }
 
   public LockOptions withCacheTime(Duration cacheTime) {
-    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime);
+    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime, traced);
+  }
+
+  public LockOptions withTraced(boolean traced) {
+    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime, traced);
   }
 
   public LockOptions withFair(boolean fair) {
-    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime);
+    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime, traced);
   }
 
   public LockOptions withLeaseTime(Optional<Duration> leaseTime) {
-    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime);
+    return new LockOptions(fair, leaseTime, note, atLeast, cacheTime, traced);
   }
 
   public LockOptions withNote(String note) {
     return new LockOptions(
-        fair, leaseTime, Objects.requireNonNull(note, "note"), atLeast, cacheTime);
+        fair, leaseTime, Objects.requireNonNull(note, "note"), atLeast, cacheTime, traced);
   }
 }

@@ -212,6 +212,14 @@ abstract class ModeState {
 
   private void lose(EngineLease lease, LossReason reason, Effects effects) {
     remove(lease);
+    // If the grant is still valid, only the lease time can have expired.
+    if (reason == LossReason.EXPIRED
+        && lease.hasLeaseTime()
+        && lease.request().remainingNanos(queue.context().time().nanos()) > 0) {
+      effects.add(() -> LeaseWarnings.overrun(lease));
+    } else {
+      effects.add(() -> LeaseWarnings.lost(lease, reason));
+    }
     lease.lose(reason, effects);
     List<ThreadHold> lostHolds = lockState.holdsOf(lease);
     for (ThreadHold hold : lostHolds) {

@@ -5,8 +5,6 @@ import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.Scheduler.Timer;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -18,8 +16,6 @@ import java.util.concurrent.CompletionStage;
  * session TTL, or when the holder releases. Readers that share the grant are revoked together.
  */
 final class RevocationHandler {
-
-  private static final Logger LOGGER = System.getLogger(RevocationHandler.class.getName());
 
   private static final int CALLBACK_TIMEOUT_TTL_DIVISOR = 2;
 
@@ -74,13 +70,14 @@ final class RevocationHandler {
   }
 
   private void log(EngineLease lease, Revocation revocation) {
-    LOGGER.log(
-        Level.WARNING,
-        "{0}'': {1} revoked the lease with token {2}{3}",
-        Failures.messagePrefix(queue.resource()),
-        revocation.by(),
-        Long.toString(lease.token()),
-        revocation.force() ? " by force" : "");
+    String text =
+        "%s': %s revoked the lease with token %s%s"
+            .formatted(
+                Failures.messagePrefix(queue.resource()),
+                revocation.by(),
+                lease.token(),
+                revocation.force() ? " by force" : "");
+    queue.context().logs().revoked().warn(() -> text, null);
   }
 
   private void releaseAfterCallbacks(List<EngineLease> leases) {

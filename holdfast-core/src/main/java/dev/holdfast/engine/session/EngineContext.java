@@ -17,10 +17,12 @@ public record EngineContext(
     TimeSource time,
     Scheduler scheduler,
     Scheduler waitTimer,
-    Callbacks callbacks) {
+    Callbacks callbacks,
+    LeaseLogs logs) {
 
-  /** A context with one timer. */
+  /** A context with one timer, which logs on the calling thread. */
   public EngineContext(LockStore store, TimeSource time, Scheduler scheduler, Callbacks callbacks) {
-    this(store, time, scheduler, scheduler, callbacks);
+    this(
+        store, time, scheduler, scheduler, callbacks, LeaseLogs.of(time, scheduler, Runnable::run));
   }
 }

@@ -19,7 +19,12 @@ public final class Warnings extends Handler implements AutoCloseable {
    * @param name the class's name within {@code dev.holdfast.spring}
    */
   public Warnings(String name) {
-    logger = Logger.getLogger("dev.holdfast.spring." + name);
+    this(Logger.getLogger("dev.holdfast.spring." + name));
+  }
+
+  /** Starts capturing any logger. */
+  public Warnings(Logger logger) {
+    this.logger = logger;
     logger.addHandler(this);
   }
 

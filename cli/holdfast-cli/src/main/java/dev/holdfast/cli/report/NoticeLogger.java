@@ -2,10 +2,18 @@ package dev.holdfast.cli.report;
 
 import java.text.MessageFormat;
 import java.util.ResourceBundle;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Forwards log messages to {@link Notices}, which prints them on standard error. Thread-safe. */
 final class NoticeLogger implements System.Logger {
+
+  /** The loggers of events that {@code run} and {@code release} report in their own words. */
+  private static final Set<String> REPORTED_BY_COMMANDS =
+      Set.of(
+          "dev.holdfast.lease.lost",
+          "dev.holdfast.lease.overrun",
+          "dev.holdfast.engine.admin.RevokeOperation");
 
   private final String name;
 
@@ -20,6 +28,9 @@ final class NoticeLogger implements System.Logger {
 
   @Override
   public boolean isLoggable(Level level) {
+    if (REPORTED_BY_COMMANDS.contains(name)) {
+      return false;
+    }
     // The JDK's own loggers are relevant to the user only for warnings and errors.
     Level threshold =
         name.startsWith("dev.holdfast") ? NoticeLoggerFinder.minimumLevel() : Level.WARNING;

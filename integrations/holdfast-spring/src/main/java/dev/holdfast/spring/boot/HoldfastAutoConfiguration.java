@@ -43,6 +43,7 @@ import org.springframework.core.env.Environment;
 @EnableConfigurationProperties({
   HoldfastProperties.class,
   HoldfastBacklogProperties.class,
+  HoldfastLeakProperties.class,
   HoldfastMoveProperties.class,
   HoldfastJdbcProperties.class,
   HoldfastJdbcStoreProperties.class,
@@ -176,6 +177,7 @@ public class HoldfastAutoConfiguration {
     LockClient holdfastLockClient(
         HoldfastProperties properties,
         HoldfastBacklogProperties backlog,
+        HoldfastLeakProperties leak,
         HoldfastReleaseProperties release,
         HoldfastMoveProperties move,
         StoreChoice choice,
@@ -195,6 +197,7 @@ public class HoldfastAutoConfiguration {
           builder -> {
             apply(properties, backlog, builder.clientName(name));
             apply(release, builder);
+            builder.leakThreshold(requireNonNegative("leak-threshold", leak.leakThreshold()));
             if (previous != null) {
               builder.previousStore(previous.url());
             }

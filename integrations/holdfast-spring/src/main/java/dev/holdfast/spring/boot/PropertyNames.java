@@ -27,6 +27,7 @@ final class PropertyNames {
           "release",
           "lock-cache",
           "max-backlog",
+          "leak-threshold",
           "shutdown-timeout",
           "cancellation-timeout",
           "session.ttl",

@@ -16,6 +16,7 @@ final class SuspectValues {
       List.of(
           "holdfast.default-wait",
           "holdfast.lock-cache",
+          "holdfast.leak-threshold",
           "holdfast.shutdown-timeout",
           "holdfast.cancellation-timeout",
           "holdfast.session.ttl",

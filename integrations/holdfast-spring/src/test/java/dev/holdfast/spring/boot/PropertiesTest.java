@@ -19,6 +19,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.logging.Logger;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
@@ -134,6 +136,28 @@ class PropertiesTest {
             context ->
                 assertThat(TestContexts.analysis(context).getDescription())
                     .contains("backlog must be at least 1"));
+  }
+
+  @Test
+  void leakThreshold_reportsALongHold_andMustNotBeNegative() {
+    try (Warnings warnings = new Warnings(Logger.getLogger("dev.holdfast.lease.leak"))) {
+      RUNNER
+          .withPropertyValues("holdfast.leak-threshold=100ms")
+          .run(
+              context -> {
+                try (Lease held = TestContexts.client(context).lock("leaked").acquire(TIMEOUT)) {
+                  Awaitility.await()
+                      .atMost(TIMEOUT)
+                      .until(() -> warnings.texts().toString().contains("'leaked'"));
+                }
+              });
+    }
+    RUNNER
+        .withPropertyValues("holdfast.leak-threshold=-1s")
+        .run(
+            context ->
+                assertThat(TestContexts.analysis(context).getDescription())
+                    .contains("leak-threshold"));
   }
 
   @Test

@@ -131,6 +131,7 @@ class CodeReferencesTest {
   @CsvSource({
     "HoldfastProperties, holdfast.",
     "HoldfastBacklogProperties, holdfast.",
+    "HoldfastLeakProperties, holdfast.",
     "HoldfastMoveProperties, holdfast.",
     "HoldfastReleaseProperties, holdfast.",
     "HoldfastFencingProperties, holdfast.fencing.",
