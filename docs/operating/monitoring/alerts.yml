@@ -11,6 +11,15 @@ groups:
           summary: "{{ $labels.instance }} lost its session in {{ $labels.store }}, and all its locks"
           description: "Reason: {{ $labels.reason }}. Work may have continued without its lock."
 
+      - alert: HoldfastLeaseLost
+        # If some lease times run out on purpose, give those locks a group and add lock!="GROUP".
+        expr: increase(holdfast_lock_hold_seconds_count{outcome="lost"}[5m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} lost a lease in {{ $labels.store }}"
+          description: "Its log names the lock and the reason. Work may have continued without its lock."
+
       - alert: HoldfastRenewalsFail
         # A third of the TTL. With a renewal every 10 s, validity stays above about 19 s.
         expr: holdfast_session_validity_seconds < 10
@@ -36,3 +45,13 @@ groups:
         annotations:
           summary: "The number of lock waiters on {{ $labels.instance }} is growing"
           description: "{{ $value }} waiting. Check for contention or a stuck lock."
+
+      - alert: HoldfastQueueLong
+        # Keep the limit below the size of your thread pools. Standby election candidates count too.
+        expr: holdfast_lock_waiting >= 10
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has had many lock waiters for 10 minutes"
+          description: "{{ $value }} waiting. Find the lock with: holdfast ls --watch"

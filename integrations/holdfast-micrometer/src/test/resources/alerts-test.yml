@@ -77,3 +77,49 @@ tests:
             exp_annotations:
               summary: The number of lock waiters on growing is growing
               description: 40 waiting. Check for contention or a stuck lock.
+
+  - interval: 15s
+    input_series:
+      - series: holdfast_lock_hold_seconds_count{instance="a", store="redis", outcome="lost"}
+        values: 0x7 1x60
+      - series: holdfast_lock_hold_seconds_count{instance="a", store="redis", outcome="released"}
+        values: 0+9x68
+      - series: holdfast_lock_hold_seconds_count{instance="restarted", store="redis", outcome="lost"}
+        values: 3x7 0x60
+    alert_rule_test:
+      - alertname: HoldfastLeaseLost
+        eval_time: 1m30s
+        exp_alerts: []
+      - alertname: HoldfastLeaseLost
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, store: redis, outcome: lost}
+            exp_annotations:
+              summary: a lost a lease in redis
+              description: Its log names the lock and the reason. Work may have continued without its lock.
+      - alertname: HoldfastLeaseLost
+        eval_time: 15m
+        exp_alerts: []
+
+  - interval: 1m
+    input_series:
+      - series: holdfast_lock_waiting{instance="exhausted", store="redis", kind="lock"}
+        values: 0 200x49 0x5
+      - series: holdfast_lock_waiting{instance="few", store="redis", kind="lock"}
+        values: 3x55
+      - series: holdfast_lock_waiting{instance="bursts", store="redis", kind="lock"}
+        values: 200x7 0 200x7 0x40
+    alert_rule_test:
+      - alertname: HoldfastQueueLong
+        eval_time: 10m
+        exp_alerts: []
+      - alertname: HoldfastQueueLong
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: exhausted, store: redis, kind: lock}
+            exp_annotations:
+              summary: exhausted has had many lock waiters for 10 minutes
+              description: "200 waiting. Find the lock with: holdfast ls --watch"
+      - alertname: HoldfastQueueLong
+        eval_time: 53m
+        exp_alerts: []

@@ -250,7 +250,12 @@ public final class LockMetrics {
 
     @Override
     public void onAcquire(LockKind kind, String name, AcquireOutcome outcome, Duration waited) {
-      acquireTimer(kind, group(name), outcome).record(waited);
+      String group = group(name);
+      acquireTimer(kind, group, outcome).record(waited);
+      if (!group.equals(NO_GROUP)) {
+        // Registered at zero, so that the group's first loss shows as an increase.
+        var unused = holdTimer(kind, group, true);
+      }
     }
 
     @Override

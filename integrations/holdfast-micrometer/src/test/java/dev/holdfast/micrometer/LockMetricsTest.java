@@ -154,6 +154,13 @@ class LockMetricsTest {
           .until(
               () ->
                   registry.get("holdfast.lock.acquire").tags("lock", "order").timer().count() == 2);
+      assertThat(
+              registry
+                  .get("holdfast.lock.hold")
+                  .tags("lock", "order", "outcome", "lost")
+                  .timer()
+                  .count())
+          .isZero();
     }
   }
 }
