@@ -62,7 +62,8 @@ final class DoctorCommand implements Callable<Integer> {
       paramLabel = "URL",
       description =
           "A database, as a JDBC URL with its login. Checks that the store's tokens are not behind"
-              + " its guard table. Default: $HOLDFAST_GUARD_URL.")
+              + " its guard table, and names transactions that block its rows."
+              + " Default: $HOLDFAST_GUARD_URL.")
   private @Nullable String guard;
 
   @Option(

@@ -5,6 +5,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.cli.report.Printable;
+import dev.holdfast.jdbc.admin.GuardBlockers;
 import dev.holdfast.jdbc.connection.DriverSource;
 import dev.holdfast.jdbc.connection.JdbcOptions;
 import dev.holdfast.spi.StoreAddress;
@@ -12,9 +13,14 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 
-/** Compares a store's tokens with those that a guard table has accepted. Writes nothing. */
+/**
+ * Compares a store's tokens with those that a guard table has accepted, and names the transactions
+ * that keep its rows locked. Writes nothing.
+ */
 public final class GuardCheck {
 
   private static final String NAME = "[A-Za-z_][A-Za-z0-9_$]*";
@@ -72,7 +78,7 @@ public final class GuardCheck {
     long target = RaiseTask.clockOf(client).raiseTarget(Math.max(accepted, issued));
     if (accepted <= issued) {
       // The table cannot show that the store has forgotten tokens that were never used.
-      return finding(Status.OK, detail + "; after a restore, raise it above " + target, "", "");
+      return checkBlockers(detail + "; after a restore, raise it above " + target);
     }
     return finding(
         Status.FAILED,
@@ -83,6 +89,38 @@ public final class GuardCheck {
             + (embedded ? "" : " --url " + Printable.shellQuoted(client.location()))
             + " --above "
             + target);
+  }
+
+  private StoreFinding checkBlockers(String tokens) {
+    try (Connection connection = source.open(null)) {
+      connection.setNetworkTimeout(Runnable::run, QUERY_SECONDS * 1_000);
+      GuardBlockers blockers = GuardBlockers.of(connection, table);
+      List<String> locks = new ArrayList<>(blockers.sample());
+      if (!locks.isEmpty()) {
+        Thread.sleep(GuardBlockers.INTERVAL.toMillis());
+        locks.retainAll(blockers.sample());
+      }
+      if (locks.isEmpty()) {
+        return finding(Status.OK, tokens, "", "");
+      }
+      GuardBlockers.Report report = blockers.describe(locks);
+      String detail = report.text() + "; " + tokens;
+      return report.harmless()
+          ? finding(Status.OK, "no transaction waits, but " + detail, "", "")
+          : finding(
+              Status.WARNING,
+              detail,
+              "The next holder of the lock blocks in its guard check until that transaction ends",
+              "If the transaction hangs, end its process, or its connection with "
+                  + (database.scheme().startsWith("postgres") ? "pg_terminate_backend" : "KILL"));
+    } catch (SQLException error) {
+      // Not UNKNOWN, which fails --strict: any table with a token column can be compared.
+      String reason = "locked rows were not checked (SQLState " + error.getSQLState() + "); ";
+      return finding(Status.OK, reason + tokens, "", "");
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return finding(Status.OK, "locked rows were not checked; " + tokens, "", "");
+    }
   }
 
   private long highestAccepted() throws SQLException {

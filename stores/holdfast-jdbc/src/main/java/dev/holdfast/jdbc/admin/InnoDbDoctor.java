@@ -130,27 +130,28 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
 
   @Override
   public List<String> oldTransactions(Duration age) throws SQLException {
-    return transactions(age.toSeconds(), 0);
+    return transactions("age >= ?", age.toSeconds());
   }
 
   /**
    * Describes the oldest matching transactions. InnoDB reports their start times in the system time
    * zone, regardless of the session time zone.
    */
-  private List<String> transactions(long secondsMin, int lockedRowsMin) throws SQLException {
+  List<String> transactions(String condition, Object parameter) throws SQLException {
     return sql.query(
         """
         SELECT CONCAT('connection ', trx_mysql_thread_id, ' (',
-          CONCAT_WS(', ', CONCAT('user ', user), host, CONCAT('open for ', age, 's')), ')')
-        FROM (SELECT trx_mysql_thread_id, trx_rows_locked, TIMESTAMPDIFF(SECOND, trx_started,
-            CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')) AS age
+          CONCAT_WS(', ', CONCAT('user ', user), host, CONCAT('open for ', age, 's')), ')',
+          IF(trx_state = 'LOCK WAIT', ', which waits for a lock', ''))
+        FROM (SELECT trx_id, trx_state, trx_mysql_thread_id, trx_rows_locked,
+          TIMESTAMPDIFF(SECOND, trx_started, CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')) AS age
           FROM information_schema.innodb_trx) transactions
         LEFT JOIN information_schema.processlist ON id = trx_mysql_thread_id
-        WHERE age >= ? AND trx_rows_locked >= ? ORDER BY age DESC LIMIT ?
-        """,
+        WHERE %s ORDER BY trx_state = 'LOCK WAIT', age DESC LIMIT ?
+        """
+            .formatted(condition),
         row -> row.getString(1),
-        secondsMin,
-        lockedRowsMin,
+        parameter,
         LISTED_TRANSACTIONS_MAX);
   }
 
@@ -171,26 +172,33 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
   }
 
   private List<String> lockedRows(String table, String key, String version) throws SQLException {
+    return lockedRows(table, key, version, "", "FOR UPDATE");
+  }
+
+  List<String> lockedRows(String table, String key, String version, String order, String lock)
+      throws SQLException {
     return sql.query(
         """
-        SELECT CONCAT(HEX(%2$s), ' ', %3$s) FROM (SELECT %2$s, %3$s FROM %1$s LIMIT ?) probed
-        WHERE (SELECT 1 FROM %1$s t WHERE t.%2$s = probed.%2$s FOR UPDATE SKIP LOCKED) IS NULL
+        SELECT CONCAT(HEX(%2$s), ' ', %3$s) FROM (SELECT %2$s, %3$s FROM %1$s %4$s LIMIT ?) probed
+        WHERE (SELECT 1 FROM %1$s t WHERE t.%2$s = probed.%2$s %5$s SKIP LOCKED) IS NULL
         LIMIT 100
         """
-            .formatted(table, key, version),
+            .formatted(table, key, version, order, lock),
         row -> row.getString(1),
         PROBED_ROWS_MAX);
   }
 
   @Override
   public String describeBlockers(List<String> locks) {
-    String rows = "locked rows in the lock tables: " + locks.size();
+    return "locked rows in the lock tables: " + locks.size() + "; " + oldestWithRowLocks();
+  }
+
+  String oldestWithRowLocks() {
     try {
-      return rows
-          + "; the oldest transactions with row locks: "
-          + String.join("; ", transactions(/* secondsMin= */ 1, /* lockedRowsMin= */ 1));
+      return "the oldest transactions with row locks: "
+          + String.join("; ", transactions("age >= ? AND trx_rows_locked > 0", 1));
     } catch (SQLException notPermitted) {
-      return rows + "; naming the transaction needs " + monitoringPrivilege();
+      return "naming the transaction needs " + monitoringPrivilege();
     }
   }
 

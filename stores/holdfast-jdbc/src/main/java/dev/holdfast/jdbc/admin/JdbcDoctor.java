@@ -54,7 +54,7 @@ public final class JdbcDoctor {
    * A row lock that lasts this long counts as blocking. Normal writes and fenced commits hold
    * theirs far more briefly.
    */
-  private static final Duration BLOCKING_TIME = Duration.ofSeconds(1);
+  static final Duration BLOCKING_TIME = Duration.ofSeconds(1);
 
   private static final int OLD_TRANSACTION_AGE_IN_TTLS = 2;
   private static final int FREE_CONNECTIONS_MIN = 10;

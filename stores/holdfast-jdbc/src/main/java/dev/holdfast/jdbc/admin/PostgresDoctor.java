@@ -103,6 +103,10 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
    */
   @Override
   public List<String> sampleLocks() throws SQLException {
+    return sampleLocks(names.session(), names.resource());
+  }
+
+  List<String> sampleLocks(String table, String otherTable) throws SQLException {
     return sql.query(
         """
         SELECT DISTINCT virtualtransaction FROM pg_locks
@@ -111,19 +115,25 @@ record PostgresDoctor(Sql sql, TableNames names) implements DoctorQueries {
           AND mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock', 'SIReadLock')
         """,
         row -> row.getString(1),
-        names.session(),
-        names.resource());
+        table,
+        otherTable);
   }
 
   @Override
   public String describeBlockers(List<String> locks) throws SQLException {
+    return "the lock tables have locks of " + holders(locks);
+  }
+
+  /** Lists waiting transactions last, so that they cannot crowd out the one that blocks them. */
+  String holders(List<String> locks) throws SQLException {
     return sql.queryString(
-        ("SELECT 'the lock tables have locks of ' || coalesce(string_agg(" + BACKEND + ", '; '),")
+        ("SELECT coalesce(string_agg(" + BACKEND)
             + """
-             'a transaction that has just ended')
-            FROM (SELECT DISTINCT pid FROM pg_locks
-              WHERE virtualtransaction = ANY (string_to_array(?, ' ')) LIMIT ?) blockers
-            LEFT JOIN pg_stat_activity USING (pid)
+              || CASE WHEN waits THEN ', which waits for a lock' ELSE '' END,
+              '; ' ORDER BY waits, xact_start), 'a transaction that has just ended')
+            FROM (SELECT * FROM (SELECT pid, bool_or(NOT granted) AS waits FROM pg_locks
+                WHERE virtualtransaction = ANY (string_to_array(?, ' ')) GROUP BY pid) holders
+              LEFT JOIN pg_stat_activity USING (pid) ORDER BY waits, xact_start LIMIT ?) blockers
             """,
         String.join(" ", locks),
         LISTED_TRANSACTIONS_MAX);

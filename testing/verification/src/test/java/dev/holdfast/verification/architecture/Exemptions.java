@@ -50,7 +50,7 @@ final class Exemptions {
           "dev.holdfast.spring.boot.LockTables",
           "It reads the session table before a move.",
           "dev.holdfast.cli.admin.GuardCheck",
-          "It must treat the TLS options of an address as the SQL store does.");
+          "It shares the SQL store's handling of TLS options, and its search for blockers.");
 
   private Exemptions() {}
 
