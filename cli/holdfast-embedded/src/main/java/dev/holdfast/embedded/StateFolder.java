@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  * <p>All commands must resolve the same folder, or they would not exclude each other. The default
  * path therefore prefers values that are identical in terminals, cron jobs and services: the home
  * directory in the user database, and the kernel's host name. {@code $HOME} and {@code $HOSTNAME}
- * are used only if those are unavailable. {@code XDG_RUNTIME_DIR} is not used, because it may be
- * unset, and is deleted at the last logout even if a command is still running. The host name is
- * included because a home directory may be mounted on several machines.
+ * are used only if those are unavailable, or if the user cannot write to that directory. {@code
+ * XDG_RUNTIME_DIR} is not used, because it may be unset, and is deleted at the last logout even if
+ * a command is still running. The host name is included because a home directory may be mounted on
+ * several machines.
  */
 final class StateFolder {
 
@@ -52,10 +53,29 @@ final class StateFolder {
 
   /** The home directory; empty if the user has none. */
   static String homeDirectory(Map<String, String> environment, String userHomeProperty) {
+    String variable = environment.getOrDefault("HOME", "");
     // Java reports "?" for a user who is not in the user database.
-    return userHomeProperty.isEmpty() || userHomeProperty.equals("?")
-        ? environment.getOrDefault("HOME", "")
+    if (userHomeProperty.isEmpty() || userHomeProperty.equals("?")) {
+      return variable;
+    }
+    return cannotHoldState(userHomeProperty)
+            && variable.startsWith("/")
+            && Files.isWritable(Path.of(variable))
+        ? variable
         : userHomeProperty;
+  }
+
+  /**
+   * Whether a home, such as {@code /nonexistent}, is known to have no state and cannot get any.
+   * State that is only read-only or unreadable may be in use by commands outside of a sandbox.
+   */
+  private static boolean cannotHoldState(String home) {
+    Path cache = Path.of(home, ".cache", "holdfast").toAbsolutePath();
+    Path existing = cache;
+    while (existing != null && Files.notExists(existing)) {
+      existing = existing.getParent();
+    }
+    return existing != null && !existing.equals(cache) && !Files.isWritable(existing);
   }
 
   private static String machineName(Map<String, String> environment) {

@@ -367,6 +367,20 @@ class SharedRedisTest {
   }
 
   @Test
+  void stateFolder_usesTheHomeVariable_onlyIfTheUsersHomeIsUnusable(
+      @TempDir Path home, @TempDir Path variable) {
+    // Not even root can create this directory.
+    String unusable = "/proc/sys/nonexistent";
+    Map<String, String> environment = Map.of("HOME", variable.toString());
+
+    assertThat(StateFolder.find(environment, unusable)).startsWithRaw(variable);
+    assertThat(RedisBinary.cacheFolder(environment, unusable)).startsWithRaw(variable);
+    assertThat(StateFolder.find(environment, home.toString())).startsWithRaw(home);
+    assertThat(StateFolder.find(environment, home + "/new")).startsWithRaw(home);
+    assertThat(StateFolder.find(Map.of("HOME", "."), unusable)).startsWithRaw(Path.of(unusable));
+  }
+
+  @Test
   void stateFolder_doesNotDependOnTheLoginSession() {
     Path defaultFolder = StateFolder.find(Map.of(), "/home/ann");
     assertThat(defaultFolder.toString()).startsWith("/home/ann/.cache/holdfast/shared-redis-");
