@@ -44,7 +44,8 @@ public final class Holdfast implements Runnable {
    */
   public static void main(String[] arguments) {
     NetworkProperties.apply(System.getenv(), System.getProperties());
-    System.exit(execute(LeadingOptions.moveAfterSubcommand(List.of(arguments)), System.getenv()));
+    List<String> ordered = LeadingOptions.moveAfterSubcommand(List.of(arguments));
+    System.exit(execute(Aliases.resolve(ordered), System.getenv()));
   }
 
   private static int execute(List<String> arguments, Map<String, String> environment) {

@@ -57,7 +57,7 @@ final class AdminConnection implements AutoCloseable {
   /** Retries briefly, because a failover may be in progress. */
   static LockClient connect(String uri, Consumer<LockClientBuilder> settings)
       throws InterruptedException {
-    LockClientBuilder builder = LockClient.builder(uri).clientName(CLIENT_NAME);
+    LockClientBuilder builder = LockClient.builder(uri).clientName(clientName());
     settings.accept(builder);
     long firstFailureNanos = 0;
     for (int failures = 0; ; failures++) {
@@ -72,6 +72,12 @@ final class AdminConnection implements AutoCloseable {
         Thread.sleep(RETRY_DELAY_MILLIS);
       }
     }
+  }
+
+  /** Includes the user, so that the log of a revoked holder says who revoked it. */
+  private static String clientName() {
+    String user = System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name", ""));
+    return user.matches("[\\w.@-]{1,64}") ? CLIENT_NAME + "/" + user : CLIENT_NAME;
   }
 
   LockClient client() {

@@ -3,6 +3,7 @@ package dev.holdfast.cli.admin;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockSummary;
 import dev.holdfast.cli.report.ExitCode;
+import dev.holdfast.cli.report.Printable;
 import dev.holdfast.cli.report.ViewJson;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,6 +42,14 @@ public final class ListTask implements AdminCommand.Task {
     if (count == limit && locks.hasNext()) {
       command.printNotice(
           "the list is limited to %d; use a narrower PATTERN or a higher --limit".formatted(limit));
+    }
+    if (count == 0 && !command.isJson() && Question.hasTerminal()) {
+      command.printNotice(
+          Printable.text(
+              "no lock%s is held or awaited in %s"
+                  .formatted(
+                      pattern.equals("*") ? "" : " matching '" + pattern + "'",
+                      command.usesEmbeddedStore() ? "the embedded Redis" : client.location())));
     }
     return count == 0 ? ExitCode.NO_MATCH : ExitCode.OK;
   }
