@@ -139,6 +139,7 @@ public final class DemoRunner implements Demos {
     }
     Optional<Path> folder = prepareFolder(request.folder());
     List<String> failedDemos = new ArrayList<>();
+    List<String> summary = new ArrayList<>();
     for (Demo demo : demos) {
       out.printf("%s%s: %s%n", demo == demos.get(0) ? "" : "\n", demo.name(), demo.title());
       Optional<String> store = request.store().filter(url -> demo.accepts(ExternalStore.of(url)));
@@ -155,10 +156,20 @@ public final class DemoRunner implements Demos {
       Path file = folder.get().resolve(demo.name() + ".svg");
       Files.writeString(file, result.svg());
       out.printf("%nThe picture: %s%n", file);
-      out.println(formatVerdict(result.passed(), demo.name(), request.guarded()));
+      String verdict = formatVerdict(result.passed(), demo.name(), request.guarded());
+      out.println(verdict);
+      summary.add("  " + verdict);
+      result.summary().forEach(line -> summary.add("    " + line));
       if (!result.passed()) {
         failedDemos.add(demo.name());
       }
+    }
+    if (demos.size() > 1) {
+      out.printf("%nSummary%n");
+      summary.forEach(out::println);
+      out.printf(
+          "%n%s of %s demos passed. The pictures: %s%n",
+          demos.size() - failedDemos.size(), demos.size(), folder.orElseThrow());
     }
     return (failedDemos.isEmpty() ? ExitCode.OK : ExitCode.DEMO_FAILED).code();
   }

@@ -66,4 +66,9 @@ public record Timeline(
   private long countAssumedHolders(double time) {
     return lanes.stream().filter(lane -> lane.isIn(Bar.Kind.ASSUMED_HELD, time)).count();
   }
+
+  /** The same events on an axis of another length, so that timelines can share a scale. */
+  public Timeline withSeconds(double axisSeconds) {
+    return new Timeline(title, verdict, passed, axisSeconds, lanes, tokens);
+  }
 }

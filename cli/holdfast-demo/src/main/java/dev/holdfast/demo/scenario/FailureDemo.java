@@ -46,6 +46,7 @@ final class FailureDemo implements Demo {
   @Override
   public DemoResult run(Optional<String> store, boolean guarded, PrintStream out) throws Exception {
     List<Timeline> timelines = new ArrayList<>();
+    List<String> summary = new ArrayList<>();
     boolean passed = true;
     for (Variant variant : scenario.variants()) {
       out.printf("%n%s (%s)%n", capitalize(variant.title()), variant.description());
@@ -56,16 +57,21 @@ final class FailureDemo implements Demo {
       }
       Timeline timeline = runVariant(variant, variantStore, guarded, out);
       timelines.add(timeline);
+      summary.add(variant.title() + ": " + timeline.verdict());
       passed &= variant.isNaive() || timeline.passed();
     }
     List<String> lines = new ArrayList<>();
+    double longest = timelines.stream().mapToDouble(Timeline::seconds).max().orElseThrow();
     for (Timeline timeline : timelines) {
-      lines.addAll(TextPicture.draw(timeline));
+      lines.addAll(TextPicture.draw(timeline.withSeconds(longest)));
       lines.add("");
     }
     lines.addAll(TextPicture.legend());
     return new DemoResult(
-        passed, lines, SvgPicture.draw(scenario.name() + ": " + scenario.title(), timelines));
+        passed,
+        lines,
+        SvgPicture.draw(scenario.name() + ": " + scenario.title(), timelines),
+        summary);
   }
 
   private Timeline runVariant(

@@ -87,7 +87,14 @@ final class QueueDemo implements Demo {
     QueuePicture picture =
         new QueuePicture(
             "queue: " + title(), measurements.stream().map(QueueDemo::toSeries).toList());
-    return new DemoResult(passed, picture.lines(), picture.svg());
+    List<String> summary =
+        measurements.stream()
+            .map(
+                each ->
+                    "%s: %s commands for %s acquisitions"
+                        .formatted(each.variant().title(), each.commands(), each.acquisitions()))
+            .toList();
+    return new DemoResult(passed, picture.lines(), picture.svg(), summary);
   }
 
   private static QueuePicture.Series toSeries(QueueMeasurement measurement) {

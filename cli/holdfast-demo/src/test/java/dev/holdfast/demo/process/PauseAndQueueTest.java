@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -47,6 +48,22 @@ class PauseAndQueueTest {
       assertThat(unguarded.output())
           .contains("FAILED with Holdfast")
           .doesNotContain("secret", "none lost");
+    }
+  }
+
+  @Test
+  @Tag("full")
+  @Timeout(600)
+  void all_endsWithASummary() throws Exception {
+    try (DemoProcess demo = DemoProcess.start(folder, "all", "--out", "pictures")) {
+      await()
+          .atMost(Duration.ofMinutes(8))
+          .until(() -> demo.output().contains("\nSummary\n") || !demo.errors().isEmpty());
+
+      assertThat(demo.awaitExit()).as(demo.output() + demo.errors()).isZero();
+      assertThat(demo.output().substring(demo.output().indexOf("\nSummary\n")))
+          .contains("crash: passed", "queue: passed", "of them LOST", "none lost")
+          .endsWith("5 of 5 demos passed. The pictures: pictures\n");
     }
   }
 
