@@ -1,5 +1,7 @@
 package dev.holdfast;
 
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -7,11 +9,24 @@ import java.util.concurrent.CompletableFuture;
  */
 final class BackgroundClose {
 
+  private static final Logger LOGGER = System.getLogger(BackgroundClose.class.getName());
+
   private BackgroundClose() {}
 
   static CompletableFuture<Void> start(Runnable close) {
     // Return a copy, because cancelling the original future would skip a task that has not started.
-    return CompletableFuture.runAsync(close, BackgroundClose::runOnNewThread).copy();
+    return CompletableFuture.runAsync(() -> closeOrWarn(close), BackgroundClose::runOnNewThread)
+        .copy();
+  }
+
+  private static void closeOrWarn(Runnable close) {
+    try {
+      close.run();
+    } catch (UnsupportedOperationException refusal) {
+      // Most callers ignore the future.
+      LOGGER.log(Level.WARNING, "closeAsync() released nothing. {0}", refusal.getMessage());
+      throw refusal;
+    }
   }
 
   private static void runOnNewThread(Runnable task) {

@@ -15,8 +15,8 @@ import java.util.concurrent.locks.Lock;
  *
  * <ul>
  *   <li><b>As a {@link Lock}</b>: reentrant, owned by the locking thread, and released by that
- *       thread's {@link #unlock()}. Reentry needs no round trip. {@link #currentLease()} provides
- *       the fencing token.
+ *       thread's {@link #unlock()}. Reentry needs no round trip, unless it extends a lease time.
+ *       {@link #currentLease()} provides the fencing token.
  *   <li><b>As a handle</b>: the {@link #acquire} methods return a {@link Lease}, which any thread
  *       may use and close. Handles are not reentrant, and suit asynchronous code.
  * </ul>
@@ -70,7 +70,7 @@ public interface DistributedLock extends Lock {
    * Returns a view whose leases expire after a fixed time, unless a method specifies another. They
    * are neither renewed nor handed off locally, and end earlier if their session does. The time
    * counts from when the request was sent or, after queueing, from when the client learned of the
-   * grant.
+   * grant. Reentry ignores the view's lease time, unlike that of {@link #lock(long, TimeUnit)}.
    *
    * @param leaseTime at least a millisecond; capped at 36,500 days. A lease that expires before the
    *     store's response arrives is released, and requested again if wait time remains
@@ -148,14 +148,14 @@ public interface DistributedLock extends Lock {
    * wait; the interrupt status is preserved.
    *
    * <p>If the thread already owns the lock, its hold count is incremented without a round trip, and
-   * a lease time is ignored. A thread that has locked 2,147,483,647 times without unlocking gets an
-   * {@link Error} from every locking method, as with {@link
+   * the lease keeps any time limit that it has. A thread that has locked 2,147,483,647 times
+   * without unlocking gets an {@link Error} from every locking method, as with {@link
    * java.util.concurrent.locks.ReentrantLock}.
    *
    * <p>If the thread has lost the lock, this method acquires a new lease, provided that the lease
    * time ran out or the thread has already observed the loss. A thread observes a loss through
-   * {@link #isHeldByCurrentThread} or a {@link LockLostException}. An {@link #unlock} of the lost
-   * hold still throws.
+   * {@link #isHeldByCurrentThread}, a {@link LockLostException}, or by revoking its own hold. An
+   * {@link #unlock} of the lost hold still throws.
    *
    * <p>A thread that ends without unlocking keeps the lock until the client is closed. A warning
    * names the thread and the lock within one session TTL.
@@ -170,20 +170,52 @@ public interface DistributedLock extends Lock {
   /**
    * Like {@link #lock()}, with a lease time.
    *
-   * @param leaseTime how long the lease lasts, positive; or -1, which is the same as omitting it:
-   *     the lease is renewed, unless this is a {@link #leaseTime} view
+   * <p>If the thread already owns the lock and its lease time would end sooner, the lease is
+   * extended in the store first. It keeps its fencing token, and {@link #unlock} does not undo the
+   * extension. A longer or renewed lease is never shortened. If the store does not confirm within
+   * two command timeouts, this method throws, the hold count is unchanged, and only the earlier
+   * lease time is guaranteed.
+   *
+   * @param leaseTime how long the lease lasts, positive; or 0 or -1, which is the same as omitting
+   *     it: the lease is renewed, unless this is a {@link #leaseTime} view
    * @param unit its unit
-   * @throws IllegalArgumentException if the lease time is neither positive nor -1
+   * @throws IllegalArgumentException if the lease time is below -1, or positive and shorter than a
+   *     millisecond
    * @throws LockLostException as for {@link #lock()}
    * @throws StoreUnavailableException after 30 seconds without contact with the store
    */
   default void lock(long leaseTime, TimeUnit unit) {
-    withLeaseTime(leaseTime, unit).lock();
+    boolean interrupted = false;
+    try {
+      while (true) {
+        try {
+          if (!reenterWithLeaseTime(leaseTime, unit)) {
+            withLeaseTime(leaseTime, unit).lock();
+          }
+          return;
+        } catch (InterruptedException interrupt) {
+          interrupted = true;
+          // An implementation may have left the status set, which would fail the retry too.
+          Thread.interrupted();
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  // A view does not extend, and a wrapper may forward only the abstract methods.
+  private boolean reenterWithLeaseTime(long leaseTime, TimeUnit unit) throws InterruptedException {
+    return leaseTime > 0 && getHoldCount() > 0 && tryLock(0, leaseTime, unit);
   }
 
   private DistributedLock withLeaseTime(long leaseTime, TimeUnit unit) {
     Objects.requireNonNull(unit, "unit");
-    return leaseTime == -1 ? this : leaseTime(Duration.ofNanos(unit.toNanos(leaseTime)));
+    return leaseTime == 0 || leaseTime == -1
+        ? this
+        : leaseTime(Duration.ofNanos(unit.toNanos(leaseTime)));
   }
 
   /**
@@ -203,12 +235,15 @@ public interface DistributedLock extends Lock {
    * @param leaseTime as for {@link #lock(long, TimeUnit)}
    * @param unit its unit
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
-   * @throws IllegalArgumentException if the lease time is neither positive nor -1
+   * @throws IllegalArgumentException if the lease time is below -1, or positive and shorter than a
+   *     millisecond
    * @throws LockLostException as for {@link #lock()}
    * @throws StoreUnavailableException after 30 seconds without contact with the store
    */
   default void lockInterruptibly(long leaseTime, TimeUnit unit) throws InterruptedException {
-    withLeaseTime(leaseTime, unit).lockInterruptibly();
+    if (!reenterWithLeaseTime(leaseTime, unit)) {
+      withLeaseTime(leaseTime, unit).lockInterruptibly();
+    }
   }
 
   /**
@@ -235,16 +270,18 @@ public interface DistributedLock extends Lock {
   boolean tryLock(long wait, TimeUnit unit) throws InterruptedException;
 
   /**
-   * Acquires the lock with a fixed lease time, if it becomes available within the wait.
+   * Acquires the lock with a fixed lease time, if it becomes available within the wait. Reentry
+   * extends the lease, as in {@link #lock(long, TimeUnit)}.
    *
    * @param wait the longest wait; zero or negative means not to wait
-   * @param leaseTime how long the lease lasts, positive; or -1, as for {@link #lock(long,
+   * @param leaseTime how long the lease lasts, positive; or 0 or -1, as for {@link #lock(long,
    *     TimeUnit)}
    * @param unit the unit of both
    * @return true if the calling thread owns the lock; false if it stayed busy, or if the store took
    *     longer to respond than the lease lasts
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
-   * @throws IllegalArgumentException if the lease time is neither positive nor -1
+   * @throws IllegalArgumentException if the lease time is below -1, or positive and shorter than a
+   *     millisecond
    * @throws LockLostException as for {@link #lock()}
    * @throws StoreUnavailableException if the store could not be reached during the wait
    */
@@ -263,7 +300,8 @@ public interface DistributedLock extends Lock {
   boolean tryLock(Duration wait) throws InterruptedException;
 
   /**
-   * Acquires the lock with a fixed lease time, if it becomes available within the wait.
+   * Acquires the lock with a fixed lease time, if it becomes available within the wait. Reentry
+   * extends the lease, as in {@link #lock(long, TimeUnit)}.
    *
    * @param wait the longest wait, not negative; zero means not to wait
    * @param leaseTime how long the lease lasts, positive
@@ -294,6 +332,31 @@ public interface DistributedLock extends Lock {
    */
   @Override
   void unlock();
+
+  /**
+   * Frees the lock, whoever holds it, and ends its minimum hold time. Preserves the interrupt
+   * status.
+   *
+   * <p>If the calling thread holds the lock, all its holds are released as by {@link #unlock()},
+   * and no other holder is affected. Otherwise the current holders are revoked with {@link
+   * RevokeMode#FORCE}, and may keep working until they notice. <b>That includes the next holder, if
+   * the calling thread has lost the lock</b>, so end a critical section with {@code unlock()}.
+   * Either way, the thread has no hold left to unlock.
+   *
+   * <p>A read lock revokes only readers, and any other lock only the exclusive holder. A multi-lock
+   * applies this method to each member, even if some fail.
+   *
+   * @return true if a hold was ended; false if there was none
+   * @throws StoreRefusedException if the holder cannot be revoked: it has no fencing token, or the
+   *     store cannot revoke another client's lease
+   * @throws StoreUnavailableException if the store did not respond in time
+   * @throws ReleaseUnknownException as for {@link #unlock()}
+   * @throws UnsupportedOperationException if a third-party implementation does not override this
+   */
+  default boolean forceUnlock() {
+    throw new UnsupportedOperationException(
+        getClass().getName() + " cannot unlock '" + name() + "' by force");
+  }
 
   /**
    * Not supported: a condition would need the waiters of other processes.

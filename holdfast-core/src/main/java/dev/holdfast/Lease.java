@@ -190,7 +190,8 @@ public interface Lease extends AutoCloseable {
 
   /**
    * Like {@link #close()}, but never blocks. The lease is no longer held when this returns, except
-   * in the cases where {@code close()} throws {@link UnsupportedOperationException}.
+   * in the cases where {@code close()} throws {@link UnsupportedOperationException}. Those are also
+   * logged as a warning.
    *
    * <p>The future completes on the callback executor, unless it is complete on return. Cancelling
    * it does not cancel the release. The default implementation, which this library's leases do not

@@ -1,5 +1,6 @@
 package dev.holdfast.memory;
 
+import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -15,7 +16,6 @@ import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
-import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** A session of a {@link MemoryStore}. The listener is called on the scheduler's thread only. */
-final class MemorySession implements StoreSession {
+final class MemorySession implements ExtendableSession {
 
   private final MemoryStore store;
   private final String id;
@@ -131,6 +131,15 @@ final class MemorySession implements StoreSession {
     return call(
         resource.name(),
         command -> command.model().startLeaseTime(command.now(), id, resource, request, leaseTime));
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> extendLeaseTime(
+      ResourceId resource, RequestId request, Duration leaseTime) {
+    return call(
+        resource.name(),
+        command ->
+            command.model().extendLeaseTime(command.now(), id, resource, request, leaseTime));
   }
 
   @Override

@@ -50,11 +50,23 @@ public final class RemainingValidity {
                       + " is left and "
                       + DurationText.of(atLeast)
                       + " is needed")
-              + ". Don't start the work; acquire a new lease.",
+              + ". Don't start the work; "
+              + advice(lease, remaining, atLeast),
           name,
           client.store(),
           reason == null ? LossReason.EXPIRED : reason);
     }
+  }
+
+  private static String advice(EngineLease lease, Duration remaining, Duration atLeast) {
+    Duration ttl = lease.sessionTtl();
+    // Between renewals, a healthy session's validity falls to about two thirds of its TTL.
+    if (!remaining.isZero() && atLeast.compareTo(ttl.dividedBy(2)) > 0) {
+      return "whatever its lease time, a lease is only known to be valid for what is left of the sessionTtl of "
+          + DurationText.of(ttl)
+          + ". Require less, or set sessionTtl to at least twice the required time.";
+    }
+    return "acquire a new lease.";
   }
 
   private static String describeEnd(EngineLease lease) {

@@ -27,7 +27,10 @@ public abstract class AbstractLock implements DistributedLock, ClientHandle {
     this.client = client;
   }
 
-  /** Locks for the calling thread. A {@code leaseTime} overrides the lock's own option. */
+  /**
+   * Locks for the calling thread. A {@code leaseTime} overrides the lock's own option, and extends
+   * a lease that the thread already has.
+   */
   protected abstract boolean lockForThread(
       long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
       throws InterruptedException;
@@ -44,8 +47,17 @@ public abstract class AbstractLock implements DistributedLock, ClientHandle {
 
   @Override
   public void lock() {
+    lockUninterruptibly(Optional.empty());
+  }
+
+  @Override
+  public void lock(long leaseTime, TimeUnit unit) {
+    lockUninterruptibly(Waits.checkedLeaseTime(leaseTime, unit));
+  }
+
+  private void lockUninterruptibly(Optional<Duration> leaseTime) {
     try {
-      lockWithoutTimeout(false);
+      lockWithoutTimeout(leaseTime, false);
     } catch (InterruptedException impossible) {
       throw new IllegalStateException("An uninterruptible wait was interrupted", impossible);
     }
@@ -53,7 +65,12 @@ public abstract class AbstractLock implements DistributedLock, ClientHandle {
 
   @Override
   public void lockInterruptibly() throws InterruptedException {
-    lockWithoutTimeout(true);
+    lockWithoutTimeout(Optional.empty(), true);
+  }
+
+  @Override
+  public void lockInterruptibly(long leaseTime, TimeUnit unit) throws InterruptedException {
+    lockWithoutTimeout(Waits.checkedLeaseTime(leaseTime, unit), true);
   }
 
   @Override
@@ -98,8 +115,9 @@ public abstract class AbstractLock implements DistributedLock, ClientHandle {
   }
 
   /** Throws unless the lock is acquired, because the caller gets no result to check. */
-  private void lockWithoutTimeout(boolean interruptible) throws InterruptedException {
-    if (!lockForThread(Waits.MAX.toNanos(), Optional.empty(), interruptible)) {
+  private void lockWithoutTimeout(Optional<Duration> leaseTime, boolean interruptible)
+      throws InterruptedException {
+    if (!lockForThread(Waits.MAX.toNanos(), leaseTime, interruptible)) {
       throw new LockNotAcquiredException(
           "Lock '" + name() + "' was not granted. Try again.", name(), client.store(), null);
     }

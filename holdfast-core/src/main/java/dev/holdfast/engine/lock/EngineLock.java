@@ -14,6 +14,7 @@ import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.CachedGrant;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.GrantCache;
+import dev.holdfast.engine.queue.LeaseExtension;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.LockMode;
 import dev.holdfast.engine.queue.LockOptions;
@@ -107,10 +108,28 @@ public final class EngineLock extends AbstractLock {
       throw new InterruptedException("Interrupted before acquiring '" + name() + "'");
     }
     ThreadOwnership.ReentryResult reentry = ownership.tryReenter(spec);
+    while (reentry == ThreadOwnership.ReentryResult.REENTERED
+        && leaseTime.isPresent()
+        && !extendOrUndoReentry(leaseTime.get())) {
+      // The lease has ended meanwhile, so this reports the loss or asks for a new lease.
+      reentry = ownership.tryReenter(spec);
+    }
     if (reentry != ThreadOwnership.ReentryResult.NEEDS_LEASE) {
       return reentry == ThreadOwnership.ReentryResult.REENTERED;
     }
     return await(spec, interruptible).state() == Waiter.State.GRANTED;
+  }
+
+  private boolean extendOrUndoReentry(Duration leaseTime) {
+    boolean extended = false;
+    try {
+      extended = ownership.beginExtension(leaseTime).map(LeaseExtension::await).orElse(false);
+      return extended;
+    } finally {
+      if (!extended) {
+        ownership.undoReentry();
+      }
+    }
   }
 
   private Waiter await(AcquireSpec spec, boolean interruptible) throws InterruptedException {
@@ -125,6 +144,13 @@ public final class EngineLock extends AbstractLock {
   @Override
   public void unlock() {
     ownership.unlock();
+  }
+
+  @Override
+  public boolean forceUnlock() {
+    return ownership.unlockFully()
+        || new Revocations(client, name())
+            .revokeAll(mode, () -> holders(() -> StoreQueries.allHolders(client, resource)));
   }
 
   @Override

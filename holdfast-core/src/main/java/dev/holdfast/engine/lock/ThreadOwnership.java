@@ -11,8 +11,10 @@ import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.lease.LossFailures;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.LeaseExtension;
 import dev.holdfast.engine.queue.LocalQueue;
 import dev.holdfast.engine.queue.LockMode;
+import dev.holdfast.engine.queue.MinimumHold;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.queue.ThreadHold;
 import dev.holdfast.engine.queue.UnlockResult;
@@ -22,6 +24,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TimeSource;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -161,6 +164,12 @@ public final class ThreadOwnership {
     return ReentryResult.REFUSED;
   }
 
+  /** Starts to extend the hold that the thread has just reentered; empty if it has since ended. */
+  public Optional<LeaseExtension> beginExtension(Duration leaseTime) {
+    return Optional.ofNullable(holdToUnlock())
+        .map(hold -> LeaseExtension.start(hold.lease(), leaseTime));
+  }
+
   public LockLostException lossFailure(ThreadHold hold) {
     LossReason reason = hold.lease().lossReason();
     return LossFailures.ofThreadHold(
@@ -186,6 +195,41 @@ public final class ThreadOwnership {
     if (queue != null) {
       var unused = queue.unlock(Thread.currentThread(), mode);
     }
+  }
+
+  /** Makes the release of the thread's hold also remove its minimum hold time. */
+  public void discardMinimumHold() {
+    ThreadHold hold = holdToUnlock();
+    if (hold != null) {
+      MinimumHold.discard(hold.lease());
+    }
+  }
+
+  /**
+   * Ends all of the thread's holds, and reports no loss. Returns whether the thread still held the
+   * lock.
+   */
+  boolean unlockFully() {
+    boolean released = false;
+    for (ThreadHold hold = holdToUnlock(); hold != null; hold = holdToUnlock()) {
+      if (hasEnded(hold) && !awaitsRelease()) {
+        hold.lease().queue().expire(hold.lease());
+        observeLoss(hold);
+        hold.lease().queue().removeEndedHold(hold);
+        continue;
+      }
+      discardMinimumHold();
+      for (int count = holdCount(); count > 1; count--) {
+        undoReentry();
+      }
+      try {
+        unlock();
+        released = true;
+      } catch (LockLostException lost) {
+        LOGGER.log(Level.DEBUG, "The hold had already been lost", lost);
+      }
+    }
+    return released;
   }
 
   /** The exception for a thread that would wait for its own lock; null if it may wait. */

@@ -4,6 +4,8 @@ import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.spi.StoreLease;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +20,8 @@ import java.util.concurrent.CompletionStage;
  * @param howToRelease the end of the error message for an attempt to close it
  */
 public record UncloseableLease(Lease lease, String howToRelease) implements Lease, StoreLease {
+
+  private static final Logger LOGGER = System.getLogger(UncloseableLease.class.getName());
 
   public static Lease ofThread(Lease lease) {
     return new UncloseableLease(lease, "is owned by a thread: release it with unlock()");
@@ -123,7 +127,10 @@ public record UncloseableLease(Lease lease, String howToRelease) implements Leas
 
   @Override
   public CompletableFuture<Void> closeAsync() {
-    return CompletableFuture.failedFuture(notCloseable());
+    UnsupportedOperationException refusal = notCloseable();
+    // Most callers ignore the future, and would never learn that the lock is still held.
+    LOGGER.log(Level.WARNING, "closeAsync() released nothing. " + refusal.getMessage(), refusal);
+    return CompletableFuture.failedFuture(refusal);
   }
 
   private UnsupportedOperationException notCloseable() {

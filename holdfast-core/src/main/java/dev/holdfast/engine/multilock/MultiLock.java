@@ -16,6 +16,7 @@ import dev.holdfast.engine.lock.EngineLock;
 import dev.holdfast.engine.lock.UncloseableLease;
 import dev.holdfast.engine.multilock.MultiAcquisition.MemberRequest;
 import dev.holdfast.engine.multilock.MultiAcquisition.Result;
+import dev.holdfast.engine.queue.LeaseExtension;
 import dev.holdfast.engine.queue.LockOptions;
 import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.session.CallbackFutures;
@@ -99,7 +100,9 @@ public final class MultiLock extends AbstractLock {
       throw new InterruptedException("Interrupted before acquiring " + name());
     }
     ownership.beforeLock();
+    long deadlineNanos = client.nanos() + waitNanos;
     List<EngineLock> reentered = new ArrayList<>();
+    List<MemberRequest> acquired = List.of();
     boolean threadOwned = false;
     try {
       List<MemberRequest> requests = new ArrayList<>();
@@ -113,18 +116,38 @@ public final class MultiLock extends AbstractLock {
           }
         }
       }
-      threadOwned = requests.isEmpty() || isAcquired(await(requests, interruptible));
-      return threadOwned;
+      if (!requests.isEmpty() && !isAcquired(await(requests, interruptible))) {
+        return false;
+      }
+      acquired = requests;
+      threadOwned = leaseTime.isEmpty() || extend(reentered, leaseTime.get());
     } finally {
       if (threadOwned) {
         ownership.onLocked();
       } else {
+        for (MemberRequest request : acquired) {
+          request.member().ownership().discardMinimumHold();
+          request.member().ownership().undoReentry();
+        }
         reentered.forEach(member -> member.ownership().undoReentry());
         // Another thread may have rolled back a lost member and requested an interrupt of this
         // thread. Receive that interrupt now, so that it cannot arrive after this call.
         members.forEach(member -> member.client().context().callbacks().interrupts().flush());
       }
     }
+    // If a reentered member has ended meanwhile, the next attempt reports that or acquires it.
+    long leftNanos =
+        waitNanos >= Waits.NANOS_MAX
+            ? waitNanos
+            : Math.max(NO_WAIT, deadlineNanos - client.nanos());
+    return threadOwned || lockForThread(leftNanos, leaseTime, interruptible);
+  }
+
+  /** Extends the lease times concurrently; false if a lease has ended. */
+  private static boolean extend(List<EngineLock> reentered, Duration leaseTime) {
+    List<Optional<LeaseExtension>> extensions =
+        reentered.stream().map(member -> member.ownership().beginExtension(leaseTime)).toList();
+    return extensions.stream().allMatch(it -> it.isPresent() && it.get().await());
   }
 
   private boolean isAcquired(Result result) {
@@ -136,6 +159,14 @@ public final class MultiLock extends AbstractLock {
   @Override
   public void unlock() {
     ownership.unlock();
+  }
+
+  @Override
+  public boolean forceUnlock() {
+    List<Boolean> ended = new ArrayList<>();
+    MultiRelease.awaitAll(
+        members.stream().<Runnable>map(member -> () -> ended.add(member.forceUnlock())).toList());
+    return ended.contains(true);
   }
 
   @Override

@@ -290,6 +290,26 @@ public final class EngineLease {
     expireAfter(queue().context().time().nanos(), leaseTime);
   }
 
+  /** Whether this lease has a lease time that ends before the given one would. */
+  boolean endsBefore(long fromNanos, Duration leaseTime) {
+    return untilDeadlineNanos(fromNanos) < deadlineNanos(fromNanos, leaseTime) - fromNanos;
+  }
+
+  /**
+   * Applies an extension that the store has confirmed. The timer reschedules itself. Called under
+   * the queue's mutex.
+   */
+  void extendLeaseTime(long fromNanos, Duration leaseTime) {
+    if (isOpen() && endsBefore(fromNanos, leaseTime)) {
+      timers().setDeadline(deadlineNanos(fromNanos, leaseTime));
+    }
+  }
+
+  /** The TTL of the lease's session, which limits the remaining validity. */
+  public Duration sessionTtl() {
+    return request.session().ttl();
+  }
+
   private void expireAfter(long fromNanos, Duration leaseTime) {
     timers().setDeadline(deadlineNanos(fromNanos, leaseTime));
     scheduleExpiry();

@@ -11,8 +11,8 @@ final class LeaseTimers {
 
   private static final Timer NONE = () -> {};
 
-  // Written once, before the volatile hasDeadline, which publishes it.
-  private long deadlineNanos;
+  // First written before hasDeadline, and then only moved later.
+  private volatile long deadlineNanos;
   private volatile boolean hasDeadline;
 
   private Timer expiry = NONE;

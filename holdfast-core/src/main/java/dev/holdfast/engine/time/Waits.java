@@ -49,17 +49,20 @@ public final class Waits {
   }
 
   /**
-   * Validates a lease time given as an amount and a unit. Returns empty for -1, which means that
-   * the lease is renewed with the session.
+   * Validates a lease time given as an amount and a unit. Returns empty for 0 and -1, which mean
+   * that the lease is renewed with the session.
    */
   public static Optional<Duration> checkedLeaseTime(long leaseTime, TimeUnit unit) {
     Objects.requireNonNull(unit, "unit");
-    if (leaseTime == -1) {
+    if (leaseTime == 0 || leaseTime == -1) {
       return Optional.empty();
     }
-    if (leaseTime <= 0) {
+    if (leaseTime < 0) {
       throw new IllegalArgumentException(
-          "A lease time must be positive, or -1 for a renewed lease: " + leaseTime + " " + unit);
+          "A lease time must be positive, or 0 or -1 for a renewed lease: "
+              + leaseTime
+              + " "
+              + unit);
     }
     return Optional.of(checkedLeaseTime(Duration.ofNanos(unit.toNanos(leaseTime))));
   }

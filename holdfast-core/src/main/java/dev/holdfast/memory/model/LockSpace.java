@@ -214,6 +214,17 @@ public final class LockSpace {
     return SettleAnswer.SETTLED;
   }
 
+  /** Makes the lease time of a granted request last at least this long from now. */
+  public HoldAnswer extendLeaseTime(
+      Moment now, String sessionId, ResourceId resource, RequestId id, Duration leaseTime) {
+    RequestRecord holder = holder(now, sessionId, resource, id);
+    if (holder == null) {
+      return HoldAnswer.NOT_HOLDING;
+    }
+    holder.extendLeaseTime(now, leaseTime);
+    return HoldAnswer.STORED;
+  }
+
   /** Reduces the units of a granted request, and grants the freed ones to waiters. */
   public ShrinkAnswer shrink(
       Moment now,

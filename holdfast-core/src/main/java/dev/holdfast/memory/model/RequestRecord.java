@@ -70,6 +70,11 @@ final class RequestRecord {
     leaseDeadlineNanos = now.nanos() + capped.toNanos();
   }
 
+  void extendLeaseTime(Moment now, Duration leaseTime) {
+    startLeaseTime(now, leaseTime);
+    leaseDeadlineNanos = now.nanos() + Math.max(leaseTime.toNanos(), now.until(leaseDeadlineNanos));
+  }
+
   /**
    * How long the lease lasts if the session is not renewed; zero once its lease time has passed.
    */

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
@@ -43,7 +44,7 @@ import java.util.function.Function;
  *
  * <p>Answers are merged by the order of their constants, in which a later one is worse.
  */
-final class MovingSession implements StoreSession {
+final class MovingSession implements ExtendableSession {
 
   static final String ONLY_LOCKS =
       "Semaphores and latches cannot move between stores, because their counts could differ. Use"
@@ -319,6 +320,15 @@ final class MovingSession implements StoreSession {
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
     return changeGrant(id, it -> it.settle(resource, id, leaseTime), SettleAnswer.NOT_HOLDING);
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> extendLeaseTime(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return changeGrant(
+        id,
+        it -> ExtendableSession.extendIfSupported(it, resource, id, leaseTime),
+        HoldAnswer.NOT_HOLDING);
   }
 
   @Override

@@ -39,13 +39,20 @@ final class LeaseExpiry {
 
   /** Schedules the deletion of an entry of this session, once. */
   void expireOwn(ResourceId resource, QueueEntry entry, Duration leaseTime) {
-    deletions.computeIfAbsent(
-        entry.id(),
-        id ->
-            schedule(
-                entry,
-                cappedNanos(leaseTime),
-                () -> store.delete(resource, entry, store.deadline())));
+    deletions.computeIfAbsent(entry.id(), id -> scheduleOwn(resource, entry, leaseTime));
+  }
+
+  /** Replaces the deletion of an entry of this session, whose lease time was extended. */
+  void postponeOwn(ResourceId resource, QueueEntry entry, Duration leaseTime) {
+    Deletion replaced = deletions.put(entry.id(), scheduleOwn(resource, entry, leaseTime));
+    if (replaced != null) {
+      replaced.timer().cancel();
+    }
+  }
+
+  private Deletion scheduleOwn(ResourceId resource, QueueEntry entry, Duration leaseTime) {
+    return schedule(
+        entry, cappedNanos(leaseTime), () -> store.delete(resource, entry, store.deadline()));
   }
 
   /**

@@ -4,7 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.LockView.Party;
+import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.Request;
@@ -15,7 +17,6 @@ import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.codec.FloorValue;
 import dev.holdfast.store.support.CallLimiter;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * Subclasses add what depends on the store's transactions: renewal, minimum hold times, changes of
  * permits and latches. Thread-safe.
  */
-public abstract class OrderedSession implements StoreSession {
+public abstract class OrderedSession implements ExtendableSession {
   /** The maximum number of attempts for an operation that conflicts with concurrent changes. */
   static final int ATTEMPTS_MAX = 20;
 
@@ -54,6 +55,7 @@ public abstract class OrderedSession implements StoreSession {
   private final SessionEventDispatcher events;
   private final PendingRevocations revocations;
   private final LeaseExpiry expiry;
+  private final LeaseExtensions extensions;
   private final GrantSequences sequences;
 
   /**
@@ -72,6 +74,7 @@ public abstract class OrderedSession implements StoreSession {
     this.revocations = new PendingRevocations(events::onRevoked);
     CallLimiter backgroundCalls = new CallLimiter();
     this.expiry = new LeaseExpiry(store, context.scheduler(), backgroundCalls);
+    this.extensions = new LeaseExtensions(this, expiry);
     this.sequences = new GrantSequences(this, backgroundCalls);
     this.waiters = new GrantTracker(store, context, table, sequences, events, backgroundCalls);
   }
@@ -160,6 +163,7 @@ public abstract class OrderedSession implements StoreSession {
   public void forget(RequestId id) {
     table.remove(id);
     sequences.forget(id);
+    extensions.forget(id);
     expiry.cancel(id);
   }
 
@@ -169,6 +173,13 @@ public abstract class OrderedSession implements StoreSession {
       ResourceId resource, RequestId id, Duration leaseTime) {
     return call(
         resource.name(), SettleAnswer.NOT_HOLDING, () -> startLeaseTime(resource, id, leaseTime));
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> extendLeaseTime(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return call(
+        resource.name(), HoldAnswer.NOT_HOLDING, () -> extensions.extend(resource, id, leaseTime));
   }
 
   private CompletableFuture<SettleAnswer> startLeaseTime(
@@ -328,6 +339,7 @@ public abstract class OrderedSession implements StoreSession {
     waiters.clear();
     table.ids().clear();
     sequences.clear();
+    extensions.clear();
     expiry.cancelAll();
     onEnd();
   }

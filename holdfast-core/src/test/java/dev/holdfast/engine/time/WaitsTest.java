@@ -51,7 +51,7 @@ class WaitsTest {
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining(DurationText.of(invalid));
     }
-    assertThatThrownBy(() -> Waits.checkedLeaseTime(0, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> Waits.checkedLeaseTime(1, TimeUnit.MICROSECONDS))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> Waits.checkedLeaseTime(-2, TimeUnit.DAYS))
         .isInstanceOf(IllegalArgumentException.class);

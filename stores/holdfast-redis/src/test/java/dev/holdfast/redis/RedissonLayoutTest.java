@@ -110,6 +110,25 @@ class RedissonLayoutTest {
     }
   }
 
+  @Test
+  void extension_afterAFailedWriteOfAShorterExpiry_isRefused() {
+    try (LockClient client = LockClient.connect(server.uri() + "?layout=redisson&ttl=10m")) {
+      DistributedLock lock = client.lock("n");
+      lock.lock(1, TimeUnit.MINUTES);
+      lock.lock(2, TimeUnit.MINUTES);
+      assertThat(hashTtlMillis()).isGreaterThan(60_000);
+      raw.command("ACL", "SETUSER", "default", "-pexpire");
+      assertThatThrownBy(() -> lock.lock(3, TimeUnit.MINUTES))
+          .isInstanceOf(StoreRefusedException.class);
+      raw.command("ACL", "SETUSER", "default", "+pexpire");
+      // A late arrival of the failed write could shorten only the longer of these.
+      lock.lock(3, TimeUnit.MINUTES);
+      assertThatThrownBy(() -> lock.lock(4, TimeUnit.MINUTES))
+          .hasMessageContaining("cannot be extended");
+      assertThat(lock.getHoldCount()).isEqualTo(3);
+    }
+  }
+
   private static <T> T get(CompletionStage<T> stage) throws Exception {
     return stage.toCompletableFuture().get(WAIT.toSeconds(), TimeUnit.SECONDS);
   }

@@ -146,6 +146,16 @@ public final class LockRules {
     return SettleAnswer.SETTLED;
   }
 
+  /** Makes the lease time of a holder last at least this long from now. */
+  public static HoldAnswer extendLeaseTime(MutableRow row, RequestId id, Duration leaseTime) {
+    Entry holder = holder(row, id);
+    if (holder == null) {
+      return HoldAnswer.NOT_HOLDING;
+    }
+    row.put(holder.with("deadline", Math.max(holder.deadline(), row.timeAfter(leaseTime))));
+    return HoldAnswer.STORED;
+  }
+
   /**
    * Sets a holder's minimum hold: the time for which the lock stays unavailable even after a
    * release.

@@ -7,6 +7,7 @@ import dev.holdfast.redis.script.HashScripts.Expiry;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,10 @@ final class HashLease {
   private boolean held;
   private @Nullable Duration leaseTime;
   private long leaseStartNanos;
+  // The shortest expiry whose write has failed, and so may still arrive.
+  private long unconfirmedMillis = Long.MAX_VALUE;
+  // Completes when no write of an expiry below the TTL is in flight.
+  private CompletableFuture<?> shortWrites = completedFuture(true);
 
   HashLease(RedissonSessionState state, Request request, long sequence, Duration ttl) {
     this.state = state;
@@ -80,13 +85,56 @@ final class HashLease {
   }
 
   private CompletionStage<Boolean> setExpiry(Expiry expiry) {
-    return state
-        .onDispatcher(state.hashes.renew(name, id, sequence, expiry))
-        .thenApply(
-            found -> {
-              held &= found;
-              return held;
+    CompletionStage<Boolean> write =
+        state.onDispatcher(state.hashes.renew(name, id, sequence, expiry));
+    if (expiry.lease() >= 0 && expiry.lease() < millis(ttl)) {
+      trackShortWrite(write, expiry.lease());
+    }
+    return write.thenApply(
+        found -> {
+          held &= found;
+          return held;
+        });
+  }
+
+  private void trackShortWrite(CompletionStage<Boolean> write, long millis) {
+    CompletionStage<Boolean> ended =
+        write.exceptionally(
+            failure -> {
+              unconfirmedMillis = Math.min(unconfirmedMillis, millis);
+              return false;
             });
+    shortWrites = CompletableFuture.allOf(shortWrites, ended.toCompletableFuture());
+  }
+
+  /**
+   * Extends the lease time; returns whether the hash is still held. Every write replaces the hash's
+   * expiry, so this waits for the shorter ones, and fails if one of them may still arrive.
+   */
+  CompletionStage<Boolean> extendLeaseTime(Duration time) {
+    if (!shortWrites.isDone()) {
+      return shortWrites.thenCompose(done -> extendLeaseTime(time));
+    }
+    if (!held || isExpired()) {
+      return completedFuture(false);
+    }
+    long neededMillis = Math.min(millis(time), millis(ttl));
+    if (unconfirmedMillis < neededMillis) {
+      return CompletableFuture.failedFuture(
+          state
+              .hashes
+              .errors()
+              .unavailable(
+                  "has not confirmed the earlier lease time, so it cannot be extended",
+                  name,
+                  null));
+    }
+    long nowNanos = state.context.time().nanos();
+    if (leaseTime == null || leaseTime.minusNanos(nowNanos - leaseStartNanos).compareTo(time) < 0) {
+      leaseTime = time;
+      leaseStartNanos = nowNanos;
+    }
+    return setExpiry(Expiry.of(Math.max(neededMillis, expiryMillis())));
   }
 
   /** Caps the expiry of later renewals. Only the first call counts. */

@@ -332,6 +332,12 @@ final class RedissonRequest {
     return hash == null || !granted ? completedFuture(false) : hash.holdAtLeast(minimum);
   }
 
+  CompletionStage<Boolean> extendHashLeaseTime(Duration leaseTime) {
+    return hash == null || !isHolding(hash)
+        ? completedFuture(false)
+        : hash.extendLeaseTime(leaseTime);
+  }
+
   /** Releases the hash and then, even if that fails, the native lock. */
   CompletionStage<ReleaseAnswer> release() {
     cancel();

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.flow.KeyRenewals;
+import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RenewAnswer;
@@ -33,7 +34,7 @@ import java.util.function.Function;
  * its hash. All state, including that of the requests, is confined to the event dispatcher; replies
  * and events pass through it in arrival order.
  */
-public final class RedissonSession implements ExclusiveOnlySession {
+public final class RedissonSession implements ExclusiveOnlySession, ExtendableSession {
 
   private final StoreSession nativeSession;
   private final RedissonSessionState state;
@@ -140,25 +141,36 @@ public final class RedissonSession implements ExclusiveOnlySession {
   }
 
   @Override
+  public CompletionStage<HoldAnswer> extendLeaseTime(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return ExtendableSession.extendIfSupported(nativeSession, resource, id, leaseTime)
+        .thenCompose(result -> thenChangeHash(result, id, it -> it.extendHashLeaseTime(leaseTime)));
+  }
+
+  @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
     return nativeSession
         .holdAtLeast(resource, id, minimum)
-        .thenCompose(
-            result ->
-                result != HoldAnswer.STORED
-                    ? completedFuture(result)
-                    : holdHashAtLeast(id, minimum)
-                        .thenApply(held -> held ? result : HoldAnswer.NOT_HOLDING));
+        .thenCompose(result -> thenChangeHash(result, id, it -> it.holdHashAtLeast(minimum)));
   }
 
-  private CompletionStage<Boolean> holdHashAtLeast(RequestId id, Duration minimum) {
+  /** Applies a change that the native lock has stored to the hash too. */
+  private CompletionStage<HoldAnswer> thenChangeHash(
+      HoldAnswer nativeResult,
+      RequestId id,
+      Function<RedissonRequest, CompletionStage<Boolean>> change) {
+    if (nativeResult != HoldAnswer.STORED) {
+      return completedFuture(nativeResult);
+    }
     return state.callOnDispatcher(
         () -> {
           RedissonRequest trackedRequest = state.requests.get(id);
           return trackedRequest == null
-              ? completedFuture(false)
-              : trackedRequest.holdHashAtLeast(minimum);
+              ? completedFuture(HoldAnswer.NOT_HOLDING)
+              : change
+                  .apply(trackedRequest)
+                  .thenApply(held -> held ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING);
         });
   }
 

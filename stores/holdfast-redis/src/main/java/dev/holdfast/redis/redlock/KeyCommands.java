@@ -16,7 +16,8 @@ import java.util.concurrent.TimeUnit;
  * <p>Immutable, because the release for a disconnected node runs later, on a network thread.
  *
  * @param sequence the counter value from which the lease's fencing token is derived
- * @param minimumHoldVersion incremented whenever the minimum hold is set; 0 if it never was
+ * @param minimumHoldVersion incremented whenever the minimum hold is set or the lease time is
+ *     extended; initially 0
  * @param minimumHoldEndNanos when the minimum hold ends
  * @param maxTtlMillis the maximum TTL of the key
  */
@@ -44,6 +45,12 @@ record KeyCommands(
         minimumHoldVersion + 1,
         redlock.now() + nanos,
         Math.max(ttlMillis, toMillisRoundedUp(nanos)));
+  }
+
+  /** The same commands, after which delayed ones can no longer shorten the lease. */
+  KeyCommands withNextVersion() {
+    return new KeyCommands(
+        redlock, key, value, sequence, minimumHoldVersion + 1, minimumHoldEndNanos, maxTtlMillis);
   }
 
   /**

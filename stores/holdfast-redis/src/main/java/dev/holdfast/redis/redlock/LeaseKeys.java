@@ -129,6 +129,17 @@ final class LeaseKeys {
         });
   }
 
+  /** Makes the lease time last at least this long from now, and stores it as the keys' expiry. */
+  void extendLeaseTime(Duration leaseTime, Consumer<QuorumExtend.Result> onResult) {
+    if (released || validity.isLeaseTimeOver()) {
+      onResult.accept(new QuorumExtend.Result.Lost());
+      return;
+    }
+    validity.extendLeaseTime(leaseTime);
+    commands = commands.withNextVersion();
+    extend(onResult);
+  }
+
   /**
    * Schedules an early extension, which sets the key on the nodes where competing clients had won.
    * Otherwise the lease could depend on a bare majority until the next renewal.

@@ -78,6 +78,12 @@ final class LeaseValidity {
     leaseEndNanos = fromNanos + time.toNanos();
   }
 
+  void extendLeaseTime(Duration time) {
+    if (!hasLeaseTime || untilLeaseEndNanos() < time.toNanos()) {
+      setLeaseTime(redlock.now(), time);
+    }
+  }
+
   boolean hasLeaseTime() {
     return hasLeaseTime;
   }

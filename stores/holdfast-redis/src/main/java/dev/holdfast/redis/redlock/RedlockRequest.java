@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -400,11 +401,19 @@ final class RedlockRequest {
   }
 
   CompletableFuture<HoldAnswer> holdAtLeast(Duration minimum) {
+    return changeKeys(onResult -> keys().holdAtLeast(minimum, onResult));
+  }
+
+  CompletableFuture<HoldAnswer> extendLeaseTime(Duration leaseTime) {
+    return changeKeys(onResult -> keys().extendLeaseTime(leaseTime, onResult));
+  }
+
+  private CompletableFuture<HoldAnswer> changeKeys(Consumer<Consumer<QuorumExtend.Result>> change) {
     CompletableFuture<QuorumExtend.Result> stored = new CompletableFuture<>();
     serial.run(
         () -> {
           if (phase == Phase.HELD) {
-            keys().holdAtLeast(minimum, stored::complete);
+            change.accept(stored::complete);
           } else {
             stored.complete(new QuorumExtend.Result.Lost());
           }

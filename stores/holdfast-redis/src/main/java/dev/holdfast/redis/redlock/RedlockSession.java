@@ -2,6 +2,7 @@ package dev.holdfast.redis.redlock;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.flow.KeyRenewals;
+import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.ReleaseAnswer;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * extends every lease. It succeeds only when each lease was extended on a quorum or reported as
  * lost, so the session's validity applies to all of them. Thread-safe.
  */
-final class RedlockSession implements ExclusiveOnlySession {
+final class RedlockSession implements ExclusiveOnlySession, ExtendableSession {
 
   private final RedlockContext redlock;
   private final String id;
@@ -188,6 +189,16 @@ final class RedlockSession implements ExclusiveOnlySession {
       return CompletableFuture.completedFuture(SettleAnswer.NOT_HOLDING);
     }
     return trackedRequest.startLeaseTime(leaseTime);
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> extendLeaseTime(
+      ResourceId resource, RequestId request, Duration leaseTime) {
+    RedlockRequest trackedRequest = requests.get(request);
+    if (trackedRequest == null || hasEnded()) {
+      return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
+    }
+    return trackedRequest.extendLeaseTime(leaseTime);
   }
 
   @Override

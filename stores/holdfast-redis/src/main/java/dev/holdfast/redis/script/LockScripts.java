@@ -213,6 +213,14 @@ public final class LockScripts {
         runner, caller, Script.START_LEASE_TIME, parser, keys.forHolders(), id.value(), millis);
   }
 
+  /** Makes the lease time of a holder last at least this long from now. */
+  public static CompletionStage<ScriptResult<HoldAnswer>> extendLeaseTime(
+      ScriptRunner runner, LockKeys keys, SessionIdentity caller, RequestId id, long millis) {
+    var parser = enumParser(HoldAnswer.class);
+    return run(
+        runner, caller, Script.EXTEND_LEASE_TIME, parser, keys.forHolders(), id.value(), millis);
+  }
+
   /**
    * Sets the minimum hold of a request: the time for which the lock stays unavailable even after
    * its release. 0 removes it.

@@ -30,6 +30,7 @@ public final class Script {
   static final Script DELETE_LATCH = new Script("delete-latch-4.lua");
   static final Script END_MINIMUM_HOLD = new Script("end-hold-6.lua");
   static final Script EXPIRE_HASH = new Script("expire-hash-1.lua");
+  static final Script EXTEND_LEASE_TIME = new Script("extend-lock-4.lua");
   static final Script EXTEND_PLAIN = new Script("extend-plain-2.lua");
   static final Script EXTEND_PLAIN_WITH_MINIMUM_HOLD = new Script("hold-plain-3.lua");
   static final Script EXTEND_SESSION = new Script("extend-session-1.lua");
@@ -72,6 +73,7 @@ public final class Script {
           COUNT_LATCH_DOWN,
           DELETE_LATCH,
           END_MINIMUM_HOLD,
+          EXTEND_LEASE_TIME,
           EXTEND_SESSION,
           SET_MINIMUM_HOLD,
           INSPECT_HEAD,

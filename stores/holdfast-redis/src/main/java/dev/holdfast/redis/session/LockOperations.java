@@ -17,6 +17,7 @@ import dev.holdfast.spi.SettleAnswer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * Acquires and releases a session's locks and permits. Also sets the lease time of a request
@@ -145,18 +146,42 @@ final class LockOperations {
   CompletionStage<HoldAnswer> holdAtLeast(ResourceId resource, RequestId id, Duration minimumHold) {
     LockKeys keys = shard.keys.lock(resource);
     long millis = minimumHold.isZero() ? 0 : LeaseMillis.of(minimumHold);
+    return storeTime(
+        resource,
+        /* durable= */ millis > 0,
+        current ->
+            LockScripts.holdAtLeast(current.connection(), keys, current.identity(), id, millis));
+  }
+
+  CompletionStage<HoldAnswer> extendLeaseTime(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    LockKeys keys = shard.keys.lock(resource);
+    long millis = LeaseMillis.of(leaseTime);
+    return storeTime(
+        resource,
+        /* durable= */ true,
+        current ->
+            LockScripts.extendLeaseTime(
+                current.connection(), keys, current.identity(), id, millis));
+  }
+
+  private CompletionStage<HoldAnswer> storeTime(
+      ResourceId resource,
+      boolean durable,
+      Function<SessionState, CompletionStage<ScriptResult<HoldAnswer>>> script) {
     return session.call(
         resource.name(),
         HoldAnswer.NOT_HOLDING,
         current ->
-            LockScripts.holdAtLeast(current.connection(), keys, current.identity(), id, millis)
+            script
+                .apply(current)
                 .thenApply(
                     result ->
                         session.unwrapResult(
                             current, resource.name(), HoldAnswer.NOT_HOLDING, result))
                 .thenCompose(
                     reply ->
-                        shard.requiresReplicas && millis > 0 && reply == HoldAnswer.STORED
+                        shard.requiresReplicas && durable && reply == HoldAnswer.STORED
                             ? current
                                 .connection()
                                 .awaitReplication(shard.keys.replicationMarker())

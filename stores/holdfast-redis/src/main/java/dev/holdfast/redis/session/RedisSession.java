@@ -9,6 +9,7 @@ import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.SessionState.Phase;
+import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -24,7 +25,6 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
-import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
@@ -47,7 +47,7 @@ import java.util.function.Function;
  *
  * <p>Thread-safe: the state is one immutable record in an atomic reference.
  */
-public final class RedisSession implements StoreSession, SessionScriptRunner {
+public final class RedisSession implements ExtendableSession, SessionScriptRunner {
 
   private final ShardContext shard;
   private final Duration ttl;
@@ -156,6 +156,12 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
     return lockOperations.startLeaseTime(resource, id, leaseTime);
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> extendLeaseTime(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return lockOperations.extendLeaseTime(resource, id, leaseTime);
   }
 
   @Override

@@ -44,6 +44,10 @@ local leaseLead, holdLead, stored =
   string.match(ours.owner and redis.call('GET', state) or '', ':(.+):(.+):(.+)')
 if stored then
   live = restore == '1' or (leaseLead ~= '-1' and left > tonumber(leaseLead))
+  if edition < tonumber(stored) and lasts > 0 and leaseLead ~= '-1' then
+    -- A delayed renewal must not undo an extension of the lease time.
+    lasts = math.max(lasts, left - leaseLead)
+  end
   if edition <= tonumber(stored) then
     edition, ceiling = tonumber(stored), ours.millis
     -- The ceiling matters after the clock was stepped back.

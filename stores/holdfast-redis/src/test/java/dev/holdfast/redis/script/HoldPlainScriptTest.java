@@ -35,6 +35,14 @@ class HoldPlainScriptTest extends ScriptTestBase {
   }
 
   @Test
+  void lateRenewals_doNotUndoAnExtendedLeaseTime() {
+    extendWithMinimumHold(TTL, 2, 0);
+    extendWithMinimumHold(1, 1, 0);
+    fixture.run(Script.EXTEND_PLAIN, new String[] {"n", "counter"}, VALUE, "1", "7", "0");
+    assertThat(millisLeft("n")).isGreaterThan(TTL / 2);
+  }
+
+  @Test
   void lateRenewalsAndCompetingAcquires_doNotShortenTheMinimumHold() {
     String[] keys = {"n", "counter"};
     assertThat(extendWithMinimumHold(TTL, 2, HOUR)).isEqualTo("updated");

@@ -54,6 +54,7 @@ record StubbedCalls(Script expected, String reply) implements ScriptRunner {
       case "release-lock" -> LockScripts.release(this, KEYS, CALLER, ID);
       case "shrink-lock" -> LockScripts.shrink(this, KEYS, CALLER, ID, 1);
       case "settle-lock" -> LockScripts.startLeaseTime(this, KEYS, CALLER, ID, 1);
+      case "extend-lock" -> LockScripts.extendLeaseTime(this, KEYS, CALLER, ID, 1);
       case "hold-lock" -> LockScripts.holdAtLeast(this, KEYS, CALLER, ID, 1);
       case "rebase-lock" -> LockScripts.move(this, KEYS, CALLER, ID, List.of());
       case "change-permits" -> LockScripts.changePermits(this, KEYS, CALLER, CHANGE, 0);

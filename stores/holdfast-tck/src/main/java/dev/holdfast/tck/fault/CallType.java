@@ -33,5 +33,7 @@ public enum CallType {
   /** {@code StoreSession.acknowledge}, which confirms that a revocation was received. */
   ACKNOWLEDGE,
   /** {@code StoreSession.close}. */
-  CLOSE
+  CLOSE,
+  /** {@code ExtendableSession.extendLeaseTime}. */
+  EXTEND_LEASE_TIME
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.tck.fault;
 
+import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A {@link Known} is a request that the client tracks as held or waiting.
  */
-final class FaultySession implements StoreSession {
+final class FaultySession implements ExtendableSession {
 
   private static final Duration ATTACH_RETRY_DELAY = Duration.ofMillis(50);
 
@@ -222,10 +223,20 @@ final class FaultySession implements StoreSession {
   }
 
   @Override
+  public CompletionStage<HoldAnswer> extendLeaseTime(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return call(
+        CallType.EXTEND_LEASE_TIME,
+        resource.name(),
+        store.commandTimeout(),
+        () -> ExtendableSession.extendIfSupported(delegate(), resource, id, leaseTime));
+  }
+
+  @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
     if (store.lacksMinimumHolds) {
-      return StoreSession.super.holdAtLeast(resource, id, minimum);
+      return ExtendableSession.super.holdAtLeast(resource, id, minimum);
     }
     return call(
         CallType.SET_MINIMUM_HOLD,

@@ -61,9 +61,8 @@ final class ArgumentsContract {
     assertRejected(
         () -> lock.tryLock(Duration.ZERO, Duration.ZERO),
         () -> lock.tryLock(Duration.ZERO, NEGATIVE),
-        () -> lock.tryLock(0, 0, TimeUnit.SECONDS),
         () -> lock.tryLock(0, -2, TimeUnit.SECONDS),
-        () -> lock.lock(0, TimeUnit.SECONDS),
+        () -> lock.lock(-2, TimeUnit.SECONDS),
         () -> lock.leaseTime(Duration.ZERO),
         () -> lock.leaseTime(NEGATIVE));
     assertThat(lock.isLocked()).isFalse();

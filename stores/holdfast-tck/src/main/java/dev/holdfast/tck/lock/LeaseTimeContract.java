@@ -101,7 +101,7 @@ final class LeaseTimeContract {
   }
 
   @Test
-  void leaseTime_onReentry_isIgnored() throws Exception {
+  void leaseTime_onReentry_doesNotLimitARenewedLease() throws Exception {
     lock.lock();
     assertThat(lock.tryLock(Duration.ZERO, Duration.ofMillis(1))).isTrue();
     assertThat(lock.remaining()).isGreaterThan(Duration.ofMillis(500));

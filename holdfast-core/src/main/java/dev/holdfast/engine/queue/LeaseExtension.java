@@ -1,0 +1,107 @@
+package dev.holdfast.engine.queue;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.engine.flow.Priority;
+import dev.holdfast.engine.request.Effects;
+import dev.holdfast.engine.request.RetryingQuery;
+import dev.holdfast.engine.request.StoreQueries;
+import dev.holdfast.engine.session.Failures;
+import dev.holdfast.spi.ExtendableSession;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.LockStore;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * One extension of a lease time. The client's deadline moves only once the store has confirmed, and
+ * counts from before the call, so it is never later than the store's. The lease's owner starts and
+ * awaits it; responses are handled on store threads, under the queue's mutex.
+ */
+public final class LeaseExtension {
+
+  private static final Logger LOGGER = System.getLogger(LeaseExtension.class.getName());
+  private static final Set<String> WARNED_STORE_KINDS = ConcurrentHashMap.newKeySet();
+
+  private final EngineLease lease;
+  private final QueueServices client;
+  private final CompletableFuture<HoldAnswer> result;
+
+  private LeaseExtension(EngineLease lease, CompletableFuture<HoldAnswer> result) {
+    this.lease = lease;
+    this.client = lease.queue().client();
+    this.result = result;
+  }
+
+  /** Sends nothing if the lease is renewed, or already lasts that long. Does not block. */
+  public static LeaseExtension start(EngineLease lease, Duration leaseTime) {
+    QueueServices client = lease.queue().client();
+    return new LeaseExtension(
+        lease,
+        lease.endsBefore(client.nanos(), leaseTime)
+            ? RetryingQuery.run(
+                client, () -> lease.request().submit(Priority.LEASE, () -> send(lease, leaseTime)))
+            : CompletableFuture.completedFuture(HoldAnswer.STORED));
+  }
+
+  private static CompletionStage<HoldAnswer> send(EngineLease lease, Duration leaseTime) {
+    StoreRequest request = lease.request();
+    long sentNanos = lease.queue().client().nanos();
+    if (!lease.isOpen()) {
+      return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
+    }
+    return ExtendableSession.extendIfSupported(
+            request.session().store(), request.resource(), request.id(), leaseTime)
+        .thenApply(
+            answer -> {
+              lease
+                  .queue()
+                  .transition(effects -> apply(answer, lease, sentNanos, leaseTime, effects));
+              return answer;
+            });
+  }
+
+  private static void apply(
+      HoldAnswer answer, EngineLease lease, long sentNanos, Duration leaseTime, Effects effects) {
+    // A lease that has been invalid never becomes valid again.
+    if (lease.remainingNanos(lease.queue().client().nanos()) <= 0) {
+      lease.request().modeState().onLeaseDeadline(lease, effects);
+    } else if (answer == HoldAnswer.STORED) {
+      lease.extendLeaseTime(sentNanos, leaseTime);
+    } else if (answer == HoldAnswer.NOT_HOLDING) {
+      lease.request().loseAndRelease(effects);
+    }
+  }
+
+  /**
+   * Waits uninterruptibly, for little more than two command timeouts.
+   *
+   * @return false if the lease has ended
+   * @throws HoldfastException if the store has not confirmed
+   */
+  public boolean await() {
+    HoldAnswer answer;
+    try {
+      answer = StoreQueries.await(client, result, Duration.ofNanos(client.graceNanos()));
+    } catch (HoldfastException failure) {
+      throw Failures.forCaller(failure, lease.queue().resource());
+    }
+    LockStore store = client.context().store();
+    if (answer == HoldAnswer.UNSUPPORTED && WARNED_STORE_KINDS.add(store.kind())) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} cannot extend lease times: a reentry of ''{1}'' ends with the outer lease",
+          store.description(),
+          lease.queue().resource().name());
+    }
+    if (lease.remainingNanos(client.nanos()) > 0) {
+      return true;
+    }
+    lease.queue().expire(lease);
+    return false;
+  }
+}
