@@ -10,8 +10,11 @@ import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
 import dev.holdfast.testing.server.RedisServer;
 import java.io.IOException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,6 +29,8 @@ import org.redisson.config.ReadMode;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** Startup warns exactly when Holdfast and a Redisson bean can really hold one lock at once. */
 class RedissonBeanTest {
@@ -88,6 +93,62 @@ class RedissonBeanTest {
   void otherDatabase_isReported() {
     assertThat(bothAcquire(withUrl(url("")).withPropertyValues(LAYOUT))).isTrue();
     assertWarned("Redisson 127.0.0.1:" + redis.port() + ", database 2");
+  }
+
+  @Test
+  void nameMapper_isReported_andOnlyMentionedIfTheKeyPrefixMatches() {
+    Config config = new Config(redisson.getConfig());
+    // Redisson 3 has the setting only for each topology.
+    boolean global = ClassUtils.hasAtLeastOneMethodWithName(Config.class, "setNameMapper");
+    setNameMapper(global ? config : config.useSingleServer(), name -> "shop:" + name);
+    RedissonClient client = Redisson.create(config);
+    try {
+      ApplicationContextRunner runner = withUrl(url("/2")).withPropertyValues(LAYOUT);
+      assertThat(bothAcquire(runner, client)).isTrue();
+      assertWarned("NameMapper", "'shop:order:42'");
+      assertThat(bothAcquire(runner.withPropertyValues("holdfast.key-prefix=shop:"), client))
+          .isTrue();
+      assertThat(log.lines())
+          .hasSize(2)
+          .last()
+          .asString()
+          .startsWith("INFO")
+          .contains("LockClient");
+    } finally {
+      client.shutdown(0, 10, TimeUnit.SECONDS);
+    }
+  }
+
+  @Test
+  void nameMapperOfTheTopology_isReported_evenIfItRejectsTheSample() {
+    Config config = new Config(redisson.getConfig());
+    setNameMapper(
+        config.useSingleServer(),
+        name -> {
+          if (name.endsWith(":42")) {
+            throw new IllegalStateException("no tenant");
+          }
+          return "tenant:" + name;
+        });
+    RedissonClient client = Redisson.create(config);
+    try {
+      assertThat(bothAcquire(withUrl(url("/2")).withPropertyValues(LAYOUT), client)).isTrue();
+      assertWarned("NameMapper may change");
+    } finally {
+      client.shutdown(0, 10, TimeUnit.SECONDS);
+    }
+  }
+
+  /** By reflection, because Redisson 4 has moved the interface to another package. */
+  private static void setNameMapper(Object settings, UnaryOperator<String> map) {
+    Method setter = ClassUtils.getMethod(settings.getClass(), "setNameMapper", (Class<?>[]) null);
+    Object mapper =
+        Proxy.newProxyInstance(
+            Config.class.getClassLoader(),
+            setter.getParameterTypes(),
+            (proxy, method, args) ->
+                method.getName().equals("map") ? map.apply((String) args[0]) : args[0]);
+    ReflectionUtils.invokeMethod(setter, settings, mapper);
   }
 
   @Test

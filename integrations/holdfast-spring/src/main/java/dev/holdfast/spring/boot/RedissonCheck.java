@@ -16,8 +16,9 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Warns if the application has a {@code RedissonClient}, but no Holdfast client uses Redisson's key
- * layout on the same Redis. The two libraries could then hold the same lock at once. Does not
- * instantiate lazy client beans of either library, because they would connect.
+ * layout on the same Redis, or Redisson maps lock names. The two libraries could then hold the same
+ * lock at once. Does not instantiate lazy client beans of either library, because they would
+ * connect.
  */
 final class RedissonCheck implements SmartInitializingSingleton {
 
@@ -75,8 +76,13 @@ final class RedissonCheck implements SmartInitializingSingleton {
 
   private void check(String bean, Optional<RedissonServer> server) {
     List<LockLocation> locations = locations();
-    if (locations.isEmpty()
-        || locations.stream().anyMatch(it -> it.redissonLayout() && it.usesServer(server))) {
+    if (locations.isEmpty()) {
+      return;
+    }
+    if (locations.stream().anyMatch(LockLocation::redissonLayout)) {
+      RedissonNameMapper.of(beans.getSingleton(bean)).ifPresent(mapper -> report(bean, mapper));
+    }
+    if (locations.stream().anyMatch(it -> it.redissonLayout() && it.usesServer(server))) {
       return;
     }
     LockLocation location =
@@ -104,6 +110,20 @@ final class RedissonCheck implements SmartInitializingSingleton {
                     location.describe(),
                     server.map(RedissonServer::toString).orElse("Redis"),
                     location.redissonLayout() ? "" : " and " + layoutAdvice));
+  }
+
+  private void report(String bean, RedissonNameMapper mapper) {
+    if (mapper.isCoveredBy(properties.keyPrefix())) {
+      LOGGER.log(
+          Level.INFO,
+          "{0}. holdfast.key-prefix adds that prefix only for annotated methods: give LockClient the mapped names",
+          mapper.describe());
+    } else {
+      Warning.REDISSON_NOT_EXCLUDED.log(
+          bean,
+          mapper.describe()
+              + ". To share locks, give Holdfast the mapped names; holdfast.key-prefix adds a prefix for annotated methods");
+    }
   }
 
   /**

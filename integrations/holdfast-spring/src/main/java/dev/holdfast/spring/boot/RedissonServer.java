@@ -60,6 +60,15 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
     return Optional.empty();
   }
 
+  /** The settings of the topology that a Redisson Config uses; null if it is unknown. */
+  static @Nullable Object topologySettings(@Nullable Object config) {
+    return TOPOLOGIES.stream()
+        .map(getters -> get(config, getters.get(0)))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
   /**
    * Whether a Holdfast address refers to this deployment: it has at least one of these nodes, and
    * the same master name and database.
@@ -98,7 +107,7 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
     return (host.matches("127\\.0\\.0\\.1|::1") ? "localhost" : host) + ":" + node.port();
   }
 
-  private static @Nullable Object get(@Nullable Object target, String getter) {
+  static @Nullable Object get(@Nullable Object target, String getter) {
     Method method = target == null ? null : ReflectionUtils.findMethod(target.getClass(), getter);
     if (method == null) {
       return null;
