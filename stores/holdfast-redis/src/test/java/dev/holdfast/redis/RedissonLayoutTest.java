@@ -111,6 +111,7 @@ class RedissonLayoutTest {
   }
 
   @Test
+  @SuppressWarnings("LockNotBeforeTry") // Closing the client releases the lock.
   void extension_afterAFailedWriteOfAShorterExpiry_isRefused() {
     try (LockClient client = LockClient.connect(server.uri() + "?layout=redisson&ttl=10m")) {
       DistributedLock lock = client.lock("n");
