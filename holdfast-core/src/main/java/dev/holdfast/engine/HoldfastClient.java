@@ -26,6 +26,7 @@ import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.lease.MinimumHoldWriter;
 import dev.holdfast.engine.lock.EngineLock;
 import dev.holdfast.engine.lock.EngineReadWriteLock;
+import dev.holdfast.engine.lock.Revocations;
 import dev.holdfast.engine.multilock.MultiLock;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.GrantCache;
@@ -227,7 +228,10 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
       throws InterruptedException {
     checkName(name);
     Objects.requireNonNull(mode, "mode");
-    return new LockAdmin(this).revoke(name, fencingToken, mode, Waits.checkedNanos(wait));
+    RevokeOutcome outcome =
+        new LockAdmin(this).revoke(name, fencingToken, mode, Waits.checkedNanos(wait));
+    new Revocations(this, name).observeIfOwn(fencingToken, mode, outcome);
+    return outcome;
   }
 
   @Override
