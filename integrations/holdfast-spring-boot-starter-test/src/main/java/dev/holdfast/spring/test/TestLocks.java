@@ -8,6 +8,8 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 /** Makes the code under test lose its lock. */
@@ -41,29 +43,30 @@ public final class TestLocks {
           "Cannot revoke '%s': nobody holds it. In use: %s".formatted(name, namesInUse(client)));
     }
     for (LockView.Holder holder : holders) {
-      RevokeOutcome outcome = revokeUninterruptibly(client, name, holder.fencingToken());
-      // NOT_HELD means that it is already released: either this call was retried after an
-      // interrupt, or an earlier iteration revoked a reader that shared the grant.
+      RevokeOutcome outcome = revokeFromOutside(client, name, holder.fencingToken());
+      // NOT_HELD means that an earlier iteration revoked a reader that shared the grant.
       if (outcome != RevokeOutcome.RELEASED && outcome != RevokeOutcome.NOT_HELD) {
         throw new AssertionError("'%s' was not released: %s".formatted(name, outcome));
       }
     }
   }
 
-  private static RevokeOutcome revokeUninterruptibly(LockClient client, String name, long token) {
-    boolean interrupted = false;
+  /** Uses another thread, because a thread that revokes its own hold has observed the loss. */
+  private static RevokeOutcome revokeFromOutside(LockClient client, String name, long token) {
+    CompletableFuture<RevokeOutcome> outcome = new CompletableFuture<>();
+    Runnable revoke =
+        () -> {
+          try {
+            outcome.complete(client.revoke(name, token, RevokeMode.HOLDER, RELEASE_WAIT));
+          } catch (Throwable failure) {
+            outcome.completeExceptionally(failure);
+          }
+        };
+    new Thread(revoke, "holdfast-test-revoke").start();
     try {
-      while (true) {
-        try {
-          return client.revoke(name, token, RevokeMode.HOLDER, RELEASE_WAIT);
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
+      return outcome.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
 import java.util.List;
@@ -33,6 +34,15 @@ class TestLocksTest {
     assertThat(lease.lossReason()).contains(LossReason.REVOKED);
     assertThat(notified).isTrue();
     assertThat(locks.lock("a").isLocked()).isFalse();
+  }
+
+  @Test
+  void revoke_onTheHoldersThread_failsItsReentry() {
+    assertThat(locks.lock("a").tryLock()).isTrue();
+
+    TestLocks.revoke(locks, "a");
+
+    assertThatThrownBy(() -> locks.lock("a").tryLock()).isInstanceOf(LockLostException.class);
   }
 
   @Test
