@@ -59,9 +59,7 @@ final class ProxyCheck {
             (message, failure) -> {
               if (failure == null) {
                 observe(member, message);
-              } else if (CallFailedException.isTransient(failure)
-                  && !member.isDirect()
-                  && !member.isProxy()) {
+              } else if (!isRefusedWatch(failure) && !member.isDirect() && !member.isProxy()) {
                 throw new CompletionException(Futures.cause(failure));
               }
               member.markChecked();
@@ -73,6 +71,12 @@ final class ProxyCheck {
                 throw new CallFailedException(Status.FAILED_PRECONDITION.withDescription(PROBLEM));
               }
             });
+  }
+
+  private static boolean isRefusedWatch(Throwable failure) {
+    CallFailedException failed = CallFailedException.from(failure);
+    return CallFailedException.isPermissionDenied(failure)
+        || (failed != null && failed.status().getCode() == Status.Code.UNIMPLEMENTED);
   }
 
   /** Sends a keep-alive, and accepts its response only from an endpoint that passed the check. */

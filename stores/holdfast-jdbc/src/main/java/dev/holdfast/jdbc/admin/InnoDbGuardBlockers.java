@@ -43,6 +43,10 @@ final class InnoDbGuardBlockers implements GuardBlockers {
   @Override
   public List<String> sample() throws SQLException {
     List<String> locks = new ArrayList<>(blockingTransactions());
+    if (!locks.isEmpty()) {
+      // The probe sorts the table, and its timeout would discard this exact result.
+      return locks;
+    }
     // Unlike FOR UPDATE on MySQL, a shared lock needs only the SELECT privilege.
     String lock = mariaDb ? "LOCK IN SHARE MODE" : "FOR SHARE";
     locks.addAll(doctor.lockedRows(table, "resource", "token", "ORDER BY token DESC", lock));
