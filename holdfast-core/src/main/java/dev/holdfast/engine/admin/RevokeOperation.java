@@ -5,6 +5,7 @@ import dev.holdfast.RevokeOutcome;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.session.LimitedLog;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RequestId;
@@ -125,7 +126,7 @@ final class RevokeOperation {
     LOGGER.log(
         Level.WARNING,
         "{0}'' in {1}: the lease with token {2} is being revoked{3}",
-        Failures.messagePrefix(resource),
+        LimitedLog.oneLine(Failures.messagePrefix(resource)),
         context.store().address(),
         Long.toString(token),
         mode == RevokeMode.FORCE ? " by force; its holder may not notice immediately" : "");

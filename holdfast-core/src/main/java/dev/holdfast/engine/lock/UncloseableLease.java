@@ -3,6 +3,7 @@ package dev.holdfast.engine.lock;
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.lease.LeaseHandle;
+import dev.holdfast.engine.session.LimitedLog;
 import dev.holdfast.spi.StoreLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -129,7 +130,8 @@ public record UncloseableLease(Lease lease, String howToRelease) implements Leas
   public CompletableFuture<Void> closeAsync() {
     UnsupportedOperationException refusal = notCloseable();
     // Most callers ignore the future, and would never learn that the lock is still held.
-    LOGGER.log(Level.WARNING, "closeAsync() released nothing. " + refusal.getMessage(), refusal);
+    String warning = LimitedLog.oneLine("closeAsync() released nothing. " + refusal.getMessage());
+    LOGGER.log(Level.WARNING, warning, new UnsupportedOperationException(warning));
     return CompletableFuture.failedFuture(refusal);
   }
 

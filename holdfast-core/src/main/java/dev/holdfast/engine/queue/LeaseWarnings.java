@@ -66,9 +66,7 @@ public final class LeaseWarnings {
                     token,
                     thread,
                     DurationText.of(held),
-                    event)
-                // Lock names often contain user input, which must not start a line of the log.
-                .replaceAll("\\p{Cc}", " "),
+                    event),
         trace);
   }
 }

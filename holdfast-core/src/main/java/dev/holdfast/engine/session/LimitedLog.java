@@ -115,6 +115,11 @@ public final class LimitedLog {
     writer.execute(() -> write(text, null));
   }
 
+  /** Lock names often contain user input, which must not start a line of the log. */
+  public static String oneLine(String text) {
+    return text.replaceAll("\\p{Cc}", " ");
+  }
+
   private void countUnwritten() {
     if (unwritten++ == 0) {
       written = new CompletableFuture<>();
@@ -123,7 +128,7 @@ public final class LimitedLog {
 
   private void write(Supplier<String> text, @Nullable Throwable trace) {
     try {
-      logger.log(Level.WARNING, text, trace);
+      logger.log(Level.WARNING, () -> oneLine(text.get()), trace);
     } finally {
       CompletableFuture<Boolean> done;
       mutex.lock();
