@@ -301,8 +301,17 @@ public final class EngineLease {
    */
   void extendLeaseTime(long fromNanos, Duration leaseTime) {
     if (isOpen() && endsBefore(fromNanos, leaseTime)) {
-      timers().setDeadline(deadlineNanos(fromNanos, leaseTime));
+      timers().extendTo(deadlineNanos(fromNanos, leaseTime));
     }
+  }
+
+  /** What the store must have left of an extended lease time. Called under the queue's mutex. */
+  Optional<Duration> remainingExtension(long nowNanos) {
+    long nanos = untilDeadlineNanos(nowNanos);
+    LeaseTimers current = timers;
+    return current != null && current.isExtended() && nanos > 0
+        ? Optional.of(Duration.ofNanos(nanos + nanos / (CLOCK_MARGIN_DIVISOR - 1)).plusMillis(1))
+        : Optional.empty();
   }
 
   /** The TTL of the lease's session, which limits the remaining validity. */

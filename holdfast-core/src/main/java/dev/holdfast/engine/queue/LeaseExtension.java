@@ -43,9 +43,39 @@ public final class LeaseExtension {
     return new LeaseExtension(
         lease,
         lease.endsBefore(client.nanos(), leaseTime)
-            ? RetryingQuery.run(
-                client, () -> lease.request().submit(Priority.LEASE, () -> send(lease, leaseTime)))
+            ? sendWithRetries(lease, leaseTime)
             : CompletableFuture.completedFuture(HoldAnswer.STORED));
+  }
+
+  /**
+   * Repeats a request's extension, which another server may lack although it has the grant. The
+   * lease is lost unless the store confirms. Called under the queue's mutex.
+   */
+  static void repeat(StoreRequest request, Effects effects) {
+    if (request.spec().options().leaseTime().isEmpty()) {
+      return;
+    }
+    long nowNanos = request.queue().client().nanos();
+    for (EngineLease lease : request.modeState().leasesOf(request)) {
+      lease.remainingExtension(nowNanos).ifPresent(time -> effects.add(() -> repeat(lease, time)));
+    }
+  }
+
+  private static void repeat(EngineLease lease, Duration leaseTime) {
+    var unused =
+        sendWithRetries(lease, leaseTime)
+            .whenComplete(
+                (answer, failure) -> {
+                  if (failure != null) {
+                    lease.queue().transition(lease.request()::loseAndRelease);
+                  }
+                });
+  }
+
+  private static CompletableFuture<HoldAnswer> sendWithRetries(EngineLease lease, Duration time) {
+    return RetryingQuery.run(
+        lease.queue().client(),
+        () -> lease.request().submit(Priority.LEASE, () -> send(lease, time)));
   }
 
   private static CompletionStage<HoldAnswer> send(EngineLease lease, Duration leaseTime) {

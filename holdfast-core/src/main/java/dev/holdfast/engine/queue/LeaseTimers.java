@@ -15,6 +15,7 @@ final class LeaseTimers {
   private volatile long deadlineNanos;
   private volatile boolean hasDeadline;
 
+  private boolean extended;
   private Timer expiry = NONE;
   private Timer scheduledClose = NONE;
 
@@ -29,6 +30,15 @@ final class LeaseTimers {
   void setDeadline(long atNanos) {
     deadlineNanos = atNanos;
     hasDeadline = true;
+  }
+
+  void extendTo(long atNanos) {
+    deadlineNanos = atNanos;
+    extended = true;
+  }
+
+  boolean isExtended() {
+    return extended;
   }
 
   void setExpiry(Timer timer) {

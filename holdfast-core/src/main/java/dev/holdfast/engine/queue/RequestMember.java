@@ -86,7 +86,14 @@ record RequestMember(StoreRequest request) implements SessionMember {
                 request.advance(effects);
               });
     } else if (phase == Phase.RELEASES && state.isGranted()) {
-      queue().transition(effects -> queue().outage().reset());
+      queue()
+          .transition(
+              effects -> {
+                queue().outage().reset();
+                if (processChanged) {
+                  LeaseExtension.repeat(request, effects);
+                }
+              });
     }
   }
 

@@ -1,8 +1,10 @@
 package dev.holdfast.redis;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.ReleaseUnknownException;
@@ -117,6 +119,28 @@ class HandoverTest {
       server.restartWithData();
 
       assertThatThrownBy(release::get).hasCauseInstanceOf(ReleaseUnknownException.class);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "&layout=redisson"})
+  void extensionThatTheServerLost_isRepeated(String options) throws Exception {
+    try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
+        LockClient holder = LockClient.connect(server.uri() + "?ttl=10m" + options);
+        LockClient other = LockClient.connect(server.uri() + "?ttl=10m" + options)) {
+      DistributedLock lock = holder.lock("n");
+      assertThat(lock.tryLock(WAIT, Duration.ofSeconds(8))).isTrue();
+      try (RawRedis raw = server.raw()) {
+        raw.command("SAVE");
+      }
+      assertThat(lock.tryLock(WAIT, Duration.ofMinutes(5))).isTrue();
+
+      server.kill();
+      server.restartWithData();
+
+      assertThat(other.lock("n").tryAcquire(Duration.ofSeconds(9))).isEmpty();
+      lock.unlock();
+      lock.unlock();
     }
   }
 
