@@ -180,6 +180,10 @@ public interface LockClient extends AutoCloseable {
   /**
    * Queries the holders and waiters for a name.
    *
+   * <p>Threads of one client share requests in the store. A hold or wait that has lasted a few
+   * seconds appears with its own thread, note and token, as its client last reported them. A
+   * shorter one appears as the shared request. {@link #list} counts waiters in the same way.
+   *
    * @param name as for {@link #lock}
    * @return a view of each lock, semaphore or latch with that name that is in use; empty if there
    *     is none
@@ -203,6 +207,33 @@ public interface LockClient extends AutoCloseable {
    *     and throw {@link StoreUnavailableException} if the store does not respond
    */
   Stream<LockSummary> list(String pattern);
+
+  /**
+   * Finds threads, of any client, that have waited for each other's locks for a few seconds. If
+   * there are any, blocks for up to about ten seconds while their clients confirm it. Never breaks
+   * a cycle.
+   *
+   * <p>The search is bounded, and sees neither semaphores, asynchronous waits nor clients before
+   * version 0.5.
+   *
+   * @return up to 20 cycles; always empty for a store without queues
+   * @throws StoreUnavailableException if the store did not respond
+   */
+  default List<LockCycle> cycles() {
+    return List.of();
+  }
+
+  /**
+   * Like {@link #cycles()}, for the cycles that include one lock.
+   *
+   * @param name as for {@link #lock}
+   * @return up to 20 cycles
+   * @throws IllegalArgumentException as for {@link #lock}
+   * @throws StoreUnavailableException if the store did not respond
+   */
+  default List<LockCycle> cycles(String name) {
+    return List.of();
+  }
 
   /**
    * Revokes a lease held by any client. The holder's lease is lost with reason {@link

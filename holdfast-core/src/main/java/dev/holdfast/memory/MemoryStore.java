@@ -18,6 +18,7 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -163,6 +164,11 @@ final class MemoryStore implements LockStore {
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
     return call("", command -> command.model().list(command.now(), pattern, cursor));
+  }
+
+  @Override
+  public CompletionStage<List<String>> readActivity(int limit) {
+    return call("", command -> command.model().readActivity(command.now(), limit));
   }
 
   @Override

@@ -289,6 +289,17 @@ public interface LockStore {
   CompletionStage<ListPage> list(NamePattern pattern, String cursor);
 
   /**
+   * Reads what the live sessions of all shards have {@linkplain StoreSession#publishActivity
+   * published}. Read-only.
+   *
+   * @param limit how many reports to read at most
+   * @return the reports, in any order; none by default
+   */
+  default CompletionStage<List<String>> readActivity(int limit) {
+    return CompletableFuture.completedFuture(List.of());
+  }
+
+  /**
    * Revokes a lease. The revocation is stored with the holder's session until acknowledged, and the
    * resource is handed off when the holder releases it or its session ends. Repeating the call only
    * notifies the holder again. Any minimum hold ({@link StoreSession#holdAtLeast}) of the grant is

@@ -214,6 +214,18 @@ public interface StoreSession {
   CompletionStage<Void> acknowledge(RequestId id);
 
   /**
+   * Replaces this session's report of its client's long holds and waits, for {@link
+   * LockStore#readActivity}. Only diagnostics use it, so it need not be durable, and a failure must
+   * not affect the session. The engine repeats it about once a minute. Does nothing by default.
+   *
+   * @param report opaque text of about 16 KB at most; empty to remove the report
+   * @return completes when readers see it
+   */
+  default CompletionStage<Void> publishActivity(String report) {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  /**
    * Ends the session, invalidates its remaining requests and stops its events. Release requests
    * first if their waiters are to be served immediately.
    *

@@ -1,8 +1,10 @@
 package dev.holdfast.engine.admin;
 
 import dev.holdfast.HoldfastException;
+import dev.holdfast.LockCycle;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.engine.activity.CycleQuery;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.LockStore;
@@ -63,9 +65,32 @@ public final class Diagnosis {
     StoreFinding handoff = checkHandoffs();
     if (handoff.status() == Status.OK) {
       checkTokens().ifPresent(findings::add);
+      findings.addAll(checkCycles());
     }
     findings.add(handoff);
     return List.copyOf(findings);
+  }
+
+  /** Has one finding per cycle. The search is bounded, so it cannot vouch that there is none. */
+  private List<StoreFinding> checkCycles() {
+    try {
+      return CycleQuery.run(client, name -> true).stream().map(Diagnosis::toFinding).toList();
+    } catch (HoldfastException unreadable) {
+      // Locks work without the permission to read the reports.
+      return List.of();
+    }
+  }
+
+  private static StoreFinding toFinding(LockCycle cycle) {
+    return new StoreCheck("cycle", "")
+        .problem(
+            Status.WARNING,
+            cycle.toString(),
+            cycle.deadlock()
+                ? "These threads stay blocked until a wait or a lease ends."
+                : "It may resolve itself: it involves a Lease, a reader behind a writer, or a client that has not confirmed it.",
+            "End one of these processes, or let the first thread continue without its lock: "
+                + cycle.releaseCommand());
   }
 
   /** Has a finding only if the store reports tokens that are ahead of the clock. */

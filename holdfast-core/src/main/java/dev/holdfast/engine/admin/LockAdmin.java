@@ -6,6 +6,7 @@ import dev.holdfast.LockView;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.engine.activity.ActivityViews;
 import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.Failures;
@@ -62,7 +63,7 @@ public final class LockAdmin {
     for (ResourceKind kind : kinds()) {
       LockView view = StoreQueries.inspect(client, new ResourceId(kind, name));
       if (view.inUse()) {
-        views.add(view);
+        views.add(new ActivityViews(client).correct(view));
       }
     }
     return views;
@@ -73,7 +74,8 @@ public final class LockAdmin {
     Iterator<LockSummary> listing = new LockIterator(client, NamePattern.of(pattern));
     int characteristics = Spliterator.NONNULL | Spliterator.IMMUTABLE;
     return StreamSupport.stream(
-        Spliterators.spliteratorUnknownSize(listing, characteristics), false);
+            Spliterators.spliteratorUnknownSize(listing, characteristics), false)
+        .map(new ActivityViews(client)::correct);
   }
 
   public long highestToken() {

@@ -127,6 +127,15 @@ final class WaitList {
     return all;
   }
 
+  /** The waiters, lazily: the coalesced ones in order, then the others. */
+  Stream<Waiter> stream() {
+    return Stream.concat(coalesced.stream(), dedicated.values().stream());
+  }
+
+  int coalescedCount() {
+    return coalesced.size();
+  }
+
   Stream<StoreRequest> requests() {
     return Stream.concat(dedicated.keySet().stream(), Stream.ofNullable(coalescedRequest));
   }

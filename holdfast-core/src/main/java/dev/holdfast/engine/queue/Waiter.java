@@ -140,6 +140,11 @@ public final class Waiter {
     return state == State.WAITING;
   }
 
+  /** Whether the caller is known to be blocked. The owner of a multi-lock blocks on a future. */
+  boolean blocksCaller() {
+    return parkedThread != null || spec.owner() != null;
+  }
+
   void grant(EngineLease granted, boolean byLocalHandoff, Effects effects) {
     lease = granted;
     handedOff = byLocalHandoff;

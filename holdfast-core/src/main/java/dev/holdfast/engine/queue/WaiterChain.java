@@ -2,6 +2,8 @@ package dev.holdfast.engine.queue;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,5 +62,9 @@ final class WaiterChain {
       all.add(waiter);
     }
     return all;
+  }
+
+  Stream<Waiter> stream() {
+    return Stream.iterate(first, Objects::nonNull, waiter -> waiter.next);
   }
 }

@@ -97,12 +97,18 @@ public final class SessionManager {
 
   /** A snapshot of the live session; empty if there is none. Never opens one. */
   public Optional<ClientStatus.Session> status(long nowNanos) {
+    return opened()
+        .map(session -> session.status(nowNanos))
+        .filter(status -> !status.remaining().isZero());
+  }
+
+  /** The current session, if it has been opened. Never opens one. */
+  public Optional<ClientSession> opened() {
     CompletableFuture<ClientSession> existing = current;
     if (existing == null || !existing.isDone() || existing.isCompletedExceptionally()) {
       return Optional.empty();
     }
-    return Optional.of(existing.join().status(nowNanos))
-        .filter(status -> !status.remaining().isZero());
+    return Optional.of(existing.join());
   }
 
   /**

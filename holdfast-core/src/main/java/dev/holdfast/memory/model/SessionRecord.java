@@ -23,6 +23,9 @@ final class SessionRecord {
 
   long deadlineNanos;
 
+  /** The report of long holds and waits; empty for none. */
+  String activity = "";
+
   /** Whether the client is connected and receives events. */
   boolean listening = true;
 

@@ -210,6 +210,11 @@ public final class MovingStore implements LockStore {
   }
 
   @Override
+  public CompletionStage<List<String>> readActivity(int limit) {
+    return stores.next().readActivity(limit);
+  }
+
+  @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     return admin.revoke(resource, sequence, token, force);

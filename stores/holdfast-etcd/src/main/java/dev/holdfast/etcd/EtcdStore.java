@@ -12,6 +12,9 @@ import dev.holdfast.etcd.connection.EtcdErrors;
 import dev.holdfast.etcd.connection.EtcdOptions;
 import dev.holdfast.etcd.latch.LatchInspector;
 import dev.holdfast.etcd.session.SessionOpener;
+import dev.holdfast.etcd.wire.KeyValue;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
@@ -175,6 +178,14 @@ final class EtcdStore implements LockStore {
             options.concurrencyLayout()
                 ? new ConcurrencyLayoutLister(cluster, pattern, options.prefix()).page(cursor)
                 : new LockLister(cluster, pattern).page(cursor));
+  }
+
+  @Override
+  public CompletionStage<List<String>> readActivity(int limit) {
+    return translateErrors(
+            "", () -> cluster.call(Rpcs.read(Op.getRange(cluster.keys().activities(), limit))))
+        .thenApply(
+            response -> response.results().get(0).keys().stream().map(KeyValue::value).toList());
   }
 
   @Override

@@ -135,6 +135,11 @@ final class JdbcStore implements LockStore {
   }
 
   @Override
+  public CompletionStage<List<String>> readActivity(int limit) {
+    return sessionManager.changeWorker().submit(tables -> Lister.readActivity(tables, limit));
+  }
+
+  @Override
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     RevocationValue revocation =

@@ -269,6 +269,28 @@ final class RedisStore implements LockStore {
             .list(pattern, cursor, from -> listHoldfastLayout(pattern, from));
   }
 
+  @Override
+  public CompletionStage<List<String>> readActivity(int limit) {
+    // An unavailable shard must not hide the reports in the others.
+    List<CompletableFuture<List<String>>> reads =
+        shards.stream()
+            .map(shard -> shard.admin().readActivity(limit).toCompletableFuture())
+            .toList();
+    return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
+        .handle(
+            (done, failure) ->
+                reads.stream().filter(read -> !read.isCompletedExceptionally()).toList())
+        .thenCompose(
+            answered ->
+                answered.isEmpty()
+                    ? reads.get(0)
+                    : CompletableFuture.completedFuture(
+                        answered.stream()
+                            .flatMap(read -> read.getNow(List.of()).stream())
+                            .limit(limit)
+                            .toList()));
+  }
+
   private CompletionStage<ListPage> listHoldfastLayout(NamePattern pattern, String cursor) {
     int separatorIndex = cursor.indexOf(' ');
     int shard = separatorIndex < 0 ? 0 : Integer.parseInt(cursor.substring(0, separatorIndex));

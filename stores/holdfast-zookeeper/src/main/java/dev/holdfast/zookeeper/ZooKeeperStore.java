@@ -25,6 +25,7 @@ import dev.holdfast.zookeeper.admin.Sweeper;
 import dev.holdfast.zookeeper.connection.Connector;
 import dev.holdfast.zookeeper.connection.ZooKeeperOptions;
 import dev.holdfast.zookeeper.layout.NodePaths;
+import dev.holdfast.zookeeper.session.ActivityNodes;
 import dev.holdfast.zookeeper.session.Sessions;
 import java.time.Duration;
 import java.util.List;
@@ -159,6 +160,11 @@ final class ZooKeeperStore implements LockStore {
   @Override
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
     return sessions.query("", calls -> new Lister(calls, pattern, cursor).page());
+  }
+
+  @Override
+  public CompletionStage<List<String>> readActivity(int limit) {
+    return sessions.query("", calls -> ActivityNodes.read(calls, limit));
   }
 
   @Override

@@ -1,6 +1,8 @@
 package dev.holdfast.cli.admin;
 
+import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockCycle;
 import dev.holdfast.LockKind;
 import dev.holdfast.LockView;
 import dev.holdfast.cli.report.ExitCode;
@@ -10,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * {@code holdfast show}: prints the holders and waiters of the lock, semaphore or latch with a
@@ -27,16 +30,43 @@ public final class ShowTask implements AdminCommand.Task {
   @Override
   public ExitCode run(LockClient client, AdminCommand command) {
     List<LockView> views = client.inspect(name);
-    if (command.isJson()) {
-      views.forEach(view -> command.print(ViewJson.view(view)));
-    } else {
-      views.forEach(view -> print(view, command));
+    for (LockView view : views) {
+      if (command.isJson()) {
+        Map<String, Object> fields = ViewJson.view(view);
+        List<LockCycle> cycles = cycles(view, client, command);
+        if (!cycles.isEmpty()) {
+          fields.put("cycles", cycles.stream().map(ViewJson::cycle).toList());
+        }
+        command.print(fields);
+      } else {
+        print(view, command);
+        cycles(view, client, command).forEach(cycle -> printCycle(cycle, command));
+      }
     }
     if (views.isEmpty()) {
       command.printNotice("nobody holds '" + Printable.text(name) + "' or waits for it");
       return ExitCode.NO_MATCH;
     }
     return ExitCode.OK;
+  }
+
+  private List<LockCycle> cycles(LockView view, LockClient client, AdminCommand command) {
+    try {
+      return view.kind() == LockKind.LOCK && !view.queue().isEmpty()
+          ? client.cycles(name)
+          : List.of();
+    } catch (HoldfastException failure) {
+      command.printNotice(
+          "the clients' reports cannot be read, so a waiter may stand for several threads, and cycles are not shown: "
+              + Printable.text(String.valueOf(failure.getMessage())));
+      return List.of();
+    }
+  }
+
+  private static void printCycle(LockCycle cycle, AdminCommand command) {
+    command.print(cycle.title() + ":");
+    cycle.links().forEach(link -> command.print("  " + Printable.text(link.toString())));
+    command.print("  to break it: " + Printable.text(cycle.releaseCommand()));
   }
 
   private void print(LockView view, AdminCommand command) {
@@ -51,12 +81,17 @@ public final class ShowTask implements AdminCommand.Task {
                 : ": ")
             + state(view));
     view.holders().forEach(holder -> print(view.kind(), holder, now, command));
-    for (int i = 0; i < view.queue().size(); i++) {
+    for (int i = 0; i < view.queue().size(); ) {
       LockView.Waiter waiter = view.queue().get(i);
+      int first = ++i;
+      // Threads that their client has only counted share a line.
+      while (i < view.queue().size() && view.queue().get(i).equals(waiter)) {
+        i++;
+      }
       command.print(
           "  %-9s %s%s%s"
               .formatted(
-                  "waiter " + (i + 1),
+                  i == first ? "waiter " + i : "waiters " + first + " to " + i,
                   describeProcess(waiter.party()),
                   formatUnits(view.kind(), waiter.units()),
                   waiter.since().map(since -> ", since " + formatSince(since, now)).orElse("")));

@@ -1,5 +1,6 @@
 package dev.holdfast.cli.report;
 
+import dev.holdfast.LockCycle;
 import dev.holdfast.LockKind;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
@@ -96,6 +97,24 @@ public final class ViewJson {
     putCapacity(fields, view.kind(), view.capacity());
     fields.put("holders", view.holders().stream().map(ViewJson::holder).toList());
     fields.put("queue", view.queue().stream().map(ViewJson::waiter).toList());
+    return fields;
+  }
+
+  /** The JSON object of a cycle. */
+  public static Map<String, Object> cycle(LockCycle cycle) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("status", cycle.deadlock() ? "deadlock" : "probable");
+    fields.put("links", cycle.links().stream().map(ViewJson::link).toList());
+    fields.put("command", cycle.releaseCommand());
+    return fields;
+  }
+
+  private static Map<String, Object> link(LockCycle.Link link) {
+    Map<String, Object> fields = processFields(link.party());
+    fields.put("holds", link.holds());
+    fields.put("token", Long.toString(link.fencingToken()));
+    fields.put("threadOwned", link.threadOwned());
+    fields.put("waitsFor", link.waitsFor());
     return fields;
   }
 }

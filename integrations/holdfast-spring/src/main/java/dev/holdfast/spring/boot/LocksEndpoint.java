@@ -1,7 +1,9 @@
 package dev.holdfast.spring.boot;
 
 import dev.holdfast.ClientStatus;
+import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockCycle;
 import dev.holdfast.LockView;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
@@ -13,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
@@ -49,7 +52,8 @@ public class LocksEndpoint {
    * The latter has {@code name} and {@code kinds}, each with its {@code holders} and {@code queue}.
    * Tokens are strings, durations are in ISO 8601, and {@code since} uses the store's clock. A list
    * of leases or waiters ends after 200 entries; a key such as {@code heldTruncated} counts the
-   * rest.
+   * rest. If there are waiters, either may also have {@code cycles}: see {@link
+   * LockClient#cycles()}.
    *
    * @param name the name of a lock; null for all locks of this process
    * @return a map for JSON; null if the lock has no holder or waiter
@@ -73,6 +77,12 @@ public class LocksEndpoint {
         "waiting",
         status.waiting(),
         it -> Map.of("name", it.name(), "kind", it.kind().toString(), "waiters", it.waiters()));
+    // This page must stay quick during an outage, and only a process that waits can be in a cycle.
+    if (!status.waiting().isEmpty()
+        && !status.sessions().isEmpty()
+        && status.sessions().stream().allMatch(it -> it.attached() && !it.suspect())) {
+      putCycles(body, client::cycles);
+    }
     return body;
   }
 
@@ -116,7 +126,38 @@ public class LocksEndpoint {
     Map<String, Object> body = new LinkedHashMap<>();
     body.put("name", name);
     body.put("kinds", views.stream().map(LocksEndpoint::lockStateJson).toList());
+    if (views.stream().anyMatch(view -> !view.queue().isEmpty())) {
+      putCycles(body, () -> client.cycles(name));
+    }
     return body;
+  }
+
+  private static void putCycles(Map<String, Object> body, Supplier<List<LockCycle>> search) {
+    try {
+      List<LockCycle> cycles = search.get();
+      if (!cycles.isEmpty()) {
+        body.put("cycles", cycles.stream().map(LocksEndpoint::cycleJson).toList());
+      }
+    } catch (HoldfastException failure) {
+      body.put("cyclesError", String.valueOf(failure.getMessage()));
+    }
+  }
+
+  private static Map<String, Object> cycleJson(LockCycle cycle) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("status", cycle.deadlock() ? "deadlock" : "probable");
+    json.put("links", cycle.links().stream().map(LocksEndpoint::linkJson).toList());
+    json.put("command", cycle.releaseCommand());
+    return json;
+  }
+
+  private static Map<String, Object> linkJson(LockCycle.Link link) {
+    Map<String, Object> json = identityJson(link.party());
+    json.put("holds", link.holds());
+    json.put("token", Long.toString(link.fencingToken()));
+    json.put("threadOwned", link.threadOwned());
+    json.put("waitsFor", link.waitsFor());
+    return json;
   }
 
   private static Map<String, Object> lockStateJson(LockView view) {

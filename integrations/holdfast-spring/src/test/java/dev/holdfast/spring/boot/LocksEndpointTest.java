@@ -2,6 +2,7 @@ package dev.holdfast.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -9,7 +10,11 @@ import dev.holdfast.LossReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
@@ -69,6 +74,33 @@ class LocksEndpointTest {
       }
 
       assertThat(new LocksEndpoint(client).locks(null)).containsEntry("heldTruncated", 1);
+    }
+  }
+
+  @Tag("slow")
+  @Test
+  void endpoint_namesACycleOfLeasesAsProbable() {
+    try (LockClient client = LockClient.connect("memory://LocksEndpointTest-cycle")) {
+      CyclicBarrier bothHold = new CyclicBarrier(2);
+      for (List<String> names : List.of(List.of("a", "b"), List.of("b", "a"))) {
+        Callable<Lease> nest =
+            () -> {
+              var unused = client.lock(names.get(0)).acquire(TIMEOUT);
+              bothHold.await();
+              return client.lock(names.get(1)).acquire(Duration.ofMinutes(2));
+            };
+        new Thread(new FutureTask<>(nest)).start();
+      }
+      LocksEndpoint endpoint = new LocksEndpoint(client);
+
+      await().atMost(TIMEOUT).until(() -> endpoint.locks(null).containsKey("cycles"));
+      assertThat(endpoint.locks("b").get("cycles").toString())
+          .contains(
+              "status=probable",
+              "holds=a",
+              "waitsFor=b",
+              "threadOwned=false",
+              "command=holdfast release a --token ");
     }
   }
 

@@ -18,6 +18,7 @@ import java.util.Locale;
  * hf/session/SESSION                 the session's record, attached to its lease
  * hf/session/SESSION/wait            the id of a holder that has a new waiter
  * hf/session/SESSION/revoke/REQUEST  a revocation notice for the request
+ * hf/activity/SESSION                its report of long holds and waits
  * hf/lock/NAME/SESSION.N             a lock request, holding or waiting
  * hf/semaphore/NAME/SESSION.N        a request for permits
  * hf/semaphore/NAME/                 the number of permits
@@ -45,6 +46,7 @@ public final class Keys {
   private final String semaphores;
   private final String latches;
   private final String floor;
+  private final String activity;
 
   /** Creates the default layout under a prefix. */
   public Keys(String prefix) {
@@ -58,6 +60,7 @@ public final class Keys {
     this.semaphores = prefix + "/semaphore/";
     this.latches = prefix + "/latch/";
     this.floor = prefix + "/floor";
+    this.activity = concurrencyLayout ? sessions + "activity:" : prefix + "/activity/";
   }
 
   /** Creates the concurrency layout under a prefix, which may be empty. */
@@ -96,6 +99,16 @@ public final class Keys {
   /** The key that notifies a session of a new waiter. */
   public String waiterNotice(long lease) {
     return session(lease) + "/wait";
+  }
+
+  /** The key of a session's report of long holds and waits. */
+  public String activity(long lease) {
+    return activity + sessionId(lease);
+  }
+
+  /** The range of all sessions' reports. */
+  public KeyRange activities() {
+    return KeyRange.startingWith(activity);
   }
 
   /** The key that notifies a session of the revocation of a request. */

@@ -328,6 +328,15 @@ final class EtcdSession extends OrderedSession implements EntrySession {
   }
 
   @Override
+  public CompletionStage<Void> publishActivity(String report) {
+    String key = cluster.keys().activity(lease());
+    Op write = report.isEmpty() ? Op.delete(key) : Op.put(key, report, lease());
+    Rpc<TxnResult> txn = Rpcs.txn(List.of(), List.of(write), List.of());
+    return call("", 0L, () -> cluster.call(txn).thenApply(TxnResult::revision))
+        .thenAccept(revision -> {});
+  }
+
+  @Override
   public CompletionStage<LatchAnswer> latch(LatchRequest request) {
     return call(
         request.latch().name(),

@@ -2,6 +2,7 @@ package dev.holdfast.jdbc.admin;
 
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
+import dev.holdfast.jdbc.state.ActivityRules;
 import dev.holdfast.jdbc.state.InspectionViews;
 import dev.holdfast.jdbc.state.MutableRow;
 import dev.holdfast.jdbc.state.RefusedChangeException;
@@ -15,6 +16,7 @@ import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -52,16 +54,38 @@ public final class Lister {
         keys.isEmpty() ? List.of() : summarize(tables, keys), next.map(HexFormat.of()::formatHex));
   }
 
+  /**
+   * Reads the live sessions' reports. Prefers recent ones, because dead sessions leave theirs to
+   * the sweep.
+   */
+  public static List<String> readActivity(Tables tables, int limit) throws SQLException {
+    // Session ids are hexadecimal, so they all sort before "~".
+    List<RowKey> keys =
+        tables
+            .reader()
+            .scanUsed(RowKey.activityOf("").bytes(), Optional.of(RowKey.activityOf("~").bytes()))
+            .stream()
+            .sorted(Comparator.comparingLong(Summary::age))
+            .limit(limit)
+            .flatMap(row -> RowKey.parse(row.name()).stream())
+            .toList();
+    if (keys.isEmpty()) {
+      return List.of();
+    }
+    Snapshot snapshot = tables.reader().read(keys, List.of(), List.of());
+    List<Row> rows = readableRows(snapshot, keys);
+    Map<String, Long> expiries = new HashMap<>();
+    tables.reader().addSessions(rows, expiries);
+    return rows.stream()
+        .flatMap(row -> row.entries().stream())
+        .filter(entry -> expiries.getOrDefault(entry.session(), 0L) > snapshot.clock())
+        .map(ActivityRules::reportOf)
+        .toList();
+  }
+
   private static List<LockSummary> summarize(Tables tables, List<RowKey> keys) throws SQLException {
     Snapshot snapshot = tables.reader().read(keys, List.of(), List.of());
-    List<Row> rows = new ArrayList<>();
-    for (RowKey key : keys) {
-      try {
-        rows.add(snapshot.row(key));
-      } catch (RefusedChangeException unknownFormat) {
-        // Inspecting that name reports the error. It must not hide the other resources.
-      }
-    }
+    List<Row> rows = readableRows(snapshot, keys);
     Map<String, Long> expiries = new HashMap<>();
     tables.reader().addSessions(rows, expiries);
     // An expiry of 0 marks a session as ended.
@@ -74,5 +98,17 @@ public final class Lister {
         .filter(LockView::inUse)
         .map(LockSummary::of)
         .toList();
+  }
+
+  private static List<Row> readableRows(Snapshot snapshot, List<RowKey> keys) {
+    List<Row> rows = new ArrayList<>();
+    for (RowKey key : keys) {
+      try {
+        rows.add(snapshot.row(key));
+      } catch (RefusedChangeException unknownFormat) {
+        // Inspecting that name reports the error. It must not hide the other resources.
+      }
+    }
+    return rows;
   }
 }

@@ -35,6 +35,14 @@ public record RowKey(char kind, String name) implements Comparable<RowKey> {
     return new RowKey(REVOCATIONS, session);
   }
 
+  /**
+   * The key of a session's report of long holds and waits. It has the kind of the revocations, so
+   * that older clients also sweep it.
+   */
+  public static RowKey activityOf(String session) {
+    return new RowKey(REVOCATIONS, "~" + session);
+  }
+
   /** Parses a stored key; empty if this version does not know its kind. */
   public static Optional<RowKey> parse(byte[] bytes) {
     if (bytes.length == 0) {

@@ -13,6 +13,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -71,6 +72,16 @@ public final class ShardAdmin {
     return currentConnection
         .get()
         .thenCompose(connection -> new ListOperation(this, connection, pattern).readPage(cursor));
+  }
+
+  public CompletionStage<List<String>> readActivity(int limit) {
+    return currentConnection
+        .get()
+        .thenCompose(
+            connection ->
+                Futures.mapFailure(
+                    AdminScripts.readActivity(connection, keys, limit),
+                    cause -> errors.forServer(connection.server()).translate(cause, "")));
   }
 
   public CompletionStage<RevokeAnswer> revoke(

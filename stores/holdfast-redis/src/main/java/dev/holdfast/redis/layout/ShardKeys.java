@@ -202,6 +202,11 @@ public final class ShardKeys {
     return new String[] {sessions};
   }
 
+  /** The keys of {@code publish-activity} and {@code read-activity}. */
+  public String[] forActivity() {
+    return new String[] {sessions, tag + "a"};
+  }
+
   /** The keys of {@code close-session} and {@code sample-index}. */
   public String[] sessionsAndDescriptions() {
     return new String[] {sessions, descriptions()};

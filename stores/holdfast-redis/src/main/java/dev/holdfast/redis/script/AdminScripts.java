@@ -71,6 +71,12 @@ public final class AdminScripts {
         reply.toBoolean(fields.get(0), "more", "end"), reply.toInt(fields.get(1)), rows);
   }
 
+  /** Reads the live sessions' reports of long holds and waits. */
+  public static CompletionStage<List<String>> readActivity(
+      ScriptRunner runner, ShardKeys keys, int limit) {
+    return runner.runForList(Script.READ_ACTIVITY, keys.forActivity(), Integer.toString(limit));
+  }
+
   /** Reads at most {@code limit} shared holders and at most {@code limit} waiters. */
   public static CompletionStage<TruncatedListing> inspectHead(
       ScriptRunner runner, LockKeys keys, int limit) {

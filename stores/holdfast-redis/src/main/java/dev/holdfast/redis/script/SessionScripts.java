@@ -137,6 +137,13 @@ public final class SessionScripts {
                 result.status() == Status.GONE ? new ScriptResult<>(Status.DONE, false) : result);
   }
 
+  /** Replaces the session's report of long holds and waits; an empty one removes it. */
+  public static CompletionStage<ScriptResult<Boolean>> publishActivity(
+      ScriptRunner runner, ShardKeys keys, SessionIdentity caller, String report) {
+    return run(
+        runner, caller, Script.PUBLISH_ACTIVITY, expect("published"), keys.forActivity(), report);
+  }
+
   /**
    * Performs a write with no lasting effect, so that a following {@code WAIT} has a write to
    * confirm.

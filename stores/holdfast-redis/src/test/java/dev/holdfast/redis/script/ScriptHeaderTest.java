@@ -168,6 +168,7 @@ class ScriptHeaderTest {
             script ->
                 script != Script.INSPECT_LOCK
                     && script != Script.INSPECT_HEAD
+                    && script != Script.READ_ACTIVITY
                     && script != Script.SAMPLE_SWEEP_CANDIDATES
                     && script != Script.BATCH_LOCKS);
   }

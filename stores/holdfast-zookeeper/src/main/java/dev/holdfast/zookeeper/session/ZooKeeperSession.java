@@ -23,6 +23,7 @@ import dev.holdfast.store.ordered.OrderedSession;
 import dev.holdfast.store.ordered.PendingReleases;
 import dev.holdfast.store.ordered.SessionGoneException;
 import dev.holdfast.store.support.ExclusiveOnlySession;
+import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import dev.holdfast.zookeeper.client.CallException;
 import dev.holdfast.zookeeper.client.SessionCalls;
@@ -278,6 +279,12 @@ public final class ZooKeeperSession extends OrderedSession {
   public CompletionStage<Void> acknowledge(RequestId id) {
     return callOrElse(
         "", () -> completedFuture(null), () -> inbox.acknowledge(id, calls.deadline()));
+  }
+
+  @Override
+  public CompletionStage<Void> publishActivity(String report) {
+    return Futures.mapFailure(
+        ActivityNodes.publish(calls, report), failure -> calls.translate(failure, ""));
   }
 
   @Override

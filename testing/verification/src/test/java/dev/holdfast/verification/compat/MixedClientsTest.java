@@ -10,6 +10,8 @@ import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockSummary;
+import dev.holdfast.LockView;
 import dev.holdfast.LockView.Holder;
 import dev.holdfast.Permits;
 import dev.holdfast.RevokeMode;
@@ -411,6 +413,42 @@ class MixedClientsTest {
     try (Lease next = get(waiting)) {
       assertThat(next.fencingToken()).isGreaterThan(minimumHold.fencingToken());
     }
+  }
+
+  static Stream<Arguments> storesWithQueues() {
+    return (Depth.isFull() ? allStores() : storesWithEveryPrimitive())
+        .map(Arguments::get)
+        .filter(
+            pair ->
+                pair[0] != Store.PLAIN && pair[0] != Store.REDLOCK && pair[1] != Version.CURRENT)
+        .map(pair -> Arguments.of(pair[0], pair[1]));
+  }
+
+  @ParameterizedTest
+  @MethodSource("storesWithQueues")
+  void reportOfLongHoldsAndWaits_correctsTheView_andOlderClientIgnoresIt(Store store, Version older)
+      throws Exception {
+    connect(store, older, Version.CURRENT);
+    String passed = name + "-passed";
+    Lease first = current.lock(passed).acquire(WAIT);
+    Future<Lease> second = current.lock(passed).note("second").acquireAsync();
+    var unusedLocal = current.lock(passed).acquireAsync();
+    first.close();
+    long token = get(second).fencingToken();
+    Lease held = a.lock(name).acquire(WAIT);
+    List<? extends Future<Lease>> waiting =
+        Stream.generate(() -> current.lock(name).acquireAsync()).limit(30).toList();
+
+    awaitWaiters(store, 30);
+
+    assertThat(current.list(name + "*").map(LockSummary::waiting)).containsExactlyInAnyOrder(30, 1);
+    LockView.Holder holder = current.inspect(passed).get(0).holders().get(0);
+    assertThat(holder.party().note()).isEqualTo("second");
+    assertThat(holder.fencingToken()).isEqualTo(token);
+    assertThat(a.list(name + "*").count()).isEqualTo(2);
+    assertThat(a.inspect(passed).size()).isOne();
+    held.close();
+    assertThat(get(waiting.get(0)).isHeld()).isTrue();
   }
 
   private Lease handOff(Store store, Lease held, DistributedLock next) throws Exception {

@@ -142,6 +142,33 @@ class RedisAclTest {
     }
   }
 
+  @Tag("slow")
+  @Test
+  void reportOfLongWaits_needsOnlyTheDocumentedAcls_andItsDenialHarmsNoLock() throws Exception {
+    try (RedisServer server = RedisServer.start();
+        RawRedis raw = server.raw()) {
+      grant(server, documentedAcl());
+      grant(server, documentedAcl(line -> line.startsWith("ACL SETUSER holdfast-inspect ")));
+      raw.command("ACL", "SETUSER", "holdfast", "resetkeys", "~{hf:0}:[^a]*");
+      try (LockClient client = LockClient.connect(uri(server));
+          LockClient readOnly = LockClient.connect(uri(server, "holdfast-inspect"))) {
+        Lease lease = client.lock("a").acquire();
+        var unused = client.lock("a").acquireAsync();
+        await()
+            .atMost(Duration.ofSeconds(30))
+            .until(() -> !((List<?>) raw.command("ACL", "LOG")).isEmpty());
+        assertThat(client.inspect("a").get(0).queue()).isEmpty();
+        client.lock("b").acquire().close();
+
+        grant(server, documentedAcl());
+        await()
+            .atMost(Duration.ofSeconds(30))
+            .until(() -> readOnly.inspect("a").get(0).queue().size() == 1);
+        assertThat(lease.isHeld()).isTrue();
+      }
+    }
+  }
+
   private static void revokeInEveryMode(LockClient client, LockClient operator) throws Exception {
     for (RevokeMode mode : RevokeMode.values()) {
       Lease lease = client.lock("c").acquire();

@@ -1,0 +1,168 @@
+package dev.holdfast.engine.activity;
+
+import dev.holdfast.LockView.Party;
+import dev.holdfast.engine.queue.LocalQueue;
+import dev.holdfast.engine.session.ClientSession;
+import dev.holdfast.engine.session.EngineContext;
+import dev.holdfast.engine.session.SessionManager;
+import dev.holdfast.engine.time.TimerSlot;
+import dev.holdfast.store.support.Futures;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes this client's {@link Activity} when it changes, and looks for cycles while one of its
+ * threads both holds and waits. In a cycle it keeps publishing, which lets readers tell a deadlock
+ * from a stale report.
+ *
+ * <p>A round scans, publishes and reads, and then schedules the next round, so the mutable fields
+ * are confined to one step at a time. Scans run on the timer. Reports are parsed on the wait timer,
+ * where they cannot delay renewals.
+ */
+public final class ActivityMonitor {
+  private static final Logger LOGGER = System.getLogger(ActivityMonitor.class.getName());
+
+  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+  private static final long REFRESH_NANOS = 60 * SECOND;
+  private static final long RETRY_NANOS_MAX = 60 * SECOND;
+  private static final long READ_PAUSE_NANOS = 2 * SECOND;
+
+  // These limit a client's load on the store.
+  private static final int BYTES_WRITTEN_PER_SECOND = 4_000;
+  private static final int REPORTS_READ_PER_SECOND = 4;
+
+  private final EngineContext context;
+  private final List<SessionManager> sessions;
+  private final Party client;
+  private final ActivityScanner scanner;
+  private final CycleLog log = new CycleLog();
+  private final TimerSlot timer;
+
+  // The session that may have a report. Also read by the closing thread.
+  private volatile @Nullable ClientSession publisher;
+  private String publishedId = "";
+  // Null if the outcome of the last write is unknown.
+  private @Nullable String published;
+  private long publishedNanos;
+  private long version;
+  private long readDueNanos;
+  private long pauseNanos = SECOND;
+
+  public ActivityMonitor(
+      EngineContext context,
+      List<SessionManager> sessions,
+      Collection<LocalQueue> queues,
+      String clientName,
+      String host) {
+    this.context = context;
+    this.sessions = sessions;
+    this.client = new Party(clientName, host, ProcessHandle.current().pid(), "", "");
+    this.scanner = new ActivityScanner(queues, context.time());
+    this.readDueNanos = context.time().nanos();
+    this.timer = new TimerSlot(context.scheduler());
+    timer.schedule(this::runRound, SECOND);
+  }
+
+  /** Stops, and tries to remove the report. Readers ignore it anyway once its session has ended. */
+  public void stop() {
+    timer.close();
+    ClientSession session = publisher;
+    if (session != null) {
+      Futures.forward(() -> session.store().publishActivity(""), new CompletableFuture<Void>());
+    }
+  }
+
+  private void runRound() {
+    CompletableFuture<Integer> round = new CompletableFuture<>();
+    Futures.forward(
+        () -> publish(scanner.scan()).thenCompose(bytes -> readIfDue().thenApply(done -> bytes)),
+        round);
+    var unused =
+        round.whenComplete(
+            (bytes, failure) -> {
+              if (failure == null) {
+                pauseNanos = Math.max(SECOND, bytes * SECOND / BYTES_WRITTEN_PER_SECOND);
+              } else {
+                LOGGER.log(Level.DEBUG, "Cannot report long holds and waits", failure);
+                pauseNanos = Math.min(RETRY_NANOS_MAX, 2 * pauseNanos);
+              }
+              timer.schedule(this::runRound, pauseNanos);
+            });
+  }
+
+  /** Completes with the size of what was written. */
+  private CompletionStage<Integer> publish(String entries) {
+    long nowNanos = context.time().nanos();
+    ClientSession session = publisher;
+    if (session == null || session.remainingNanos(nowNanos) <= 0) {
+      session =
+          entries.isEmpty()
+              ? null
+              : sessions.stream()
+                  .flatMap(shard -> shard.opened().stream())
+                  .findFirst()
+                  .orElse(null);
+      publisher = session;
+    }
+    if (session == null || !session.connected()) {
+      return CompletableFuture.completedFuture(0);
+    }
+    String id = session.store().id();
+    boolean upToDate =
+        entries.equals(published)
+            && id.equals(publishedId)
+            && nowNanos - publishedNanos < REFRESH_NANOS;
+    if (upToDate && !log.inCycle()) {
+      return CompletableFuture.completedFuture(0);
+    }
+    published = null;
+    publishedId = id;
+    publishedNanos = nowNanos;
+    String report = entries.isEmpty() ? "" : Activity.header(id, version, client) + entries;
+    return session
+        .store()
+        .publishActivity(report)
+        .thenApply(
+            done -> {
+              version++;
+              published = entries;
+              if (entries.isEmpty()) {
+                publisher = null;
+              }
+              return report.getBytes(StandardCharsets.UTF_8).length;
+            });
+  }
+
+  private CompletionStage<Void> readIfDue() {
+    ClientSession session = publisher;
+    if (!scanner.hasBlockedHolder()) {
+      log.clear();
+    } else if (session != null
+        && session.connected()
+        && context.time().nanos() - readDueNanos >= 0) {
+      return context
+          .store()
+          .readActivity(Activity.READ_MAX)
+          .thenAcceptAsync(
+              this::onReading,
+              task -> {
+                var unused = context.waitTimer().schedule(task, 0);
+              });
+    }
+    return CompletableFuture.completedFuture(null);
+  }
+
+  private void onReading(List<String> reports) {
+    readDueNanos =
+        context.time().nanos()
+            + Math.max(READ_PAUSE_NANOS, reports.size() * SECOND / REPORTS_READ_PER_SECOND);
+    log.onReading(Activity.parseAll(reports), publishedId);
+  }
+}

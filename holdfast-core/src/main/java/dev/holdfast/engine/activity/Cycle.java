@@ -1,0 +1,72 @@
+package dev.holdfast.engine.activity;
+
+import dev.holdfast.LockCycle;
+import dev.holdfast.LockCycle.Link;
+import dev.holdfast.engine.activity.Activity.Hold;
+import dev.holdfast.engine.activity.Activity.Wait;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiPredicate;
+
+/** A cycle in one reading of the reports. Each member waits for the next one's hold. */
+record Cycle(List<Member> members) {
+  /** A blocked thread and one of its holds, as a version of its client's report has them. */
+  record Member(String session, long version, Hold hold, Wait waiting) {
+    /** Identifies the thread and its current wait among all clients. */
+    String waitId() {
+      return session + " " + waiting.thread() + " " + waiting.since();
+    }
+
+    /** A reader waits for another reader only behind a writer, which may give up. */
+    boolean certainlyBlocks(Wait other) {
+      return hold.owned() && !(hold.shared() && other.shared());
+    }
+  }
+
+  /** Whether a later reading has the same leases and waits. */
+  boolean persistsIn(Map<String, Activity> later) {
+    return allMatch(
+        later,
+        (member, report) ->
+            report.holds().contains(member.hold)
+                && report.waits().stream().anyMatch(member.waiting::isSameWait));
+  }
+
+  /**
+   * Whether all leases and waits existed at once. The next version of a report may have been
+   * composed before the first reading, but the one after that was composed later.
+   */
+  boolean isConfirmedBy(Map<String, Activity> later) {
+    return persistsIn(later)
+        && allMatch(later, (member, report) -> report.version() >= member.version + 2);
+  }
+
+  private boolean allMatch(Map<String, Activity> reports, BiPredicate<Member, Activity> condition) {
+    return members.stream()
+        .allMatch(
+            member -> {
+              Activity report = reports.get(member.session);
+              return report != null && condition.test(member, report);
+            });
+  }
+
+  /** Starts at the lowest name, so that every observer suggests the same revocation. */
+  LockCycle describe(Map<String, Activity> later) {
+    boolean certain = isConfirmedBy(later);
+    List<Link> links = new ArrayList<>();
+    Member previous = members.get(members.size() - 1);
+    for (Member member : members) {
+      Hold hold = member.hold;
+      links.add(
+          new Link(hold.party(), hold.name(), hold.token(), hold.owned(), member.waiting.name()));
+      certain &= member.certainlyBlocks(previous.waiting);
+      previous = member;
+    }
+    Collections.rotate(
+        links, -links.indexOf(Collections.min(links, Comparator.comparing(Link::holds))));
+    return new LockCycle(certain, links);
+  }
+}

@@ -1,0 +1,129 @@
+package dev.holdfast.engine.queue;
+
+import dev.holdfast.spi.ResourceKind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Collects the leases and waiters that began before a given time. Confined to one thread. */
+public final class QueueSample {
+  /** Bounds the time for which a queue's mutex is held. */
+  private static final int PER_MODE_MAX = 1_000;
+
+  /**
+   * A valid lease.
+   *
+   * @param stored whether the store's own record has its thread, note and token
+   */
+  public record Held(EngineLease lease, boolean stored) {
+    /** The note, in the form that the store would have. */
+    public String note() {
+      return lease
+          .spec()
+          .toRequest(lease.request().id(), lease.queue().resource(), Optional.empty())
+          .note();
+    }
+  }
+
+  /**
+   * A waiter.
+   *
+   * @param request the id of its store request; empty if it expects a local handoff
+   * @param sharers how many waiters share that request, including this one
+   * @param rank how many sampled waiters of its queue and mode precede it
+   * @param stored whether the store's own record describes exactly this waiter
+   */
+  public record Waiting(
+      LocalQueue queue,
+      AcquireSpec spec,
+      boolean blocksCaller,
+      String request,
+      int sharers,
+      int rank,
+      boolean stored) {
+    public long sinceNanos() {
+      return startOf(spec);
+    }
+  }
+
+  private final long nowNanos;
+  private final long ageNanos;
+  private final List<Held> held = new ArrayList<>();
+  private final List<Waiting> waiting = new ArrayList<>();
+  private int examined;
+
+  public QueueSample(long nowNanos, long ageNanos) {
+    this.nowNanos = nowNanos;
+    this.ageNanos = ageNanos;
+  }
+
+  public List<Held> held() {
+    return held;
+  }
+
+  public List<Waiting> waiting() {
+    return waiting;
+  }
+
+  /** The work so far, as the number of queues, leases and waiters examined. */
+  public int examined() {
+    return examined;
+  }
+
+  public void add(LocalQueue queue) {
+    examined++;
+    // Every caller of a semaphore has its own request, and permits have no owner.
+    if (queue.resource().kind() == ResourceKind.LOCK) {
+      var unused =
+          queue.read(
+              () -> {
+                addState(queue.lockState());
+                return true;
+              });
+    }
+  }
+
+  private void addState(LockState state) {
+    EngineLease writer = state.exclusive().current();
+    if (writer != null) {
+      addLease(writer);
+    }
+    if (state.isSharedHeld()) {
+      state.shared().leases().limit(PER_MODE_MAX).forEach(this::addLease);
+    }
+    if (!state.exclusive().waiters.isEmpty()) {
+      addWaiters(state.exclusive());
+    }
+    if (state.waiterCount() > state.exclusive().waiters.size()) {
+      addWaiters(state.shared());
+    }
+  }
+
+  private void addLease(EngineLease lease) {
+    examined++;
+    if (nowNanos - lease.acquiredNanos() >= ageNanos && lease.remainingNanos(nowNanos) > 0) {
+      held.add(
+          new Held(lease, lease.handoffs() == 0 && lease.spec().equals(lease.request().spec())));
+    }
+  }
+
+  private void addWaiters(ModeState mode) {
+    int rank = 0;
+    for (Waiter waiter : mode.waiters.stream().limit(PER_MODE_MAX).toList()) {
+      examined++;
+      AcquireSpec spec = waiter.spec();
+      if (!waiter.cannotWaitLonger() && nowNanos - startOf(spec) >= ageNanos) {
+        StoreRequest request = mode.waiters.requestOf(waiter);
+        int sharers = waiter.dedicatedRequest() == null ? mode.waiters.coalescedCount() : 1;
+        String id = request == null ? "" : request.id().value();
+        boolean stored = sharers == 1 && request != null && spec.equals(request.spec());
+        waiting.add(
+            new Waiting(mode.queue, spec, waiter.blocksCaller(), id, sharers, rank++, stored));
+      }
+    }
+  }
+
+  private static long startOf(AcquireSpec spec) {
+    return spec.deadlineNanos() - spec.waitNanos();
+  }
+}

@@ -1,0 +1,90 @@
+package dev.holdfast.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What a client publishes about its holds and waits, in virtual time. */
+class ActivityReportTest {
+  private static final Duration WAIT = Duration.ofHours(1);
+
+  private final SteppedTime time = new SteppedTime();
+  private final String uri = "memory://" + UUID.randomUUID();
+  private final LockClient client = time.configure(LockClient.builder(uri)).connect();
+  private final LockClient other = time.configure(LockClient.builder(uri)).connect();
+
+  @AfterEach
+  void close() {
+    time.run(client::close);
+    time.run(other::close);
+  }
+
+  private List<String> reportsAfter(int seconds) {
+    time.advance(Duration.ofSeconds(seconds));
+    return time.get(
+        ((HoldfastClient) client).context().store().readActivity(10).toCompletableFuture());
+  }
+
+  @Test
+  void holdAndWaitThatTheStoreDescribes_areNotReported() {
+    time.get(client.lock("a").acquireAsync(WAIT));
+    var unused = other.lock("a").acquireAsync(WAIT);
+
+    assertThat(reportsAfter(10)).isEmpty();
+  }
+
+  @Test
+  void localWaiter_isReportedOnceItIsOld_andRemovedWhenItEnds() {
+    time.get(client.lock("a").acquireAsync(WAIT));
+    CompletableFuture<Lease> waiting = client.lock("a").acquireAsync(WAIT);
+
+    assertThat(reportsAfter(1)).isEmpty();
+    assertThat(reportsAfter(30)).singleElement().asString().contains("version=0 ", "wait=a tid=0 ");
+    waiting.cancel(false);
+    assertThat(reportsAfter(1)).isEmpty();
+  }
+
+  @Test
+  void manyContendedLocks_giveABoundedReport() {
+    for (int i = 0; i < 2_000; i++) {
+      var unused = client.lock("n" + i / 2).acquireAsync(WAIT);
+    }
+
+    assertThat(reportsAfter(5)).singleElement().asString().hasSizeBetween(15_000, 16_500);
+  }
+
+  @Test
+  void blockedHolderAmongManyLocks_isFoundAcrossSlices() {
+    for (int i = 0; i < 30_000; i++) {
+      time.get(client.lock("n" + i).acquireAsync(WAIT));
+    }
+    Thread blocked =
+        new Thread(
+            () -> {
+              try {
+                client.multiLock(client.lock("a"), client.lock("n7")).lockInterruptibly();
+              } catch (InterruptedException expected) {
+                Thread.currentThread().interrupt();
+              }
+            });
+    blocked.start();
+    while (client.status().waiting().stream().noneMatch(it -> it.name().equals("n7"))
+        || blocked.getState() != Thread.State.WAITING) {
+      time.runDueTasks();
+    }
+
+    assertThat(reportsAfter(20))
+        .singleElement()
+        .asString()
+        .contains("hold=a tid=" + blocked.getId(), "wait=n7 tid=" + blocked.getId())
+        .hasLineCount(3);
+    blocked.interrupt();
+  }
+}
