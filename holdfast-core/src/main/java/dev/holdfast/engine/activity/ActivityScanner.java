@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
  * that share a request.
  *
  * <p>A scan examines the queues that mattered last time and the next slice of all queues, so its
- * cost is bounded. Not thread-safe.
+ * cost is bounded. Confined to the monitor's current step.
  */
 final class ActivityScanner {
   private static final long AGE_NANOS_MIN = TimeUnit.SECONDS.toNanos(2);

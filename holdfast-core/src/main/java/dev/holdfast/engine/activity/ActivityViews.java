@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /**
  * Corrects the store's views of locks, which show requests, with the threads in the clients'
  * reports. Reads the reports once, on first use; if that fails, the views stay as they are. Blocks.
- * The monitor guards the loading, after which nothing changes.
+ * The fields are guarded by this object until they are loaded, and then constant.
  */
 public final class ActivityViews {
   private static final Logger LOGGER = System.getLogger(ActivityViews.class.getName());

@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Logs each cycle of this client's threads once, when a later reading confirms it. Not thread-safe.
+ * Logs each cycle of this client's threads once, when a later reading confirms it. Confined to the
+ * monitor's current step.
  */
 final class CycleLog {
   private static final Logger LOGGER = System.getLogger(CycleLog.class.getName());
