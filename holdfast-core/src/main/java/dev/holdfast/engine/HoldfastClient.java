@@ -8,12 +8,15 @@ import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.LeaderElection;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockCycle;
 import dev.holdfast.LockListener;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.StoreFinding;
+import dev.holdfast.engine.activity.ActivityMonitor;
+import dev.holdfast.engine.activity.CycleQuery;
 import dev.holdfast.engine.admin.Diagnosis;
 import dev.holdfast.engine.admin.LockAdmin;
 import dev.holdfast.engine.election.Candidate;
@@ -121,6 +124,9 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
             closingTasks,
             asyncReleases,
             grantCache);
+    closingTasks.add(
+        new ActivityMonitor(context, sessionManagers, queues.values(), name(), HostName.local())
+            ::stop);
   }
 
   @Override
@@ -211,6 +217,17 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   public Stream<LockSummary> list(String pattern) {
     Objects.requireNonNull(pattern, "pattern");
     return new LockAdmin(this).list(pattern);
+  }
+
+  @Override
+  public List<LockCycle> cycles() {
+    return CycleQuery.run(this, name -> true);
+  }
+
+  @Override
+  public List<LockCycle> cycles(String name) {
+    checkName(name);
+    return CycleQuery.run(this, name::equals);
   }
 
   @Override

@@ -180,6 +180,17 @@ final class MemorySession implements ExtendableSession {
   }
 
   @Override
+  public CompletionStage<Void> publishActivity(String report) {
+    return call(
+            "",
+            command -> {
+              command.model().publishActivity(command.now(), id, report);
+              return id;
+            })
+        .thenAccept(published -> {});
+  }
+
+  @Override
   public CompletionStage<Void> close() {
     return store
         .call(

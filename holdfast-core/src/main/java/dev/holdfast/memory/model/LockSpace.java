@@ -92,6 +92,22 @@ public final class LockSpace {
     return RenewAnswer.RENEWED;
   }
 
+  public void publishActivity(Moment now, String sessionId, String report) {
+    SessionRecord session = sessions.findLive(now, sessionId);
+    if (session != null) {
+      session.activity = report;
+    }
+  }
+
+  public List<String> readActivity(Moment now, int limit) {
+    sessions.expire(now);
+    return sessions.all().stream()
+        .map(session -> session.activity)
+        .filter(report -> !report.isEmpty())
+        .limit(limit)
+        .toList();
+  }
+
   /**
    * Takes the requests that the client believes are granted, and returns the ids of those that are
    * not.

@@ -373,6 +373,11 @@ final class MovingSession implements ExtendableSession {
   }
 
   @Override
+  public CompletionStage<Void> publishActivity(String report) {
+    return sessions.next().publishActivity(report);
+  }
+
+  @Override
   public boolean assumesWaiters() {
     return sessions.stream().anyMatch(StoreSession::assumesWaiters);
   }

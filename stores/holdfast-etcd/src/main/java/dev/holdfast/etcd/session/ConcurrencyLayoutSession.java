@@ -230,6 +230,11 @@ final class ConcurrencyLayoutSession
   }
 
   @Override
+  public CompletionStage<Void> publishActivity(String report) {
+    return session.publishActivity(report);
+  }
+
+  @Override
   public CompletionStage<Void> close() {
     return session.close();
   }

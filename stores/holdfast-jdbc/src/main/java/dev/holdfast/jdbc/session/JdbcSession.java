@@ -8,6 +8,7 @@ import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.commit.LocalSession;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
 import dev.holdfast.jdbc.fence.LeaseFence;
+import dev.holdfast.jdbc.state.ActivityRules;
 import dev.holdfast.jdbc.state.LatchRules;
 import dev.holdfast.jdbc.state.LockRules;
 import dev.holdfast.jdbc.state.MutableRow;
@@ -228,6 +229,15 @@ public final class JdbcSession implements ExtendableSession, LockRow.Source {
             Mode.NEEDS_SERVER_TIME,
             row -> RevocationRules.acknowledge(row, id))
         .thenAccept(existed -> {});
+  }
+
+  @Override
+  public CompletionStage<Void> publishActivity(String report) {
+    return submit(
+            RowKey.activityOf(id()),
+            Mode.NEEDS_SERVER_TIME,
+            row -> ActivityRules.publish(row, id(), report))
+        .thenAccept(changed -> {});
   }
 
   @Override

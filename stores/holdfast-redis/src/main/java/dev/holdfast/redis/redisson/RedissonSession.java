@@ -181,6 +181,11 @@ public final class RedissonSession implements ExclusiveOnlySession, ExtendableSe
   }
 
   @Override
+  public CompletionStage<Void> publishActivity(String report) {
+    return nativeSession.publishActivity(report);
+  }
+
+  @Override
   public CompletionStage<Void> close() {
     return state.callOnDispatcher(
         () -> {

@@ -41,8 +41,10 @@ public final class Script {
   static final Script INSPECT_PLAIN = new Script("look-plain-2.lua");
   static final Script MOVE_REQUEST = new Script("rebase-lock-4.lua");
   static final Script OPEN_SESSION = new Script("open-session-3.lua");
+  static final Script PUBLISH_ACTIVITY = new Script("publish-activity-2.lua");
   static final Script RAISE_PLAIN_COUNTER = new Script("raise-plain-2.lua");
   static final Script RAISE_SEQUENCE = new Script("raise-sequence-1.lua");
+  static final Script READ_ACTIVITY = new Script("read-activity-2.lua");
   static final Script READ_LATCH = new Script("read-latch-2.lua");
   static final Script READ_PERMITS = new Script("read-permits-4.lua");
   public static final Script RELEASE_LOCK = new Script("release-lock-5.lua");
@@ -82,7 +84,9 @@ public final class Script {
           CANCEL_LATCH_AWAIT,
           WRITE_REPLICATION_MARKER,
           OPEN_SESSION,
+          PUBLISH_ACTIVITY,
           RAISE_SEQUENCE,
+          READ_ACTIVITY,
           READ_LATCH,
           READ_PERMITS,
           MOVE_REQUEST,

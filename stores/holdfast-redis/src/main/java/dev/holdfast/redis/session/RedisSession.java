@@ -192,6 +192,15 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
   }
 
   @Override
+  public CompletionStage<Void> publishActivity(String report) {
+    return runScript(
+            /* lockName= */ "",
+            false,
+            (runner, caller) -> SessionScripts.publishActivity(runner, shard.keys, caller, report))
+        .thenAccept(published -> {});
+  }
+
+  @Override
   public CompletionStage<Void> close() {
     return closeHolding(List.of());
   }

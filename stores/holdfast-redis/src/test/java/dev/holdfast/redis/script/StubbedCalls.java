@@ -63,6 +63,7 @@ record StubbedCalls(Script expected, String reply) implements ScriptRunner {
       case "close-session" -> SessionScripts.close(this, SHARD, CALLER, "");
       case "acknowledge-revocation" ->
           SessionScripts.acknowledgeRevocation(this, SHARD, CALLER, ID);
+      case "publish-activity" -> SessionScripts.publishActivity(this, SHARD, CALLER, "");
       case "mark-write" -> SessionScripts.writeReplicationMarker(this, "k");
       case "await-latch" -> latch(new LatchRequest.Await(ID, LATCH));
       case "set-latch" -> latch(new LatchRequest.SetCount(ID, LATCH, 0, 1));
