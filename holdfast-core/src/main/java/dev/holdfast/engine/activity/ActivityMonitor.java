@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * from a stale report.
  *
  * <p>A round scans, publishes and reads, and then schedules the next round, so the mutable fields
- * are confined to one step at a time. Scans run on the timer. Reports are parsed on the wait timer,
- * where they cannot delay renewals.
+ * are confined to one step at a time. Scanning and parsing run on the wait timer, where they cannot
+ * delay renewals.
  */
 public final class ActivityMonitor {
   private static final Logger LOGGER = System.getLogger(ActivityMonitor.class.getName());
@@ -42,7 +42,7 @@ public final class ActivityMonitor {
   private final List<SessionManager> sessions;
   private final Party client;
   private final ActivityScanner scanner;
-  private final CycleLog log = new CycleLog();
+  private final CycleLog log;
   private final TimerSlot timer;
 
   // The session that may have a report. Also read by the closing thread.
@@ -66,7 +66,8 @@ public final class ActivityMonitor {
     this.client = new Party(clientName, host, ProcessHandle.current().pid(), "", "");
     this.scanner = new ActivityScanner(queues, context.time());
     this.readDueNanos = context.time().nanos();
-    this.timer = new TimerSlot(context.scheduler());
+    this.log = new CycleLog(context.logs().cycle());
+    this.timer = new TimerSlot(context.waitTimer());
     timer.schedule(this::runRound, SECOND);
   }
 

@@ -53,7 +53,10 @@ record Cycle(List<Member> members) {
             });
   }
 
-  /** Starts at the lowest name, so that every observer suggests the same revocation. */
+  /**
+   * Starts at the lowest name, so that every observer suggests the same revocation. Exclusive holds
+   * come first, because a reader may share its grant with threads outside the cycle.
+   */
   LockCycle describe(Map<String, Activity> later) {
     boolean certain = isConfirmedBy(later);
     List<Link> links = new ArrayList<>();
@@ -65,8 +68,9 @@ record Cycle(List<Member> members) {
       certain &= member.certainlyBlocks(previous.waiting);
       previous = member;
     }
-    Collections.rotate(
-        links, -links.indexOf(Collections.min(links, Comparator.comparing(Link::holds))));
+    Comparator<Member> order =
+        Comparator.comparing((Member it) -> it.hold.shared()).thenComparing(it -> it.hold.name());
+    Collections.rotate(links, -members.indexOf(Collections.min(members, order)));
     return new LockCycle(certain, links);
   }
 }

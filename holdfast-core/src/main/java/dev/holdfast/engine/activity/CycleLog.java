@@ -2,8 +2,7 @@ package dev.holdfast.engine.activity;
 
 import dev.holdfast.LockCycle;
 import dev.holdfast.engine.activity.Activity.Wait;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
+import dev.holdfast.engine.session.LimitedLog;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,11 +13,15 @@ import java.util.Map;
  * monitor's current step.
  */
 final class CycleLog {
-  private static final Logger LOGGER = System.getLogger(CycleLog.class.getName());
+  private final LimitedLog log;
 
   // Keyed by the wait of the cycle's first member, which is a thread of this client.
   private Map<String, Cycle> firstSeen = Map.of();
   private final List<Wait> logged = new ArrayList<>();
+
+  CycleLog(LimitedLog log) {
+    this.log = log;
+  }
 
   boolean inCycle() {
     return !firstSeen.isEmpty();
@@ -43,11 +46,13 @@ final class CycleLog {
       if (cycle.isConfirmedBy(reports) && logged.stream().noneMatch(local.waiting()::isSameWait)) {
         logged.add(local.waiting());
         LockCycle described = cycle.describe(reports);
-        LOGGER.log(
-            Level.WARNING,
-            "Found a {0}. To break it, end one of these processes, or run: {1}",
-            described.toString(),
-            described.releaseCommand());
+        // No release command: by the time that it is read, the lease may be at work again.
+        log.warn(
+            () ->
+                "Found a "
+                    + described
+                    + ". If it persists, 'holdfast doctor' shows how to break it.",
+            null);
       }
     }
     firstSeen = current;

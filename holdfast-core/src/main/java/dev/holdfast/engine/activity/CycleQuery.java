@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 /** Finds cycles and waits for their confirmation. Blocks the calling thread. */
 public final class CycleQuery {
   private static final long CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private CycleQuery() {}
 

@@ -12,7 +12,8 @@ import java.util.concurrent.Executor;
  *
  * @param overrun for lease times that ran out, which some programs intend
  */
-public record LeaseLogs(LimitedLog lost, LimitedLog revoked, LimitedLog overrun, LimitedLog leak) {
+public record LeaseLogs(
+    LimitedLog lost, LimitedLog revoked, LimitedLog overrun, LimitedLog leak, LimitedLog cycle) {
 
   /** Creates the logs; {@code writer} calls the logging framework, and may block. */
   public static LeaseLogs of(TimeSource time, Scheduler timer, Executor writer) {
@@ -21,7 +22,8 @@ public record LeaseLogs(LimitedLog lost, LimitedLog revoked, LimitedLog overrun,
         new LimitedLog(logger("lost"), 10, minute, time, timer, writer),
         new LimitedLog(logger("revoked"), 100, minute, time, timer, writer),
         new LimitedLog(logger("overrun"), 3, Duration.ofMinutes(10), time, timer, writer),
-        new LimitedLog(logger("leak"), 10, minute, time, timer, writer));
+        new LimitedLog(logger("leak"), 10, minute, time, timer, writer),
+        new LimitedLog(logger("cycle"), 20, minute, time, timer, writer));
   }
 
   private static System.Logger logger(String kind) {
@@ -30,6 +32,7 @@ public record LeaseLogs(LimitedLog lost, LimitedLog revoked, LimitedLog overrun,
 
   /** Logs what was suppressed. Completes when everything is written. */
   public CompletableFuture<?> close() {
-    return CompletableFuture.allOf(lost.close(), revoked.close(), overrun.close(), leak.close());
+    return CompletableFuture.allOf(
+        lost.close(), revoked.close(), overrun.close(), leak.close(), cycle.close());
   }
 }

@@ -198,7 +198,7 @@ class DeadlockTest {
   private static List<String> logged(List<LineProcess> processes) {
     return processes.stream()
         .flatMap(process -> process.errorLines().stream())
-        .filter(line -> line.contains("To break it"))
+        .filter(line -> line.contains("how to break it"))
         .toList();
   }
 

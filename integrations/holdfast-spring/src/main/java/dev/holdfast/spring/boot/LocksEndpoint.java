@@ -77,8 +77,10 @@ public class LocksEndpoint {
         "waiting",
         status.waiting(),
         it -> Map.of("name", it.name(), "kind", it.kind().toString(), "waiters", it.waiters()));
-    // This page must stay quick during an outage, and only a process that waits can be in a cycle.
+    // This page must stay quick during an outage, and only a process that holds and waits can be
+    // in a cycle.
     if (!status.waiting().isEmpty()
+        && !status.held().isEmpty()
         && !status.sessions().isEmpty()
         && status.sessions().stream().allMatch(it -> it.attached() && !it.suspect())) {
       putCycles(body, client::cycles);
