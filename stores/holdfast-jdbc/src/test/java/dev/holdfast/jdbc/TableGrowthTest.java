@@ -118,7 +118,8 @@ class TableGrowthTest {
 
     assertThat(
             network.statements().stream().skip(before).filter(s -> s.contains("length(state) > 0")))
-        .hasSize(2);
+        // Two ranges, and the reports of long holds and waits.
+        .hasSize(3);
   }
 
   private static void cycle(RawSession session, String prefix, int names) {
