@@ -67,6 +67,12 @@ public interface StoreLease {
   default void releaseInBackgroundWhen(CompletionStage<?> blocked) {}
 
   /**
+   * Declares that only the acquiring thread will close this lease. A cycle of waits through it can
+   * then be reported as a deadlock.
+   */
+  default void markThreadOwned() {}
+
+  /**
    * A store's confirmation of a lease.
    *
    * @param location the store's {@link dev.holdfast.LockClient#location}

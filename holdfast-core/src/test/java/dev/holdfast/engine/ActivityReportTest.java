@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -57,7 +58,27 @@ class ActivityReportTest {
       var unused = client.lock("n" + i / 2).acquireAsync(WAIT);
     }
 
-    assertThat(reportsAfter(5)).singleElement().asString().hasSizeBetween(15_000, 16_500);
+    assertThat(reportsAfter(5))
+        .singleElement()
+        .asString()
+        .hasSizeBetween(15_000, 16_500)
+        .endsWith("truncated=1\n");
+  }
+
+  @Test
+  void crowdOfOlderBlockedHolders_doesNotDisplaceOneWhoseLockIsWanted() {
+    time.get(other.lock("z").acquireAsync(WAIT));
+    List<Thread> threads = new ArrayList<>();
+    for (int i = 0; i <= 200; i++) {
+      threads.add(holdAndWait("cart" + i, "z", i + 1));
+    }
+    var unused = other.lock("cart200").acquireAsync(WAIT);
+
+    assertThat(reportsAfter(5))
+        .singleElement()
+        .asString()
+        .contains("hold=cart200 ", "sharers=201", "truncated=1");
+    threads.forEach(Thread::interrupt);
   }
 
   @Test
@@ -65,20 +86,7 @@ class ActivityReportTest {
     for (int i = 0; i < 30_000; i++) {
       time.get(client.lock("n" + i).acquireAsync(WAIT));
     }
-    Thread blocked =
-        new Thread(
-            () -> {
-              try {
-                client.multiLock(client.lock("a"), client.lock("n7")).lockInterruptibly();
-              } catch (InterruptedException expected) {
-                Thread.currentThread().interrupt();
-              }
-            });
-    blocked.start();
-    while (client.status().waiting().stream().noneMatch(it -> it.name().equals("n7"))
-        || blocked.getState() != Thread.State.WAITING) {
-      time.runDueTasks();
-    }
+    Thread blocked = holdAndWait("a", "n7", 1);
 
     assertThat(reportsAfter(20))
         .singleElement()
@@ -86,5 +94,24 @@ class ActivityReportTest {
         .contains("hold=a tid=" + blocked.getId(), "wait=n7 tid=" + blocked.getId())
         .hasLineCount(3);
     blocked.interrupt();
+  }
+
+  private Thread holdAndWait(String held, String awaited, int waiters) {
+    Thread blocked =
+        new Thread(
+            () -> {
+              try {
+                client.multiLock(client.lock(held), client.lock(awaited)).lockInterruptibly();
+              } catch (InterruptedException expected) {
+                Thread.currentThread().interrupt();
+              }
+            });
+    blocked.start();
+    while (client.status().waiting().stream()
+            .noneMatch(it -> it.name().equals(awaited) && it.waiters() == waiters)
+        || blocked.getState() != Thread.State.WAITING) {
+      time.runDueTasks();
+    }
+    return blocked;
   }
 }

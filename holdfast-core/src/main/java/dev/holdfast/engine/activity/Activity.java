@@ -17,8 +17,13 @@ import java.util.TreeMap;
  *
  * @param session the session that published it
  * @param version increases only after the store has confirmed the previous version
+ * @param truncated whether entries were omitted for lack of room
  */
-record Activity(String session, long version, List<Hold> holds, List<Wait> waits) {
+record Activity(
+    String session, long version, List<Hold> holds, List<Wait> waits, boolean truncated) {
+
+  static final String TRUNCATED = "truncated=1\n";
+
   /** How many clients' reports are read. */
   static final int READ_MAX = 200;
 
@@ -153,7 +158,12 @@ record Activity(String session, long version, List<Hold> holds, List<Wait> waits
                 sharers));
       }
     }
-    return new Activity(text(header, "session"), number(header, "version"), holds, waits);
+    return new Activity(
+        text(header, "session"),
+        number(header, "version"),
+        holds,
+        waits,
+        lines.stream().anyMatch(line -> line.containsKey("truncated")));
   }
 
   private static String text(Map<String, String> line, String name) {

@@ -42,6 +42,9 @@ final class ActivityScanner {
   private static final int NAMED_WAITERS_MAX = 20;
   private static final int BYTES_MAX = 16_000;
 
+  /** Leaves room for the counts of waiters. */
+  private static final int BLOCKED_HOLDERS_BYTES_MAX = 12_000;
+
   private final Collection<LocalQueue> queues;
   private final TimeSource time;
   private Iterator<LocalQueue> cursor = Collections.emptyIterator();
@@ -50,6 +53,7 @@ final class ActivityScanner {
   private final Map<Record, String> lines = new LinkedHashMap<>();
   private int bytes;
   private boolean hasBlockedHolder;
+  private boolean truncated;
 
   // One reading of both clocks, kept while there are entries so that their times stay constant.
   private long originNanos;
@@ -76,6 +80,7 @@ final class ActivityScanner {
     lines.clear();
     bytes = 0;
     hasBlockedHolder = false;
+    truncated = false;
     if (!sample.waiting().isEmpty()) {
       addBlockedHolders(sample);
     }
@@ -87,7 +92,7 @@ final class ActivityScanner {
     if (!sample.waiting().isEmpty()) {
       addWaiters(sample);
     }
-    return String.join("", lines.values());
+    return String.join("", lines.values()) + (truncated ? Activity.TRUNCATED : "");
   }
 
   private QueueSample sample() {
@@ -117,26 +122,39 @@ final class ActivityScanner {
   }
 
   /**
-   * The oldest waits come first, because a deadlock precedes the threads that pile up behind it.
+   * A crowd behind a deadlock must not displace it. So threads whose own locks are wanted come
+   * first, and the awaited locks take turns.
    */
   private void addBlockedHolders(QueueSample sample) {
     Map<Thread, List<Held>> byThread =
         sample.held().stream().collect(Collectors.groupingBy(held -> held.lease().spec().caller()));
+    Set<Thread> wanted =
+        sample.held().stream()
+            .filter(Held::wanted)
+            .map(held -> held.lease().spec().caller())
+            .collect(Collectors.toSet());
     List<Waiting> blocked =
         sample.waiting().stream()
             .filter(Waiting::blocksCaller)
-            .sorted(Comparator.comparingLong(this::sinceMillis))
+            .sorted(
+                Comparator.comparing((Waiting it) -> !wanted.contains(it.spec().caller()))
+                    .thenComparingInt(Waiting::rank)
+                    .thenComparingLong(this::sinceMillis))
             .limit(REMEMBERED_WAITS_MAX)
             .toList();
     for (Waiting waiting : blocked) {
       // The thread's locks may be in a later slice.
       remembered.add(waiting.queue());
       List<Held> holds = byThread.get(waiting.spec().caller());
-      if (holds != null) {
+      if (holds != null && bytes >= BLOCKED_HOLDERS_BYTES_MAX) {
+        truncated = true;
+      } else if (holds != null) {
         hasBlockedHolder = true;
         add(waiting);
         holds.stream()
-            .sorted(Comparator.comparing(held -> held.lease().spec().owner() == null))
+            .sorted(
+                Comparator.comparing((Held it) -> !it.wanted())
+                    .thenComparing(it -> !it.lease().isThreadOwned()))
             .limit(HOLDS_PER_THREAD_MAX)
             .forEach(this::add);
       }
@@ -164,7 +182,7 @@ final class ActivityScanner {
                     spec.caller().getId(),
                     !lease.exclusive(),
                     lease.token(),
-                    spec.owner() != null)
+                    lease.isThreadOwned())
                 .format());
   }
 
@@ -194,6 +212,7 @@ final class ActivityScanner {
         remembered.add(queue);
       }
     }
+    truncated |= !lines.containsKey(entry);
   }
 
   private long sinceMillis(Waiting waiting) {

@@ -16,6 +16,13 @@ public final class CycleQuery {
 
   private CycleQuery() {}
 
+  /** Whether the reports are known to omit threads or clients. */
+  public static boolean isIncomplete(SessionServices client) {
+    Map<String, Activity> reports = Activity.read(client);
+    return reports.size() >= Activity.READ_MAX
+        || reports.values().stream().anyMatch(Activity::truncated);
+  }
+
   /** Returns the cycles that include a lock with a matching name. */
   public static List<LockCycle> run(SessionServices client, Predicate<String> names) {
     client.checkOpen();

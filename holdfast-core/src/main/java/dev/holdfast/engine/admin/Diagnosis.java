@@ -74,7 +74,13 @@ public final class Diagnosis {
   /** Has one finding per cycle. The search is bounded, so it cannot vouch that there is none. */
   private List<StoreFinding> checkCycles() {
     try {
-      return CycleQuery.run(client, name -> true).stream().map(Diagnosis::toFinding).toList();
+      List<LockCycle> cycles = CycleQuery.run(client, name -> true);
+      if (cycles.isEmpty() && CycleQuery.isIncomplete(client)) {
+        return List.of(
+            new StoreCheck("cycle", "")
+                .ok("none found, but too many threads are blocked to examine or count them all"));
+      }
+      return cycles.stream().map(Diagnosis::toFinding).toList();
     } catch (HoldfastException unreadable) {
       // Locks work without the permission to read the reports.
       return List.of();
@@ -107,8 +113,7 @@ public final class Diagnosis {
     }
     StoreCheck check = new StoreCheck("tokens", "");
     String detail = "the store is at " + highest + ", " + clock.describeLead(highest);
-    // Not a warning: nothing can undo a raise, so a strict check would fail until the clock catches
-    // up.
+    // Not a warning, which would fail strict checks until the clock catches up.
     return Optional.of(
         check.ok(
             clock.warning(highest).isEmpty() ? detail : detail + ". " + TokenClock.consequence()));

@@ -226,6 +226,11 @@ public final class LeaseHandle implements Lease, StoreLease {
   }
 
   @Override
+  public void markThreadOwned() {
+    lease.markThreadOwned();
+  }
+
+  @Override
   public Optional<String> storeKind() {
     return Optional.of(client.context().store().kind());
   }

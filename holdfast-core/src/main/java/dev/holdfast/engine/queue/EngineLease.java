@@ -71,6 +71,8 @@ public final class EngineLease {
   private volatile @Nullable CompletableFuture<?> lossCallbacks;
   // Written by the holder; completes if the release finds the holder's transaction open.
   private volatile @Nullable CompletableFuture<?> releaseBlocked;
+  // Written by the acquiring thread, and read for activity reports.
+  private volatile boolean markedThreadOwned;
 
   private EngineLease(StoreRequest request, AcquireSpec spec, int handoffs, long acquiredNanos) {
     this.request = request;
@@ -312,6 +314,15 @@ public final class EngineLease {
     return current != null && current.isExtended() && nanos > 0
         ? Optional.of(Duration.ofNanos(nanos + nanos / (CLOCK_MARGIN_DIVISOR - 1)).plusMillis(1))
         : Optional.empty();
+  }
+
+  public void markThreadOwned() {
+    markedThreadOwned = true;
+  }
+
+  /** Whether only the acquiring thread releases this lease. */
+  public boolean isThreadOwned() {
+    return spec.owner() != null || markedThreadOwned;
   }
 
   /** The TTL of the lease's session, which limits the remaining validity. */

@@ -14,8 +14,9 @@ public final class QueueSample {
    * A valid lease.
    *
    * @param stored whether the store's own record has its thread, note and token
+   * @param wanted whether another thread or client may be waiting for its lock
    */
-  public record Held(EngineLease lease, boolean stored) {
+  public record Held(EngineLease lease, boolean stored, boolean wanted) {
     /** The note, in the form that the store would have. */
     public String note() {
       return lease
@@ -103,7 +104,11 @@ public final class QueueSample {
     examined++;
     if (nowNanos - lease.acquiredNanos() >= ageNanos && lease.remainingNanos(nowNanos) > 0) {
       held.add(
-          new Held(lease, lease.handoffs() == 0 && lease.spec().equals(lease.request().spec())));
+          new Held(
+              lease,
+              lease.handoffs() == 0 && lease.spec().equals(lease.request().spec()),
+              lease.request().budget().waiterReported()
+                  || lease.queue().lockState().waiterCount() > 0));
     }
   }
 

@@ -43,6 +43,12 @@ public final class ListTask implements AdminCommand.Task {
       command.printNotice(
           "the list is limited to %d; use a narrower PATTERN or a higher --limit".formatted(limit));
     }
+    if (count > 0
+        && !command.isJson()
+        && Question.hasTerminal()
+        && client.store().matches("(redlock|rediss?-plain).*")) {
+      command.printNotice("this store has no queue, so WAITING counts nobody");
+    }
     if (count == 0 && !command.isJson() && Question.hasTerminal()) {
       command.printNotice(
           Printable.text(

@@ -5,6 +5,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.RevokeMode;
+import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.intercept.GuardedCalls.RunningCall;
@@ -75,6 +76,9 @@ final class LifeCycle {
     }
     Object result;
     try {
+      if (!returnsFuture) {
+        markThreadOwned(lease);
+      }
       begin();
       result = run(lease);
       if (returnsFuture) {
@@ -89,6 +93,14 @@ final class LifeCycle {
     }
     releaseUnlessKept(lease, null);
     return result;
+  }
+
+  private static void markThreadOwned(Lease lease) {
+    for (Lease member : lease.members()) {
+      if (member instanceof StoreLease stored) {
+        stored.markThreadOwned();
+      }
+    }
   }
 
   // Acquire.

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** When the engine extends a lease time, and what it does if that fails. */
+@SuppressWarnings("LockNotBeforeTry") // Most holds end with their lease time.
 class ReentryTest {
 
   private final String uri = "memory://" + UUID.randomUUID();
