@@ -12,6 +12,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
+import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockExtender;
@@ -42,7 +43,7 @@ class HoldfastLockProviderTest {
   }
 
   private static LockConfiguration job(Duration atMost, Duration atLeast) {
-    return new LockConfiguration(Instant.now(), "report", atMost, atLeast);
+    return new LockConfiguration(ClockProvider.now(), "report", atMost, atLeast);
   }
 
   @Test
@@ -59,7 +60,7 @@ class HoldfastLockProviderTest {
 
   @Test
   void lockAtLeastFor_countsFromCreatedAt() {
-    Instant createdAt = Instant.now().minus(LONG.minusMinutes(1));
+    Instant createdAt = ClockProvider.now().minus(LONG.minusMinutes(1));
 
     provider.lock(new LockConfiguration(createdAt, "report", LONG, LONG)).orElseThrow().unlock();
 
@@ -71,7 +72,8 @@ class HoldfastLockProviderTest {
   @Test
   void lockAtLeastFor_alreadyElapsed_doesNotDelayRelease() {
     LockConfiguration late =
-        new LockConfiguration(Instant.now().minus(LONG), "report", LONG.multipliedBy(2), LONG);
+        new LockConfiguration(
+            ClockProvider.now().minus(LONG), "report", LONG.multipliedBy(2), LONG);
 
     provider.lock(late).orElseThrow().unlock();
 
