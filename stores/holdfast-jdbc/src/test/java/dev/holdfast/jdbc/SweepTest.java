@@ -87,6 +87,23 @@ class SweepTest {
   }
 
   @OnEachDatabase
+  void sweep_removesTheActivityReportOfAnExpiredSession(StoreFixture database) throws Exception {
+    RawSession dead = database.session();
+    dead.spi().publishActivity("v=1 ").toCompletableFuture().get();
+    RowKey report = RowKey.activityOf(dead.id());
+    dead.close();
+    assertThat(database.tables().row(report).entries()).hasSize(1);
+    database.update("UPDATE " + database.sessionTable() + " SET expires = 1");
+
+    ageAllRows(database);
+    database.session();
+    Waits.await("the sweep").until(() -> database.tables().row(report).entries().isEmpty());
+    ageAllRows(database);
+    database.session();
+    Waits.await("the next sweep").until(() -> !database.tables().row(report).exists());
+  }
+
+  @OnEachDatabase
   void sweep_continuesWhileMostOfAPageIsUnused(StoreFixture database) throws Exception {
     int count = 2 * RowReader.PAGE_SIZE + 100;
     database.update(

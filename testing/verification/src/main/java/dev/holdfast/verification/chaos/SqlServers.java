@@ -137,7 +137,9 @@ final class SqlServers implements StoreServers {
 
   @Override
   public List<String> leftovers() {
+    // A killed client's activity report blocks nobody, and stays until the sweep.
     return database.resources("length(state) > 0").stream()
+        .filter(resource -> !resource.name().startsWith("R~"))
         .flatMap(resource -> resource.entries().stream())
         .toList();
   }
