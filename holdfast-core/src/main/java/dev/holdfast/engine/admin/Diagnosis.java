@@ -78,7 +78,7 @@ public final class Diagnosis {
       if (cycles.isEmpty() && CycleQuery.isIncomplete(client)) {
         return List.of(
             new StoreCheck("cycle", "")
-                .ok("none found, but too many threads are blocked to examine or count them all"));
+                .ok("none found, but the clients' reports reached a limit and may omit threads"));
       }
       return cycles.stream().map(Diagnosis::toFinding).toList();
     } catch (HoldfastException unreadable) {
