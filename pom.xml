@@ -851,7 +851,7 @@
       </activation>
       <properties>
         <excludedGroups/>
-        <surefire.excludesFile/>
+        <surefire.excludesFile>${checks}/excluded-from-full.txt</surefire.excludesFile>
         <seeds>300</seeds>
         <databases>POSTGRESQL,MARIADB,MYSQL</databases>
         <other-line.sources.phase>generate-test-sources</other-line.sources.phase>
