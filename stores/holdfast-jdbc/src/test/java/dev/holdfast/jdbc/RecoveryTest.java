@@ -2,6 +2,7 @@ package dev.holdfast.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.jdbc.state.Entry;
@@ -18,11 +19,13 @@ import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.PgBouncer;
+import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -130,6 +133,50 @@ class RecoveryTest {
     LockClient other = database.client();
     Waits.await("the repair").until(() -> other.semaphore("pool").availablePermits() == 4);
     assertThat(permits.count()).isOne();
+  }
+
+  @OnEachDatabase
+  void extensionThatWasLost_isRepeated(StoreFixture database) throws Exception {
+    TcpProxy proxy = database.proxy();
+    LockClient holder = database.connect(database.tables().uriThrough(proxy.port()) + "&ttl=6s");
+    DistributedLock lock = holder.lock("job");
+    lock.lock(10, TimeUnit.MINUTES);
+    Row backup = database.row("job");
+    lock.lock(20, TimeUnit.MINUTES);
+    List<Entry> extended = database.row("job").entries();
+    assertThat(extended).isNotEqualTo(backup.entries());
+
+    database.restore(backup);
+    proxy.cut();
+
+    Waits.await("the repair").until(() -> database.row("job").entries(), extended::equals);
+    lock.unlock();
+    lock.unlock();
+  }
+
+  @OnEachDatabase
+  void lostExtensionOfALeaseThatHasExpired_isALoss(StoreFixture database) throws Exception {
+    TcpProxy proxy = database.proxy();
+    LockClient holder = database.connect(database.tables().uriThrough(proxy.port()) + "&ttl=6s");
+    DistributedLock lock = holder.lock("job");
+    lock.lock(10, TimeUnit.MINUTES);
+    Lease lease = lock.currentLease().orElseThrow();
+    Row backup = database.row("job");
+    lock.lock(20, TimeUnit.MINUTES);
+    String expired =
+        new String(backup.state(), StandardCharsets.UTF_8)
+            .replaceFirst("deadline=\\d+", "deadline=1");
+
+    database.restore(
+        Row.parse(
+            backup.key(),
+            backup.version(),
+            backup.fence(),
+            expired.getBytes(StandardCharsets.UTF_8)));
+    proxy.cut();
+
+    Waits.await("the loss").until(() -> lease.lossReason().isPresent());
+    database.awaitEntries("job", 0);
   }
 
   @OnEachDatabase

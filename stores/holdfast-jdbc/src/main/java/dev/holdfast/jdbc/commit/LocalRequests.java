@@ -44,8 +44,8 @@ final class LocalRequests {
     long sequence = RESULT_PENDING;
 
     /**
-     * The end of the lease time; 0 for none. The engine has its own timer, so no loss is reported
-     * after this time.
+     * The latest end of the lease time that the grant was seen to have; 0 for none. The engine has
+     * its own timer, so no loss is reported after this time.
      */
     long deadline;
 
@@ -108,19 +108,24 @@ final class LocalRequests {
     return 0;
   }
 
-  /** Whether the row has orphans, or a failover has undone a partial release of permits. */
+  /** Whether the row has orphans, or a failover has undone a partial release or an extension. */
   boolean needsRepair(Row row) {
     return !orphansIn(row).isEmpty()
-        || row.entries().stream().anyMatch(this::hasLostPartialRelease);
+        || row.entries().stream()
+            .anyMatch(entry -> hasLostPartialRelease(entry) || hasLostExtension(entry));
   }
 
-  /** Repeats, on {@code edited}, the releases that are missing from the row. */
+  /** Repeats, on {@code edited}, the releases and extensions that are missing from the row. */
   void repair(Row row, MutableRow edited) {
     orphansIn(row).forEach(edited::endLease);
     for (Entry entry : row.entries()) {
       if (hasLostPartialRelease(entry)) {
         LockRules.shrink(
             edited, entry.id(), Objects.requireNonNull(requests.get(entry.id())).units);
+      }
+      if (hasLostExtension(entry)) {
+        LockRules.restoreDeadline(
+            edited, entry.id(), Objects.requireNonNull(requests.get(entry.id())).deadline);
       }
     }
     Cleanup.apply(edited);
@@ -132,6 +137,15 @@ final class LocalRequests {
         && request.matches(entry)
         && entry.granted()
         && entry.units() > request.units;
+  }
+
+  private boolean hasLostExtension(Entry entry) {
+    TrackedRequest request = requests.get(entry.id());
+    return request != null
+        && request.matches(entry)
+        && request.sequence == entry.sequence()
+        && entry.deadline() != 0
+        && entry.deadline() < request.deadline;
   }
 
   private List<Entry> orphansIn(Row row) {
@@ -213,7 +227,7 @@ final class LocalRequests {
         continue;
       }
       absent.remove(entry.id());
-      request.deadline = entry.deadline();
+      request.deadline = hasLostExtension(entry) ? request.deadline : entry.deadline();
       request.units = entry.granted() ? Math.min(request.units, entry.units()) : request.units;
       if (row.key().isLatch()) {
         reportLatchEnd(request, entry);

@@ -120,7 +120,7 @@ final class TrackedRow {
     return calls.isEmpty() && localRequests.isEmpty() && !inDoubt;
   }
 
-  /** Whether the row still shows a request or permits that this client has already released. */
+  /** Whether the row lacks a release or an extension that this client has already written. */
   boolean needsCleanup() {
     return !outdated && !inDoubt && localRequests.needsRepair(committed);
   }

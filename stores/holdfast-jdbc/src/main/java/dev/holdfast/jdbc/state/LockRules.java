@@ -156,6 +156,16 @@ public final class LockRules {
     return HoldAnswer.STORED;
   }
 
+  /** Repeats an extension that a failover has lost. A lease that has already expired ends. */
+  public static void restoreDeadline(MutableRow row, RequestId id, long deadline) {
+    Entry entry = row.find(id);
+    if (entry != null && row.isLive(entry)) {
+      row.put(entry.with("deadline", deadline));
+    } else if (entry != null) {
+      row.endLease(entry);
+    }
+  }
+
   /**
    * Sets a holder's minimum hold: the time for which the lock stays unavailable even after a
    * release.
