@@ -1,6 +1,7 @@
 package dev.holdfast.cli.admin;
 
 import java.io.Console;
+import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -24,6 +25,15 @@ final class Question {
       return console != null && (boolean) Console.class.getMethod("isTerminal").invoke(console);
     } catch (ReflectiveOperationException beforeJava22) {
       return true;
+    }
+  }
+
+  /** Whether a terminal is there, and has no pending input that is meant for a later command. */
+  static boolean canAsk() {
+    try {
+      return hasTerminal() && System.in.available() <= "yes\n".length();
+    } catch (IOException unreadable) {
+      return false;
     }
   }
 

@@ -45,7 +45,7 @@ public final class RaiseTask implements AdminCommand.Task {
     }
     // If nobody is asked, the client logs the warning.
     Optional<String> warning = clockOf(client).warning(above);
-    if (warning.isPresent() && !confirmed && !command.isJson() && Question.hasTerminal()) {
+    if (warning.isPresent() && !confirmed && !command.isJson() && Question.canAsk()) {
       command.printNotice(warning.get());
       if (!Question.confirm("Raise the tokens?", command)) {
         command.printNotice("nothing was raised; --yes skips the question");

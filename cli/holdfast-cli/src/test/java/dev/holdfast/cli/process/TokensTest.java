@@ -80,6 +80,9 @@ class TokensTest {
         .containsPattern("ok +tokens .*" + distance);
 
     holdfast(raise).inScript("true" + onTerminal).run().expect(0);
+    String readsNextLine = " | SHELL=$BASH script -qec \"${*@Q} && sed 's/^/read: /;q'\" /dev/null";
+    assertThat(holdfast(raise).inScript("echo next command" + readsNextLine).run().expect(0).out())
+        .contains(distance, "read: next command");
     holdfast(raise + " --yes").inScript("echo n" + onTerminal).run().expect(0);
     assertThat(holdfast(raise).run().expect(0).err()).contains(distance);
   }
