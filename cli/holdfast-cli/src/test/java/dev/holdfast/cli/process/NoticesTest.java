@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What the administrative commands print besides their results. */
 @Tag("slow")
 class NoticesTest {
+  private static final String ON_TERMINAL = "SHELL=$BASH script -qec \"exec ${*@Q}\" /dev/null";
 
   @AutoClose
   private static final RedisServer REDIS = RedisServer.builder().password("s3cret").start();
@@ -33,12 +34,22 @@ class NoticesTest {
 
   @Test
   void emptyList_saysWhereItLooked_onlyOnATerminal() throws IOException {
-    String onTerminal = "SHELL=$BASH script -qec \"exec ${*@Q}\" /dev/null";
 
-    assertThat(holdfast("list", "order:*").inScript(onTerminal).run().expect(1).out())
+    assertThat(holdfast("list", "order:*").inScript(ON_TERMINAL).run().expect(1).out())
         .contains("no lock matching 'order:*'", "/3?prefix=shop")
         .doesNotContain("s3cret");
     assertThat(holdfast("ls", "order:*").run().expect(1).err()).isEmpty();
+  }
+
+  @Test
+  void listOfAStoreWithoutAQueue_saysThatItCountsNoWaiters() throws IOException {
+    String url = REDIS.uri().replace("redis:", "redis-plain:") + CliProcess.LONG_CONNECT_TIMEOUT;
+    holdfast("run", "--url", url, "a", "--", "sh", "-c", "echo ready; exec sleep 600")
+        .start()
+        .awaitOut("ready");
+
+    assertThat(holdfast("ls", "--url", url).inScript(ON_TERMINAL).run().expect(0).out())
+        .contains("WAITING counts nobody");
   }
 
   @Test
