@@ -2,6 +2,7 @@ package dev.holdfast.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import java.time.Duration;
@@ -9,6 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -70,7 +73,7 @@ class ActivityReportTest {
     time.get(other.lock("z").acquireAsync(WAIT));
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i <= 200; i++) {
-      threads.add(holdAndWait("cart" + i, "z", i + 1));
+      threads.add(holdAndWait(List.of("cart" + i), "z", i + 1));
     }
     var unused = other.lock("cart200").acquireAsync(WAIT);
 
@@ -82,11 +85,20 @@ class ActivityReportTest {
   }
 
   @Test
+  void blockedHolderOfTooManyLocks_marksTheReportAsTruncated() {
+    time.get(other.lock("z").acquireAsync(WAIT));
+    Thread blocked = holdAndWait(IntStream.range(0, 65).mapToObj(i -> "n" + i).toList(), "z", 1);
+
+    assertThat(reportsAfter(5)).singleElement().asString().endsWith("truncated=1\n");
+    blocked.interrupt();
+  }
+
+  @Test
   void blockedHolderAmongManyLocks_isFoundAcrossSlices() {
     for (int i = 0; i < 30_000; i++) {
       time.get(client.lock("n" + i).acquireAsync(WAIT));
     }
-    Thread blocked = holdAndWait("a", "n7", 1);
+    Thread blocked = holdAndWait(List.of("a"), "n7", 1);
 
     assertThat(reportsAfter(20))
         .singleElement()
@@ -96,12 +108,16 @@ class ActivityReportTest {
     blocked.interrupt();
   }
 
-  private Thread holdAndWait(String held, String awaited, int waiters) {
+  private Thread holdAndWait(List<String> held, String awaited, int waiters) {
+    DistributedLock[] locks =
+        Stream.concat(held.stream(), Stream.of(awaited))
+            .map(client::lock)
+            .toArray(DistributedLock[]::new);
     Thread blocked =
         new Thread(
             () -> {
               try {
-                client.multiLock(client.lock(held), client.lock(awaited)).lockInterruptibly();
+                client.multiLock(locks).lockInterruptibly();
               } catch (InterruptedException expected) {
                 Thread.currentThread().interrupt();
               }

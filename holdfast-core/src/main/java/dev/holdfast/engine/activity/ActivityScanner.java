@@ -142,6 +142,7 @@ final class ActivityScanner {
                     .thenComparingLong(this::sinceMillis))
             .limit(REMEMBERED_WAITS_MAX)
             .toList();
+    truncated |= blocked.size() == REMEMBERED_WAITS_MAX;
     for (Waiting waiting : blocked) {
       // The thread's locks may be in a later slice.
       remembered.add(waiting.queue());
@@ -150,6 +151,7 @@ final class ActivityScanner {
         truncated = true;
       } else if (holds != null) {
         hasBlockedHolder = true;
+        truncated |= holds.size() > HOLDS_PER_THREAD_MAX;
         add(waiting);
         holds.stream()
             .sorted(
