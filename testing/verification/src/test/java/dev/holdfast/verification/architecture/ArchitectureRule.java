@@ -209,7 +209,8 @@ enum ArchitectureRule {
           .resideInAPackage("dev.holdfast.spring..")
           .and(not(Exemptions.of(Exemptions.MAY_USE_STORE_INTERNALS)))
           .should()
-          .dependOnClassesThat(internalClasses()),
+          // To tell deadlock reports that a method's lease stays on its thread.
+          .dependOnClassesThat(internalClasses().and(not(belongToAnyOf(StoreLease.class)))),
       SpringDependingOnEngine.class),
 
   GUARDS_NEED_ONLY_THE_API(

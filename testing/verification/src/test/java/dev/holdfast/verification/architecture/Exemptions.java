@@ -49,8 +49,6 @@ final class Exemptions {
       Map.of(
           "dev.holdfast.spring.boot.LockTables",
           "It reads the session table before a move.",
-          "dev.holdfast.spring.intercept.LifeCycle",
-          "It tells deadlock reports that a method's lease stays on its thread.",
           "dev.holdfast.cli.admin.GuardCheck",
           "It shares the SQL store's handling of TLS options, and its search for blockers.");
 
