@@ -140,9 +140,9 @@ class RecoveryTest {
     TcpProxy proxy = database.proxy();
     LockClient holder = database.connect(database.tables().uriThrough(proxy.port()) + "&ttl=6s");
     DistributedLock lock = holder.lock("job");
-    lock.lock(10, TimeUnit.MINUTES);
+    assertThat(lock.tryLock(1, 10, TimeUnit.MINUTES)).isTrue();
     Row backup = database.row("job");
-    lock.lock(20, TimeUnit.MINUTES);
+    assertThat(lock.tryLock(1, 20, TimeUnit.MINUTES)).isTrue();
     List<Entry> extended = database.row("job").entries();
     assertThat(extended).isNotEqualTo(backup.entries());
 
@@ -159,10 +159,10 @@ class RecoveryTest {
     TcpProxy proxy = database.proxy();
     LockClient holder = database.connect(database.tables().uriThrough(proxy.port()) + "&ttl=6s");
     DistributedLock lock = holder.lock("job");
-    lock.lock(10, TimeUnit.MINUTES);
+    assertThat(lock.tryLock(1, 10, TimeUnit.MINUTES)).isTrue();
     Lease lease = lock.currentLease().orElseThrow();
     Row backup = database.row("job");
-    lock.lock(20, TimeUnit.MINUTES);
+    assertThat(lock.tryLock(1, 20, TimeUnit.MINUTES)).isTrue();
     String expired =
         new String(backup.state(), StandardCharsets.UTF_8)
             .replaceFirst("deadline=\\d+", "deadline=1");
