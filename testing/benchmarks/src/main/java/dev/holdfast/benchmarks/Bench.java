@@ -34,8 +34,8 @@ import picocli.CommandLine.Option;
     usageHelpWidth = 100,
     description = {
       "Compares Holdfast with other lock libraries (contestants), on servers that it starts.",
-      "Without options, measures every figure in docs/performance.md except the deposit's, in under"
-          + " 25 minutes."
+      "Without options, measures every figure in docs/performance.md except the deposit's, in about"
+          + " 30 minutes."
     },
     footer = {
       "",
