@@ -9,7 +9,9 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,6 +47,8 @@ final class GrantTracker {
    * observedNanos} and {@code addedNanos}.
    */
   private record Waiter(QueueEntry entry, long observedNanos, long addedNanos) {}
+
+  private record PendingGrant(QueueEntry entry, CompletableFuture<Long> sequence) {}
 
   private final EntryStore store;
   private final StoreContext context;
@@ -115,6 +119,7 @@ final class GrantTracker {
   private final class WaitQueue implements EntryStore.Observer {
     private final ResourceId resource;
     private final Map<RequestId, Waiter> waiters = new LinkedHashMap<>();
+    private final Deque<PendingGrant> undelivered = new ArrayDeque<>();
     private final LeaseExpiry expiry = new LeaseExpiry(store, context.scheduler(), backgroundCalls);
     private QueueSnapshot latestSnapshot;
     // Whether a read is in flight to confirm that the entries about to be granted still exist.
@@ -281,20 +286,25 @@ final class GrantTracker {
       CompletableFuture<Long> sequence =
           sequences.of(
               resource, entry, Optional.empty(), queue.holds(entry.id()) ? queue.revision() : 0);
-      if (sequence.isDone()) {
+      if (sequence.isDone() && undelivered.isEmpty()) {
         var unused = sequence.whenComplete((number, failure) -> deliver(entry, number, contended));
         return;
       }
       // A waiter may announce itself while the sequence is being assigned.
       contentionReported.put(entry.id(), contended);
-      var unused =
-          sequence.whenComplete(
-              (number, failure) ->
-                  serial.run(
-                      () -> {
-                        Boolean reported = contentionReported.remove(entry.id());
-                        deliver(entry, number, reported == null || reported);
-                      }));
+      undelivered.add(new PendingGrant(entry, sequence));
+      var unused = sequence.whenComplete((number, failure) -> serial.run(this::deliverInOrder));
+    }
+
+    /** Sequences are assigned in any order, but grants are reported in the order of the queue. */
+    private void deliverInOrder() {
+      while (!undelivered.isEmpty() && undelivered.element().sequence().isDone()) {
+        PendingGrant next = undelivered.remove();
+        boolean contended = !Boolean.FALSE.equals(contentionReported.remove(next.entry().id()));
+        var unused =
+            next.sequence()
+                .whenComplete((number, failure) -> deliver(next.entry(), number, contended));
+      }
     }
 
     /** Reports a grant. If it has no sequence, the resent request tries again or fails. */
