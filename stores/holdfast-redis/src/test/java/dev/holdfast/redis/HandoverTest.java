@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Calls that a server rejects while it hands its data over to another. */
@@ -123,12 +124,13 @@ class HandoverTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "&layout=redisson"})
-  void extensionThatTheServerLost_isRepeated(String options) throws Exception {
+  @CsvSource({"'', false", "'', true", "&layout=redisson, false"})
+  void extensionThatTheServerLost_isRepeated(String options, boolean multi) throws Exception {
     try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
         LockClient holder = LockClient.connect(server.uri() + "?ttl=10m" + options);
         LockClient other = LockClient.connect(server.uri() + "?ttl=10m" + options)) {
-      DistributedLock lock = holder.lock("n");
+      DistributedLock lock =
+          multi ? holder.multiLock(holder.lock("m"), holder.lock("n")) : holder.lock("n");
       assertThat(lock.tryLock(WAIT, Duration.ofSeconds(8))).isTrue();
       try (RawRedis raw = server.raw()) {
         raw.command("SAVE");
