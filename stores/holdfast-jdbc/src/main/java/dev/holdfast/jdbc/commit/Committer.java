@@ -196,7 +196,11 @@ public final class Committer {
         createdRows.addAndGet(connection.call(timeout, tables -> newCommit(tables).run(due)));
         due.stream().filter(TrackedRow::needsCleanup).forEach(this::addCleanup);
       } catch (RuntimeException | Error failure) {
-        due.forEach(row -> row.failCalls(failure));
+        for (TrackedRow row : due) {
+          row.failCalls(failure);
+          // No caller retries a repair, but an outdated row is polled.
+          row.outdated |= row.needsCleanup();
+        }
       }
       for (TrackedRow row : due) {
         row.admitLaterCalls();

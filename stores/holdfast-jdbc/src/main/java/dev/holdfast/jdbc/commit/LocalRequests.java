@@ -226,8 +226,13 @@ final class LocalRequests {
       if (request == null || !request.matches(entry)) {
         continue;
       }
+      if (!hasLostExtension(entry)) {
+        request.deadline = entry.deadline();
+      } else if (entry.isPastDeadline(now)) {
+        // Too late to repeat the extension, so the lease is lost.
+        continue;
+      }
       absent.remove(entry.id());
-      request.deadline = hasLostExtension(entry) ? request.deadline : entry.deadline();
       request.units = entry.granted() ? Math.min(request.units, entry.units()) : request.units;
       if (row.key().isLatch()) {
         reportLatchEnd(request, entry);

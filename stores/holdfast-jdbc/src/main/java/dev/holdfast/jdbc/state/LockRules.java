@@ -156,13 +156,11 @@ public final class LockRules {
     return HoldAnswer.STORED;
   }
 
-  /** Repeats an extension that a failover has lost. A lease that has already expired ends. */
+  /** Repeats an extension that a failover has lost, unless the lease has already expired. */
   public static void restoreDeadline(MutableRow row, RequestId id, long deadline) {
-    Entry entry = row.find(id);
-    if (entry != null && row.isLive(entry)) {
-      row.put(entry.with("deadline", deadline));
-    } else if (entry != null) {
-      row.endLease(entry);
+    Entry holder = holder(row, id);
+    if (holder != null) {
+      row.put(holder.with("deadline", deadline));
     }
   }
 
