@@ -9,10 +9,12 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -156,7 +158,7 @@ final class Wrapper implements AutoCloseable {
       return parsing(Connection.class, pool.getConnection());
     }
     if (!scope.connections.containsKey(target)) {
-      Connection connection = parsing(Connection.class, pool.getConnection());
+      Connection connection = strictSavepoints(parsing(Connection.class, pool.getConnection()));
       scope.connections.put(target, connection);
       scope.handles.put(target, handle(connection, scope));
       if (traits.has(Trait.BEGINS)) {
@@ -192,6 +194,28 @@ final class Wrapper implements AutoCloseable {
                 default -> false;
               };
           return dropped ? null : forward(shared, method, args);
+        });
+  }
+
+  /**
+   * Fails a program that uses a savepoint after another borrower has ended its transaction.
+   * MariaDB's driver would hide that mistake: it sends no COMMIT or ROLLBACK until a table has been
+   * used.
+   */
+  private static Connection strictSavepoints(Connection shared) {
+    IdentityHashMap<Object, Boolean> ended = new IdentityHashMap<>();
+    return proxy(
+        Connection.class,
+        (self, method, args) -> {
+          Object result = forward(shared, method, args);
+          if (result instanceof Savepoint && (args == null || !args[0].equals("holdfast_fenced"))) {
+            ended.put(result, false);
+          } else if (args == null && method.getName().matches("commit|rollback")) {
+            ended.replaceAll((savepoint, before) -> true);
+          } else if (args != null && ended.getOrDefault(args[0], false)) {
+            throw new SQLException("The savepoint's transaction has ended");
+          }
+          return result;
         });
   }
 
