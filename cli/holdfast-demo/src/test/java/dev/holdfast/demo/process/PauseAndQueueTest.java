@@ -63,7 +63,7 @@ class PauseAndQueueTest {
       assertThat(demo.awaitExit()).as(demo.output() + demo.errors()).isZero();
       assertThat(demo.output().substring(demo.output().indexOf("\nSummary\n")))
           .contains("crash: passed", "queue: passed", "of them LOST", "none lost")
-          .endsWith("5 of 5 demos passed. The pictures: pictures\n");
+          .endsWith("5 of 5 demos passed. The pictures: pictures");
     }
   }
 
