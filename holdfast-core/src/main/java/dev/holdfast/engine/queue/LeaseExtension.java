@@ -52,7 +52,6 @@ public final class LeaseExtension {
    * lease is lost unless the store confirms. Called under the queue's mutex.
    */
   static void repeat(StoreRequest request, Effects effects) {
-
     long nowNanos = request.queue().client().nanos();
     for (EngineLease lease : request.modeState().leasesOf(request)) {
       lease.remainingExtension(nowNanos).ifPresent(time -> effects.add(() -> repeat(lease, time)));
