@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 @ParameterizedClass(name = "created by {0}, shared with {1}")
 @MethodSource("pairs")
-class GuardDataTest {
+class GuardDataTest implements UsesReleases {
 
   /** Too large for a double to represent exactly, like real tokens. */
   private static final long TOKEN = (1L << 60) + 1;

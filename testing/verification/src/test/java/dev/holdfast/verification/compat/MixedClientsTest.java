@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * upgrade.
  */
 @Tag("slow")
-class MixedClientsTest {
+class MixedClientsTest implements UsesReleases {
 
   enum Store {
     REDIS(Version.V0_1),

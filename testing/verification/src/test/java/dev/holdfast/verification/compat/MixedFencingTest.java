@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * its lock without noticing, and the other takes over. No update may be lost.
  */
 @Tag("slow")
-class MixedFencingTest {
+class MixedFencingTest implements UsesReleases {
 
   /** Where the locks are, and what a transaction can check. */
   enum Setup {

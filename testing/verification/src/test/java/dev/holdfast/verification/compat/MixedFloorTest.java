@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * raise it.
  */
 @Tag("slow")
-class MixedFloorTest {
+class MixedFloorTest implements UsesReleases {
 
   private static final Duration WAIT = Duration.ofSeconds(30);
   private static final String OPTIONS = "timeout=30s&connectTimeout=1m";

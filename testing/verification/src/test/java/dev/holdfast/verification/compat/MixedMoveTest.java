@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Two clients of a move ask for one lock at the same moment, with equal or swapped addresses. */
 @Tag("slow")
-class MixedMoveTest {
+class MixedMoveTest implements UsesReleases {
 
   private static final int TICKS = 10;
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * are detected.
  */
 @Tag("slow")
-class MixedRaiseTest {
+class MixedRaiseTest implements UsesReleases {
 
   private static final Duration WAIT = Duration.ofSeconds(30);
   private static final long HIGH = 1L << 60;

@@ -41,7 +41,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 @Tag("slow")
 @ParameterizedClass(name = "{0}: written by {1}, read by {2}")
 @MethodSource("pairs")
-class MixedSqlRowsTest {
+class MixedSqlRowsTest implements UsesReleases {
 
   private record Row(long version, String state) {}
 

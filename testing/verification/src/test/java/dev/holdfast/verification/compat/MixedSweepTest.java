@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * versions hold. It finds locks through an index, which version 0.1 does not maintain.
  */
 @Tag("slow")
-class MixedSweepTest {
+class MixedSweepTest implements UsesReleases {
 
   static Stream<Object[]> holdersAndSweepers() {
     return Version.pairsSince(Version.V0_1)

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * according to japicmp. {@code KotlinApiTest} in {@code holdfast-kotlin} checks the Kotlin API.
  */
 @Tag("slow")
-class PublicApiTest {
+class PublicApiTest implements UsesReleases {
 
   /** The packages whose API must stay compatible. Subpackages are not included. */
   private static final Set<String> PACKAGES =

@@ -68,19 +68,28 @@ enum Release {
     return Stream.concat(modules, Stream.of(TCK_API)).map(path -> ":(glob)**/" + path).toList();
   }
 
-  /**
-   * Returns the directory of this version's classes and resources, and builds it if necessary.
-   * Fails the calling test if the commit is not in the git history.
-   */
-  Path classes() throws IOException, InterruptedException {
+  /** Returns the directory of this version's classes and resources. */
+  Path classes() {
+    assertThat(directory())
+        .as("the classes of %s, which are built for tests that implement UsesReleases", this)
+        .isDirectory();
+    return directory();
+  }
+
+  private Path directory() {
+    return CACHE.resolve(commit + "-" + Integer.toHexString(pathspecs().hashCode()));
+  }
+
+  /** Builds this version unless it is cached. Fails if the commit is not in the git history. */
+  void build() throws IOException, InterruptedException {
     // Excludes this JVM's other threads; the file lock in buildIfAbsent() excludes only other JVMs.
     synchronized (Release.class) {
-      return buildIfAbsent();
+      buildIfAbsent();
     }
   }
 
-  private Path buildIfAbsent() throws IOException, InterruptedException {
-    Path classes = CACHE.resolve(commit + "-" + Integer.toHexString(pathspecs().hashCode()));
+  private void buildIfAbsent() throws IOException, InterruptedException {
+    Path classes = directory();
     Files.createDirectories(CACHE);
     // Lock the cache, because test classes run in several JVMs at once.
     try (FileChannel channel = FileChannel.open(CACHE.resolve("lock"), CREATE, WRITE);
@@ -93,14 +102,13 @@ enum Release {
                 commit, this, Files.readString(CACHE.resolve("git.log")))
             .isTrue();
         Path partial = Files.createTempDirectory(CACHE, "partial");
-        build(partial);
+        buildInto(partial);
         Files.move(partial, classes);
       }
     }
-    return classes;
   }
 
-  private void build(Path classes) throws IOException, InterruptedException {
+  private void buildInto(Path classes) throws IOException, InterruptedException {
     Path archive = CACHE.resolve("sources.zip");
     List<String> command = new ArrayList<>(List.of("archive", "-o", archive.toString(), commit));
     command.addAll(pathspecs());

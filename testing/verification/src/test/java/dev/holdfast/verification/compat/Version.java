@@ -125,13 +125,12 @@ enum Version {
   Class<?> load(Class<?> type) {
     try {
       return this == CURRENT ? type : loaderOf(release()).loadClass(type.getName());
-    } catch (IOException | InterruptedException | ClassNotFoundException failure) {
+    } catch (IOException | ClassNotFoundException failure) {
       throw new IllegalStateException("Cannot load " + type + " of " + this, failure);
     }
   }
 
-  private static synchronized ClassLoader loaderOf(Release release)
-      throws IOException, InterruptedException {
+  private static synchronized ClassLoader loaderOf(Release release) throws IOException {
     if (!LOADERS.containsKey(release)) {
       List<Path> entries = new ArrayList<>(List.of(release.classes(), ClassPath.tests()));
       entries.addAll(ClassPath.libraries());
