@@ -94,6 +94,15 @@ class ActivityReportTest {
   }
 
   @Test
+  void tooManyWaitersOfOneLock_markTheReportAsTruncated() {
+    for (int i = 0; i < 1_100; i++) {
+      var unused = client.lock("a").acquireAsync(WAIT);
+    }
+
+    assertThat(reportsAfter(5)).singleElement().asString().endsWith("truncated=1\n");
+  }
+
+  @Test
   void blockedHolderAmongManyLocks_isFoundAcrossSlices() {
     for (int i = 0; i < 30_000; i++) {
       time.get(client.lock("n" + i).acquireAsync(WAIT));

@@ -80,7 +80,7 @@ final class ActivityScanner {
     lines.clear();
     bytes = 0;
     hasBlockedHolder = false;
-    truncated = false;
+    truncated = sample.isTruncated();
     if (!sample.waiting().isEmpty()) {
       addBlockedHolders(sample);
     }

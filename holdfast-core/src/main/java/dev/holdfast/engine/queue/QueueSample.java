@@ -52,6 +52,7 @@ public final class QueueSample {
   private final List<Held> held = new ArrayList<>();
   private final List<Waiting> waiting = new ArrayList<>();
   private int examined;
+  private boolean truncated;
 
   public QueueSample(long nowNanos, long ageNanos) {
     this.nowNanos = nowNanos;
@@ -69,6 +70,11 @@ public final class QueueSample {
   /** The work so far, as the number of queues, leases and waiters examined. */
   public int examined() {
     return examined;
+  }
+
+  /** Whether old leases or waiters of one lock may be missing. */
+  public boolean isTruncated() {
+    return truncated;
   }
 
   public void add(LocalQueue queue) {
@@ -90,7 +96,9 @@ public final class QueueSample {
       addLease(writer);
     }
     if (state.isSharedHeld()) {
+      int before = held.size();
       state.shared().leases().limit(PER_MODE_MAX).forEach(this::addLease);
+      truncated |= held.size() - before == PER_MODE_MAX;
     }
     if (!state.exclusive().waiters.isEmpty()) {
       addWaiters(state.exclusive());
@@ -126,6 +134,7 @@ public final class QueueSample {
             new Waiting(mode.queue, spec, waiter.blocksCaller(), id, sharers, rank++, stored));
       }
     }
+    truncated |= rank == PER_MODE_MAX;
   }
 
   private static long startOf(AcquireSpec spec) {
