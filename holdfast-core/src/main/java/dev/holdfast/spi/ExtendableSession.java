@@ -26,6 +26,37 @@ public interface ExtendableSession extends StoreSession {
       ResourceId resource, RequestId id, Duration leaseTime);
 
   /**
+   * Repeats a confirmed extension after a failover, which may have lost it. Unlike {@link
+   * #extendLeaseTime}, it need not wait for replicas: they may still be reconnecting, and the next
+   * failover causes another repetition. If it fails, the lease is lost.
+   *
+   * @param resource the held lock
+   * @param id the request
+   * @param leaseTime the remaining lease time
+   * @return whether the current server has the new end
+   */
+  default CompletionStage<HoldAnswer> repeatExtension(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return extendLeaseTime(resource, id, leaseTime);
+  }
+
+  /**
+   * Calls {@link #repeatExtension} if the session has it.
+   *
+   * @param session any session
+   * @param resource the held lock
+   * @param id the request
+   * @param leaseTime the remaining lease time
+   * @return the session's result, or {@link HoldAnswer#UNSUPPORTED}
+   */
+  static CompletionStage<HoldAnswer> repeatIfSupported(
+      StoreSession session, ResourceId resource, RequestId id, Duration leaseTime) {
+    return session instanceof ExtendableSession extendable
+        ? extendable.repeatExtension(resource, id, leaseTime)
+        : CompletableFuture.completedFuture(HoldAnswer.UNSUPPORTED);
+  }
+
+  /**
    * Calls {@link #extendLeaseTime} if the session has it.
    *
    * @param session any session

@@ -5,6 +5,7 @@ import dev.holdfast.engine.flow.Priority;
 import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.request.RetryingQuery;
 import dev.holdfast.engine.request.StoreQueries;
+import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
@@ -43,7 +44,7 @@ public final class LeaseExtension {
     return new LeaseExtension(
         lease,
         lease.endsBefore(client.nanos(), leaseTime)
-            ? sendWithRetries(lease, leaseTime)
+            ? sendWithRetries(lease, leaseTime, /* repeated= */ false)
             : CompletableFuture.completedFuture(HoldAnswer.STORED));
   }
 
@@ -52,15 +53,20 @@ public final class LeaseExtension {
    * lease is lost unless the store confirms. Called under the queue's mutex.
    */
   static void repeat(StoreRequest request, Effects effects) {
-    long nowNanos = request.queue().client().nanos();
     for (EngineLease lease : request.modeState().leasesOf(request)) {
-      lease.remainingExtension(nowNanos).ifPresent(time -> effects.add(() -> repeat(lease, time)));
+      repeatIfExtended(lease, effects);
     }
+  }
+
+  private static void repeatIfExtended(EngineLease lease, Effects effects) {
+    lease
+        .remainingExtension(lease.queue().client().nanos())
+        .ifPresent(time -> effects.add(() -> repeat(lease, time)));
   }
 
   private static void repeat(EngineLease lease, Duration leaseTime) {
     var unused =
-        sendWithRetries(lease, leaseTime)
+        sendWithRetries(lease, leaseTime, /* repeated= */ true)
             .whenComplete(
                 (answer, failure) -> {
                   if (failure != null) {
@@ -69,27 +75,42 @@ public final class LeaseExtension {
                 });
   }
 
-  private static CompletableFuture<HoldAnswer> sendWithRetries(EngineLease lease, Duration time) {
+  private static CompletableFuture<HoldAnswer> sendWithRetries(
+      EngineLease lease, Duration time, boolean repeated) {
     return RetryingQuery.run(
         lease.queue().client(),
-        () -> lease.request().submit(Priority.LEASE, () -> send(lease, time)));
+        () -> lease.request().submit(Priority.LEASE, () -> send(lease, time, repeated)));
   }
 
-  private static CompletionStage<HoldAnswer> send(EngineLease lease, Duration leaseTime) {
+  private static CompletionStage<HoldAnswer> send(
+      EngineLease lease, Duration leaseTime, boolean repeated) {
     StoreRequest request = lease.request();
     long sentNanos = lease.queue().client().nanos();
     if (!lease.isOpen()) {
       return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
     }
-    return ExtendableSession.extendIfSupported(
-            request.session().store(), request.resource(), request.id(), leaseTime)
-        .thenApply(
-            answer -> {
-              lease
-                  .queue()
-                  .transition(effects -> apply(answer, lease, sentNanos, leaseTime, effects));
-              return answer;
-            });
+    ClientSession session = request.session();
+    int serverChanges = session.serverChanges();
+    CompletionStage<HoldAnswer> response =
+        repeated
+            ? ExtendableSession.repeatIfSupported(
+                session.store(), request.resource(), request.id(), leaseTime)
+            : ExtendableSession.extendIfSupported(
+                session.store(), request.resource(), request.id(), leaseTime);
+    return response.thenApply(
+        answer -> {
+          lease
+              .queue()
+              .transition(
+                  effects -> {
+                    apply(answer, lease, sentNanos, leaseTime, effects);
+                    // During a move, one store can fail over while the other is still responding.
+                    if (session.serverChanges() != serverChanges) {
+                      repeatIfExtended(lease, effects);
+                    }
+                  });
+          return answer;
+        });
   }
 
   private static void apply(

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +74,7 @@ public final class ClientSession implements SessionListener {
   // Written by the store's event thread and read anywhere. It only decides when to retry, so a
   // stale value costs one failed attempt.
   private volatile boolean connected = true;
+  private final AtomicInteger serverChanges = new AtomicInteger();
 
   private ClientSession(
       EngineContext context,
@@ -446,10 +448,18 @@ public final class ClientSession implements SessionListener {
     return members.releasingRequests();
   }
 
+  /** How often a different server process has responded. It rises before members are notified. */
+  public int serverChanges() {
+    return serverChanges.get();
+  }
+
   /** The session has reconnected. */
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
     connected = true;
+    if (processChanged) {
+      serverChanges.incrementAndGet();
+    }
     missing.forEach(
         id -> members.notifyMember(id, member -> member.onMissing(DetectedBy.RECONNECT)));
     // The wall-clock time of sending, assuming that the clock was not stepped since.

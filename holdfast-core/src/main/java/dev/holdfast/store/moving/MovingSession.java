@@ -332,6 +332,15 @@ final class MovingSession implements ExtendableSession {
   }
 
   @Override
+  public CompletionStage<HoldAnswer> repeatExtension(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return changeGrant(
+        id,
+        it -> ExtendableSession.repeatIfSupported(it, resource, id, leaseTime),
+        HoldAnswer.NOT_HOLDING);
+  }
+
+  @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
     return changeGrant(id, it -> it.holdAtLeast(resource, id, minimum), HoldAnswer.NOT_HOLDING);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.ClientStatus;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -49,6 +50,24 @@ class HandoverTest {
   private static void awaitInfo(RedisServer server, String text) {
     try (RawRedis raw = server.raw()) {
       await().atMost(WAIT).until(() -> String.valueOf(raw.command("INFO")).contains(text));
+    }
+  }
+
+  private static boolean isAttached(LockClient client) {
+    return client.status().sessions().stream().allMatch(ClientStatus.Session::attached);
+  }
+
+  private static void save(RedisServer server) {
+    try (RawRedis raw = server.raw()) {
+      raw.command("SAVE");
+    }
+  }
+
+  private static void awaitWrite(RedisServer server) {
+    try (RawRedis raw = server.raw()) {
+      await()
+          .atMost(WAIT)
+          .until(() -> !raw.command("INFO").toString().contains("rdb_changes_since_last_save:0"));
     }
   }
 
@@ -107,9 +126,7 @@ class HandoverTest {
       Lease earlier = first.lock("n").acquire(WAIT);
       var waiting = second.lock("n").acquireAsync(WAIT).toCompletableFuture();
       await().atMost(WAIT).until(() -> !first.lock("n").inspect().queue().isEmpty());
-      try (RawRedis raw = server.raw()) {
-        raw.command("SAVE");
-      }
+      save(server);
       earlier.close();
       // Its recovery would repeat the handoff.
       first.close();
@@ -132,15 +149,83 @@ class HandoverTest {
       DistributedLock lock =
           multi ? holder.multiLock(holder.lock("m"), holder.lock("n")) : holder.lock("n");
       assertThat(lock.tryLock(WAIT, Duration.ofSeconds(8))).isTrue();
-      try (RawRedis raw = server.raw()) {
-        raw.command("SAVE");
-      }
+      save(server);
       assertThat(lock.tryLock(WAIT, Duration.ofMinutes(5))).isTrue();
 
       server.kill();
       server.restartWithData();
 
       assertThat(other.lock("n").tryAcquire(Duration.ofSeconds(9))).isEmpty();
+      lock.unlock();
+      lock.unlock();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "&layout=redisson"})
+  void extensionThatTheServerLost_isRepeatedWhileReplicasAreMissing(String options)
+      throws Exception {
+    try (RedisServer server =
+            RedisServer.builder()
+                .version(RedisVersion.DISTRIBUTION)
+                .config("repl-diskless-sync-delay 0")
+                .start();
+        RedisServer replica =
+            RedisServer.builder().version(RedisVersion.DISTRIBUTION).replicaOf(server).start()) {
+      awaitInfo(server, "state=online");
+      String uri = server.uri() + "?ttl=10m" + options;
+      try (LockClient holder =
+              LockClient.connect(uri + "&minReplicas=1&minReplicasTimeout=1500ms");
+          LockClient other = LockClient.connect(uri)) {
+        DistributedLock lock = holder.lock("n");
+        assertThat(lock.tryLock(WAIT, Duration.ofSeconds(8))).isTrue();
+        save(server);
+        assertThat(lock.tryLock(WAIT, Duration.ofMinutes(5))).isTrue();
+
+        replica.kill();
+        server.kill();
+        server.restartWithData();
+
+        assertThat(other.lock("n").tryAcquire(Duration.ofSeconds(9))).isEmpty();
+        assertThat(lock.currentLease().orElseThrow().isHeld()).isTrue();
+        try (RawRedis raw = server.raw()) {
+          // The hash is all that Redisson's clients see.
+          assertThat(raw.command("EXISTS", "n")).isEqualTo(options.isEmpty() ? 0L : 1L);
+        }
+      }
+    }
+  }
+
+  @Test
+  void extensionThatIsLostWhileTheOtherStoreOfAMoveResponds_isRepeated() throws Exception {
+    String options = "?ttl=10m&timeout=30s";
+    try (RedisServer previous = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
+        RedisServer next = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
+        RawRedis nextAdmin = next.raw();
+        LockClient holder =
+            LockClient.builder(next.uri() + options)
+                .previousStore(previous.uri() + options)
+                .connect();
+        LockClient other = LockClient.connect(previous.uri() + options)) {
+      DistributedLock lock = holder.lock("n");
+      assertThat(lock.tryLock(WAIT, Duration.ofSeconds(10))).isTrue();
+      save(previous);
+      nextAdmin.command("CLIENT", "PAUSE", "30000", "WRITE");
+      Future<?> failover =
+          threads.submit(
+              () -> {
+                awaitWrite(previous);
+                previous.kill();
+                await().atMost(WAIT).until(() -> !isAttached(holder));
+                previous.restartWithData();
+                await().atMost(WAIT).until(() -> isAttached(holder));
+                return nextAdmin.command("CLIENT", "UNPAUSE");
+              });
+
+      assertThat(lock.tryLock(WAIT, Duration.ofMinutes(5))).isTrue();
+      failover.get();
+
+      assertThat(other.lock("n").tryAcquire(Duration.ofSeconds(11))).isEmpty();
       lock.unlock();
       lock.unlock();
     }

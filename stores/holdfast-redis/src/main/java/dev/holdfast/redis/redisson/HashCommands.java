@@ -79,17 +79,22 @@ public final class HashCommands {
                     }));
   }
 
-  /** Sets the expiry; false if the request no longer holds the hash. */
-  CompletionStage<Boolean> renew(String name, RequestId id, long sequence, Expiry expiry) {
+  /**
+   * Sets the expiry; false if the request no longer holds the hash.
+   *
+   * @param durable whether to wait for {@code minReplicas}
+   */
+  CompletionStage<Boolean> renew(
+      String name, RequestId id, long sequence, Expiry expiry, boolean durable) {
     return call(
         name,
         connection ->
             expire(connection, name, ownerField(id.value()), sequence, expiry)
                 .thenCompose(
                     reply ->
-                        reply.wasHeld()
+                        reply.wasHeld() && durable
                             ? awaitReplication(connection, name, true)
-                            : completedFuture(false)));
+                            : completedFuture(reply.wasHeld())));
   }
 
   /**

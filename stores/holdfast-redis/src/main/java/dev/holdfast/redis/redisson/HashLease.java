@@ -85,8 +85,12 @@ final class HashLease {
   }
 
   private CompletionStage<Boolean> setExpiry(Expiry expiry) {
+    return setExpiry(expiry, /* durable= */ true);
+  }
+
+  private CompletionStage<Boolean> setExpiry(Expiry expiry, boolean durable) {
     CompletionStage<Boolean> write =
-        state.onDispatcher(state.hashes.renew(name, id, sequence, expiry));
+        state.onDispatcher(state.hashes.renew(name, id, sequence, expiry, durable));
     if (expiry.lease() >= 0 && expiry.lease() < millis(ttl)) {
       trackShortWrite(write, expiry.lease());
     }
@@ -110,16 +114,18 @@ final class HashLease {
   /**
    * Extends the lease time; returns whether the hash is still held. Every write replaces the hash's
    * expiry, so this waits for the shorter ones, and fails if one of them may still arrive.
+   *
+   * @param repeated whether this end was confirmed before, so that no pending write is shorter
    */
-  CompletionStage<Boolean> extendLeaseTime(Duration time) {
-    if (!shortWrites.isDone()) {
-      return shortWrites.thenCompose(done -> extendLeaseTime(time));
+  CompletionStage<Boolean> extendLeaseTime(Duration time, boolean repeated) {
+    if (!repeated && !shortWrites.isDone()) {
+      return shortWrites.thenCompose(done -> extendLeaseTime(time, repeated));
     }
     if (!held || isExpired()) {
       return completedFuture(false);
     }
     long neededMillis = Math.min(millis(time), millis(ttl));
-    if (unconfirmedMillis < neededMillis) {
+    if (!repeated && unconfirmedMillis < neededMillis) {
       return CompletableFuture.failedFuture(
           state
               .hashes
@@ -134,7 +140,7 @@ final class HashLease {
       leaseTime = time;
       leaseStartNanos = nowNanos;
     }
-    return setExpiry(Expiry.of(Math.max(neededMillis, expiryMillis())));
+    return setExpiry(Expiry.of(Math.max(neededMillis, expiryMillis())), /* durable= */ !repeated);
   }
 
   /** Caps the expiry of later renewals. Only the first call counts. */

@@ -332,10 +332,10 @@ final class RedissonRequest {
     return hash == null || !granted ? completedFuture(false) : hash.holdAtLeast(minimum);
   }
 
-  CompletionStage<Boolean> extendHashLeaseTime(Duration leaseTime) {
+  CompletionStage<Boolean> extendHashLeaseTime(Duration leaseTime, boolean repeated) {
     return hash == null || !isHolding(hash)
         ? completedFuture(false)
-        : hash.extendLeaseTime(leaseTime);
+        : hash.extendLeaseTime(leaseTime, repeated);
   }
 
   /** Releases the hash and then, even if that fails, the native lock. */

@@ -144,7 +144,19 @@ public final class RedissonSession implements ExclusiveOnlySession, ExtendableSe
   public CompletionStage<HoldAnswer> extendLeaseTime(
       ResourceId resource, RequestId id, Duration leaseTime) {
     return ExtendableSession.extendIfSupported(nativeSession, resource, id, leaseTime)
-        .thenCompose(result -> thenChangeHash(result, id, it -> it.extendHashLeaseTime(leaseTime)));
+        .thenCompose(result -> thenExtendHash(result, id, leaseTime, /* repeated= */ false));
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> repeatExtension(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return ExtendableSession.repeatIfSupported(nativeSession, resource, id, leaseTime)
+        .thenCompose(result -> thenExtendHash(result, id, leaseTime, /* repeated= */ true));
+  }
+
+  private CompletionStage<HoldAnswer> thenExtendHash(
+      HoldAnswer nativeResult, RequestId id, Duration leaseTime, boolean repeated) {
+    return thenChangeHash(nativeResult, id, it -> it.extendHashLeaseTime(leaseTime, repeated));
   }
 
   @Override

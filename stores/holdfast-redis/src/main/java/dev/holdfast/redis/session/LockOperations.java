@@ -154,12 +154,12 @@ final class LockOperations {
   }
 
   CompletionStage<HoldAnswer> extendLeaseTime(
-      ResourceId resource, RequestId id, Duration leaseTime) {
+      ResourceId resource, RequestId id, Duration leaseTime, boolean durable) {
     LockKeys keys = shard.keys.lock(resource);
     long millis = LeaseMillis.of(leaseTime);
     return storeTime(
         resource,
-        /* durable= */ true,
+        durable,
         current ->
             LockScripts.extendLeaseTime(
                 current.connection(), keys, current.identity(), id, millis));

@@ -161,7 +161,13 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
   @Override
   public CompletionStage<HoldAnswer> extendLeaseTime(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return lockOperations.extendLeaseTime(resource, id, leaseTime);
+    return lockOperations.extendLeaseTime(resource, id, leaseTime, /* durable= */ true);
+  }
+
+  @Override
+  public CompletionStage<HoldAnswer> repeatExtension(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return lockOperations.extendLeaseTime(resource, id, leaseTime, /* durable= */ false);
   }
 
   @Override
