@@ -104,7 +104,7 @@ final class FencedStatement implements InvocationHandler {
         && method.getReturnType() == ResultSet.class
         && !transaction.autoCommit.isOn()) {
       // The driver queries the catalog, which begins the transaction.
-      transaction.beforeStatement(SqlKind.READ);
+      transaction.beforeDriverQuery();
     }
     Execution execution = () -> invokeTarget(target, method, args);
     if (parent != null && ROW_WRITES.contains(name)) {

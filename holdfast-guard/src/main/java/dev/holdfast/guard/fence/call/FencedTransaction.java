@@ -214,7 +214,16 @@ public final class FencedTransaction {
 
   void beforeSavepoint() throws SQLException {
     hasSettings = true;
+    beforeDriverQuery();
+  }
+
+  /**
+   * Called before the driver sends a statement that writes nothing. It is checked ahead like any
+   * query, or a later rejection would mistake the writes of others for the call's, and undo them.
+   */
+  void beforeDriverQuery() throws SQLException {
     beforeStatement(SqlKind.READ);
+    checkAhead(SqlKind.READ);
   }
 
   /** Called before the application gets the driver's own objects. */
