@@ -197,7 +197,9 @@ class GeneratedEquivalenceTest {
       Trial reference = new Trial(rig, program, path);
       reference.runUnfenced(api.unfenced());
       RuntimeException thrown = reference.run.thrown;
-      if (!reference.run.swallowed && (thrown == null || ProgramRun.isPlanned(thrown))) {
+      if (!reference.run.swallowed
+          && !reference.wroteReadOnly
+          && (thrown == null || ProgramRun.isPlanned(thrown))) {
         Trial failing = new Trial(rig, program.failingAtOnce(), path);
         // This invoker begins no transaction, whose rollback could undo the caller's write.
         failing.runUnfenced(Invoker.of(rig.bank().context.getBean(Service.Plain.class)));

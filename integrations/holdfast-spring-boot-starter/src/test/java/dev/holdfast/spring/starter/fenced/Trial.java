@@ -41,6 +41,9 @@ final class Trial {
 
   boolean acknowledged;
 
+  /** Whether the program wrote in a read-only transaction, which is a mistake. */
+  boolean wroteReadOnly;
+
   private final Rig rig;
   private final Program program;
   private final String lockName;
@@ -141,6 +144,7 @@ final class Trial {
     if (isLossNear() && ++statements > pending.statements()) {
       loseLock();
     }
+    wroteReadOnly |= sql.startsWith("UPDATE account") && rig.wrapper().isDeclaredReadOnly();
     trace.add((target == home ? "" : target + ": ") + sql);
     if (target == Target.REPLICA && lag == null) {
       lag =

@@ -37,6 +37,10 @@ final class Wrapper implements AutoCloseable {
     final Map<Target, Connection> connections = new EnumMap<>(Target.class);
     final Map<Target, Connection> handles = new EnumMap<>(Target.class);
     boolean rollbackOnly;
+    boolean readOnly;
+
+    /** Whether the open transaction was declared read-only, and its rollback was dropped. */
+    boolean readOnlyTransactionLeftOpen;
   }
 
   /** Not final, so that Holdfast can proxy it. */
@@ -132,6 +136,17 @@ final class Wrapper implements AutoCloseable {
     }
   }
 
+  /**
+   * Whether a write would now be in a transaction that another borrower has declared read-only. It
+   * succeeds only if an earlier query began that transaction, and fencing commits such queries.
+   */
+  boolean isDeclaredReadOnly() {
+    Scope scope = SCOPE.get();
+    return scope != null
+        && !traits.has(Trait.DEFERS_COMMIT)
+        && (scope.readOnly || scope.readOnlyTransactionLeftOpen);
+  }
+
   private static void end(Connection connection, boolean commit) {
     try (connection) {
       if (connection.getAutoCommit()) {
@@ -184,12 +199,25 @@ final class Wrapper implements AutoCloseable {
                   closed.set(traits.has(Trait.NEW_HANDLES));
                   yield true;
                 }
-                case "commit" -> traits.has(Trait.DEFERS_COMMIT);
+                case "commit" -> {
+                  scope.readOnlyTransactionLeftOpen = false;
+                  yield traits.has(Trait.DEFERS_COMMIT);
+                }
+                case "setReadOnly" -> {
+                  scope.readOnly = (boolean) args[0];
+                  yield false;
+                }
                 case "setAutoCommit" -> traits.has(Trait.IGNORES_AUTO_COMMIT);
                 case "rollback" -> {
                   boolean deferred = args == null && traits.has(Trait.DEFERS_ROLLBACK);
                   scope.rollbackOnly |= deferred;
-                  yield deferred || (args == null && traits.has(Trait.IGNORES_ROLLBACK));
+                  boolean ignored = args == null && traits.has(Trait.IGNORES_ROLLBACK);
+                  if (args == null) {
+                    scope.readOnlyTransactionLeftOpen =
+                        (deferred || ignored)
+                            && (scope.readOnly || scope.readOnlyTransactionLeftOpen);
+                  }
+                  yield deferred || ignored;
                 }
                 default -> false;
               };
