@@ -99,7 +99,7 @@ final class FencedStatement implements InvocationHandler {
     } else if (name.equals("addBatch") && firstArgument instanceof String sql) {
       preparedKind = preparedKind.combine(transaction.kindOf(sql));
     } else if (WRITING_BINDS.contains(name) && !transaction.autoCommit.isOn()) {
-      transaction.beforeStatement(preparedKind);
+      transaction.beforeWritingBind(preparedKind);
     } else if (target instanceof DatabaseMetaData
         && method.getReturnType() == ResultSet.class
         && !transaction.autoCommit.isOn()) {

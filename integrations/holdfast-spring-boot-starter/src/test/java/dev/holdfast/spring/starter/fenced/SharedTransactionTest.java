@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -23,8 +24,12 @@ class SharedTransactionTest {
     "POSTGRESQL, query",
     "POSTGRESQL, savepoint",
     "POSTGRESQL, metadata",
+    "POSTGRESQL, bind to a query",
+    "POSTGRESQL, bind to an update",
     "MARIADB, savepoint",
-    "MARIADB, metadata"
+    "MARIADB, metadata",
+    "MARIADB, bind to a query",
+    "MARIADB, bind to an update"
   })
   void lossWithoutAWrite_keepsTheCallersWrite(Database database, String use) {
     String url = database.create();
@@ -39,6 +44,12 @@ class SharedTransactionTest {
                 case "savepoint" -> connection.setSavepoint();
                 case "metadata" ->
                     connection.getMetaData().getTables(null, null, "a", null).close();
+                case "bind to a query" ->
+                    connection
+                        .prepareStatement("SELECT 1 FROM account WHERE id = ?")
+                        .setObject(1, id);
+                case "bind to an update" ->
+                    connection.prepareStatement("UPDATE account SET balance = ?").setObject(1, 5);
                 default -> connection.createStatement().execute("SELECT balance FROM account");
               }
               bank.loseLock();
@@ -50,8 +61,9 @@ class SharedTransactionTest {
       wrapper.inScope(
           () -> {
             bank.add(id, 1);
+            // A write that has passed its check counts as possibly committed.
             assertThatThrownBy(() -> bank.calls.programmatic(id, work))
-                .isInstanceOf(FencedRollbackException.class);
+                .isInstanceOfAny(FencedRollbackException.class, PartialCommitException.class);
           });
 
       assertThat(bank.committedBalance(id)).isOne();
