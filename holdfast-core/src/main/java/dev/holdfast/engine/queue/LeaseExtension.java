@@ -103,7 +103,10 @@ public final class LeaseExtension {
               .queue()
               .transition(
                   effects -> {
-                    apply(answer, lease, sentNanos, leaseTime, effects);
+                    // A repetition is not replicated, so it must not move the deadline.
+                    if (!repeated || answer != HoldAnswer.STORED) {
+                      apply(answer, lease, sentNanos, leaseTime, effects);
+                    }
                     // During a move, one store can fail over while the other is still responding.
                     if (session.serverChanges() != serverChanges) {
                       repeatIfExtended(lease, effects);

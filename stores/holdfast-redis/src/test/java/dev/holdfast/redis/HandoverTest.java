@@ -172,13 +172,17 @@ class HandoverTest {
                 .start();
         RedisServer replica =
             RedisServer.builder().version(RedisVersion.DISTRIBUTION).replicaOf(server).start()) {
-      awaitInfo(server, "state=online");
+      try (RawRedis raw = server.raw()) {
+        // A replica can be online for a second before it receives writes.
+        raw.command("SET", "replicated", "1");
+        await().atMost(WAIT).until(() -> raw.command("WAIT", "1", "500").equals(1L));
+      }
       String uri = server.uri() + "?ttl=10m" + options;
       try (LockClient holder =
               LockClient.connect(uri + "&minReplicas=1&minReplicasTimeout=1500ms");
           LockClient other = LockClient.connect(uri)) {
         DistributedLock lock = holder.lock("n");
-        assertThat(lock.tryLock(WAIT, Duration.ofSeconds(8))).isTrue();
+        assertThat(lock.tryLock(WAIT, Duration.ofSeconds(15))).isTrue();
         save(server);
         assertThat(lock.tryLock(WAIT, Duration.ofMinutes(5))).isTrue();
 
@@ -186,7 +190,7 @@ class HandoverTest {
         server.kill();
         server.restartWithData();
 
-        assertThat(other.lock("n").tryAcquire(Duration.ofSeconds(9))).isEmpty();
+        assertThat(other.lock("n").tryAcquire(Duration.ofSeconds(16))).isEmpty();
         assertThat(lock.currentLease().orElseThrow().isHeld()).isTrue();
         try (RawRedis raw = server.raw()) {
           // The hash is all that Redisson's clients see.
@@ -208,7 +212,7 @@ class HandoverTest {
                 .connect();
         LockClient other = LockClient.connect(previous.uri() + options)) {
       DistributedLock lock = holder.lock("n");
-      assertThat(lock.tryLock(WAIT, Duration.ofSeconds(10))).isTrue();
+      assertThat(lock.tryLock(WAIT, Duration.ofSeconds(15))).isTrue();
       save(previous);
       nextAdmin.command("CLIENT", "PAUSE", "30000", "WRITE");
       Future<?> failover =
@@ -225,7 +229,7 @@ class HandoverTest {
       assertThat(lock.tryLock(WAIT, Duration.ofMinutes(5))).isTrue();
       failover.get();
 
-      assertThat(other.lock("n").tryAcquire(Duration.ofSeconds(11))).isEmpty();
+      assertThat(other.lock("n").tryAcquire(Duration.ofSeconds(16))).isEmpty();
       lock.unlock();
       lock.unlock();
     }
