@@ -112,7 +112,8 @@ class HandoverTest {
 
       var release = held.closeAsync();
       awaitInfo(from, "errorstat_TRYAGAIN");
-      migration.complete();
+      // A retry whose reply the end of the migration discards would count as released.
+      migration.completeAtomically();
 
       assertThatThrownBy(release::get).hasCauseInstanceOf(ReleaseUnknownException.class);
     }

@@ -33,25 +33,53 @@ public final class SlotMigration {
 
   /** Migrates some keys of the slot. */
   public void migrateKeys(String... keys) {
+    RedisCluster.run(from, migrateCommand(keys));
+  }
+
+  private String[] migrateCommand(String... keys) {
     List<String> args =
         new ArrayList<>(
             List.of("MIGRATE", to.host(), Integer.toString(to.port()), "", "0", "5000"));
     from.password().ifPresent(password -> args.addAll(List.of("AUTH", password)));
     args.add("KEYS");
     args.addAll(List.of(keys));
-    RedisCluster.run(from, args.toArray(String[]::new));
+    return args.toArray(String[]::new);
   }
 
   /** Migrates the remaining keys, and assigns the slot to the target on all primaries. */
   public void complete() {
+    String[] remaining = remainingKeys();
+    if (remaining.length > 0) {
+      migrateKeys(remaining);
+    }
+    assignSlot();
+  }
+
+  /**
+   * Like {@link #complete}, but the source gives up its keys and the slot in one step. No call is
+   * then on its way to the target after an {@code ASK} when the migration ends.
+   */
+  public void completeAtomically() {
+    String[] migrate = migrateCommand(remainingKeys());
     try (RawRedis raw = from.raw()) {
-      List<?> remaining =
+      raw.command("MULTI");
+      raw.command(migrate);
+      raw.command("CLUSTER", "SETSLOT", slot(), "NODE", RedisCluster.id(to));
+      raw.command("EXEC");
+    }
+    assignSlot();
+  }
+
+  private String[] remainingKeys() {
+    try (RawRedis raw = from.raw()) {
+      List<?> keys =
           (List<?>)
               Optional.ofNullable(raw.command("CLUSTER", "GETKEYSINSLOT", slot(), "10000")).get();
-      if (!remaining.isEmpty()) {
-        migrateKeys(remaining.stream().map(Object::toString).toArray(String[]::new));
-      }
+      return keys.stream().map(Object::toString).toArray(String[]::new);
     }
+  }
+
+  private void assignSlot() {
     List<RedisServer> primaries = new ArrayList<>(cluster.primaries());
     // The target must own the slot before the source redirects clients to it.
     primaries.remove(to);
