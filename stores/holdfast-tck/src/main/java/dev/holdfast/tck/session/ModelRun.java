@@ -290,6 +290,11 @@ final class ModelRun {
           .forEach(event -> checkSequenceNumber(event.id(), event.grant().sequence()));
     }
     highestSequenceNumber = requestBySequenceNumber.keySet().stream().max(Long::compare).orElse(0L);
+    // Even after a sync, ZooKeeper's leader can lack a write that a follower has acknowledged.
+    await("the state").untilAsserted(this::compareState);
+  }
+
+  private void compareState() {
     LockView expectedView = model.inspect();
     LockView actualView = sessions.get(sessions.size() - 1).inspect();
     assertThat(actualView.capacity()).as(this::formatHistory).isEqualTo(expectedView.capacity());
