@@ -111,6 +111,10 @@ final class Trial {
         rig.replica().resume();
       }
     }
+    if (rig.wrapper().traits.has(Trait.SHARES) && !program.find(Program.Op.READ_ONLY).isEmpty()) {
+      // Even unfenced, such a program can return its connection in a read-only transaction.
+      rig.wrapper().evictConnections();
+    }
     if (successor != null) {
       recover();
     }

@@ -290,6 +290,12 @@ final class Wrapper implements AutoCloseable {
     }
   }
 
+  void evictConnections() {
+    pools.values().stream()
+        .filter(HikariDataSource::isRunning)
+        .forEach(pool -> pool.getHikariPoolMXBean().softEvictConnections());
+  }
+
   @Override
   public void close() {
     pools.values().forEach(HikariDataSource::close);
