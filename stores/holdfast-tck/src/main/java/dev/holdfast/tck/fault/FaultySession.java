@@ -233,6 +233,16 @@ final class FaultySession implements ExtendableSession {
   }
 
   @Override
+  public CompletionStage<HoldAnswer> repeatExtension(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return call(
+        CallType.EXTEND_LEASE_TIME,
+        resource.name(),
+        store.commandTimeout(),
+        () -> ExtendableSession.repeatIfSupported(delegate(), resource, id, leaseTime));
+  }
+
+  @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
     if (store.lacksMinimumHolds) {

@@ -1,5 +1,6 @@
 package dev.holdfast.tck.fault;
 
+import static dev.holdfast.tck.fixture.Waits.await;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
@@ -105,6 +106,31 @@ class ReentryTest {
     lock.lock(10, MINUTES);
     assertThat(faults.count(CallType.EXTEND_LEASE_TIME)).isGreaterThan(1);
     assertThat(lock.getHoldCount()).isEqualTo(2);
+  }
+
+  @Test
+  void repetitionAfterAFailover_doesNotMoveTheDeadline() {
+    try (FaultyNetwork own = FaultyNetwork.to(uri, faults);
+        LockClient holder =
+            LockClient.builder(own.uri()).sessionTtl(Duration.ofMinutes(5)).connect()) {
+      DistributedLock extended = holder.lock("a");
+      extended.lock(1, MINUTES);
+      extended.lock(2, MINUTES);
+      Lease lease = extended.currentLease().orElseThrow();
+      Duration before = lease.remaining();
+      long startNanos = System.nanoTime();
+
+      faults.injectNext(CallType.EXTEND_LEASE_TIME, DeliveryFault.RESPONSE_LOST);
+      own.store().loseData(0);
+      await("the retry").until(() -> faults.count(CallType.EXTEND_LEASE_TIME) == 3);
+      // Responses on one connection stay in order, so the repetition has now been confirmed.
+      holder.lock("b").lock();
+
+      long elapsedNanos = System.nanoTime() - startNanos;
+      assertThat(lease.remaining())
+          .isPositive()
+          .isLessThanOrEqualTo(before.minusNanos(elapsedNanos));
+    }
   }
 
   @Test
