@@ -127,6 +127,16 @@ public interface StoreUnderTest extends AutoCloseable {
   }
 
   /**
+   * Returns whether one session's inspection can briefly miss another session's confirmed write. If
+   * so, the comparison with the reference model awaits the state. Otherwise it must match at once.
+   *
+   * @return false by default
+   */
+  default boolean hasStaleReads() {
+    return false;
+  }
+
+  /**
    * Starts another, empty store of this kind on servers that a test can restart.
    *
    * @return its servers, which the caller closes; empty, the default, if a restart loses the data

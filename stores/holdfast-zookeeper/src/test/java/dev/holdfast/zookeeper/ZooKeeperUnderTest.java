@@ -50,6 +50,12 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
     public Ensemble() {
       super(true, false);
     }
+
+    /** Even after a sync, the leader can lack a write that a follower has acknowledged. */
+    @Override
+    public boolean hasStaleReads() {
+      return true;
+    }
   }
 
   /** A standalone server on which locks have Curator's paths. */

@@ -290,8 +290,11 @@ final class ModelRun {
           .forEach(event -> checkSequenceNumber(event.id(), event.grant().sequence()));
     }
     highestSequenceNumber = requestBySequenceNumber.keySet().stream().max(Long::compare).orElse(0L);
-    // Even after a sync, ZooKeeper's leader can lack a write that a follower has acknowledged.
-    await("the state").untilAsserted(this::compareState);
+    if (fixture.store().hasStaleReads()) {
+      await("the state").untilAsserted(this::compareState);
+    } else {
+      compareState();
+    }
   }
 
   private void compareState() {
