@@ -58,12 +58,16 @@ class SharedTransactionTest {
             }
           };
 
+      // A write that has passed its check counts as possibly committed.
+      Class<?> expected =
+          use.equals("bind to an update")
+              ? PartialCommitException.class
+              : FencedRollbackException.class;
+
       wrapper.inScope(
           () -> {
             bank.add(id, 1);
-            // A write that has passed its check counts as possibly committed.
-            assertThatThrownBy(() -> bank.calls.programmatic(id, work))
-                .isInstanceOfAny(FencedRollbackException.class, PartialCommitException.class);
+            assertThatThrownBy(() -> bank.calls.programmatic(id, work)).isInstanceOf(expected);
           });
 
       assertThat(bank.committedBalance(id)).isOne();
