@@ -47,6 +47,9 @@ final class FencedStatement implements InvocationHandler {
   /** Whether its last execution was a query that may have written. */
   private boolean mayHaveWrittenUnchecked;
 
+  /** Null until the first of the {@link #WRITING_BINDS}. */
+  private @Nullable Boolean onPostgresql;
+
   private FencedStatement(
       Connection proxy,
       FencedTransaction transaction,
@@ -99,7 +102,7 @@ final class FencedStatement implements InvocationHandler {
     } else if (name.equals("addBatch") && firstArgument instanceof String sql) {
       preparedKind = preparedKind.combine(transaction.kindOf(sql));
     } else if (WRITING_BINDS.contains(name) && !transaction.autoCommit.isOn()) {
-      transaction.beforeWritingBind(preparedKind);
+      beforeWritingBind();
     } else if (target instanceof DatabaseMetaData
         && method.getReturnType() == ResultSet.class
         && !transaction.autoCommit.isOn()) {
@@ -134,6 +137,34 @@ final class FencedStatement implements InvocationHandler {
                 SqlKind.NONE)
             .as(method.getReturnType())
         : result;
+  }
+
+  /** One check ahead covers all binds of a kind. */
+  private void beforeWritingBind() throws SQLException {
+    if (onPostgresql == null) {
+      onPostgresql = SqlDialect.of(transaction.connection) == SqlDialect.POSTGRESQL;
+    }
+    if (!onPostgresql) {
+      // A check here would disturb a streaming result set and FOUND_ROWS().
+      return;
+    }
+    SqlKind earlier = transaction.kind();
+    transaction.beforeStatement(preparedKind);
+    if (transaction.kind() != earlier && transaction.opener.control() == Control.FOREIGN) {
+      refuseTemporaryTableOnReplica(preparedKind, preparedSql);
+      transaction.checkAhead(preparedKind);
+    }
+  }
+
+  /** Must precede a check, which would take the statement for a write and so admit the server. */
+  private void refuseTemporaryTableOnReplica(SqlKind kind, String sql) throws SQLException {
+    TransactionFence fence = transaction.opener.fence();
+    if (fence != null
+        && fence.isUnconfirmed()
+        && kind.writes()
+        && SqlKind.mentionsTemporaryTable(sql)) {
+      FencedCall.runUnfenced(fence::beforeTemporaryTable);
+    }
   }
 
   /** Outside fenced calls, only an updatable result set gets a proxy: a later call may use it. */
@@ -182,13 +213,7 @@ final class FencedStatement implements InvocationHandler {
     if (call == null) {
       return transaction.execute(execution);
     }
-    TransactionFence fence = transaction.opener.fence();
-    if (fence != null
-        && fence.isUnconfirmed()
-        && kind.writes()
-        && SqlKind.mentionsTemporaryTable(sql)) {
-      FencedCall.runUnfenced(fence::beforeTemporaryTable);
-    }
+    refuseTemporaryTableOnReplica(kind, sql);
     mayHaveWrittenUnchecked = kind.mayWrite() && !kind.writes();
     if (mayCommit(kind)) {
       return transaction.executeCommitting(execution);

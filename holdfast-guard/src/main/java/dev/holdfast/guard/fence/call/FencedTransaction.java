@@ -226,15 +226,6 @@ public final class FencedTransaction {
     checkAhead(SqlKind.READ);
   }
 
-  /** Called before a bind that may write. One check ahead covers all binds of that kind. */
-  void beforeWritingBind(SqlKind next) throws SQLException {
-    SqlKind earlier = kind;
-    beforeStatement(next);
-    if (kind != earlier && opener.control() == Control.FOREIGN) {
-      checkAhead(next);
-    }
-  }
-
   /** Called before the application gets the driver's own objects. */
   void beforeUnseenStatements() throws SQLException {
     // An unsupported database would roll their writes back unnoticed, so refuse them.

@@ -7,17 +7,24 @@ import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.jdbc.core.ConnectionCallback;
 
 /** A wrapper lends a fenced call the connection on which its caller has already written. */
 @Tag("slow")
 class SharedTransactionTest {
 
   private static final Traits TRAITS = new Traits(Set.copyOf(Traits.DYNAMIC_DATASOURCE));
+  private static final String ADD_TO_BALANCE = "UPDATE account SET balance = balance + ?";
 
   @ParameterizedTest
   @CsvSource({
@@ -58,9 +65,9 @@ class SharedTransactionTest {
             }
           };
 
-      // A write that has passed its check counts as possibly committed.
+      // On PostgreSQL a bind may write, and a checked write counts as possibly committed.
       Class<?> expected =
-          use.equals("bind to an update")
+          database.isPostgresql() && use.equals("bind to an update")
               ? PartialCommitException.class
               : FencedRollbackException.class;
 
@@ -71,6 +78,64 @@ class SharedTransactionTest {
           });
 
       assertThat(bank.committedBalance(id)).isOne();
+    }
+  }
+
+  @Test
+  void bindWhileAResultIsStreaming_sendsNothing() {
+    assertCallAddsToTheCallersWrite(
+        Database.MYSQL,
+        connection -> {
+          try (Statement query = connection.createStatement();
+              PreparedStatement update = connection.prepareStatement(ADD_TO_BALANCE)) {
+            query.setFetchSize(Integer.MIN_VALUE);
+            try (ResultSet rows = query.executeQuery("SELECT balance FROM account")) {
+              while (rows.next()) {
+                update.setObject(1, rows.getInt(1));
+                update.addBatch();
+              }
+            }
+            return update.executeBatch();
+          }
+        });
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"MARIADB", "MYSQL"})
+  void bindBeforeFoundRows_keepsTheCount(Database database) {
+    assertCallAddsToTheCallersWrite(
+        database,
+        connection -> {
+          try (Statement query = connection.createStatement();
+              PreparedStatement count = connection.prepareStatement("SELECT FOUND_ROWS(), ?");
+              PreparedStatement update = connection.prepareStatement(ADD_TO_BALANCE)) {
+            query.execute("SELECT SQL_CALC_FOUND_ROWS id FROM account LIMIT 0");
+            count.setObject(1, "unused");
+            try (ResultSet rows = count.executeQuery()) {
+              assertThat(rows.next()).isTrue();
+              update.setInt(1, rows.getInt(1));
+            }
+            return update.executeUpdate();
+          }
+        });
+  }
+
+  /** The caller and the call each add 1 to the only account. */
+  private static void assertCallAddsToTheCallersWrite(
+      Database database, ConnectionCallback<?> work) {
+    String url = database.create();
+    try (Wrapper wrapper = new Wrapper(TRAITS, target -> url);
+        Bank bank =
+            new Bank.Setup(url, Access.JDBC).wrapped(pool -> wrapper.dataSource()).start()) {
+      String id = bank.openAccount();
+
+      wrapper.inScope(
+          () -> {
+            bank.add(id, 1);
+            bank.calls.programmatic(id, () -> bank.jdbc.execute(work));
+          });
+
+      assertThat(bank.committedBalance(id)).isEqualTo(2);
     }
   }
 }

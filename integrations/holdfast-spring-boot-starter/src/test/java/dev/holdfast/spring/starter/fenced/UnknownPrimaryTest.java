@@ -13,6 +13,7 @@ import dev.holdfast.testing.server.DatabaseProgram;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -224,6 +225,38 @@ class UnknownPrimaryTest {
       bank.calls.transactional("a", work);
       assertThat(Bank.acceptedToken(site.admin(Target.REPLICA), "a"))
           .isEqualTo(Bank.acceptedToken(site.admin(Target.PRIMARY), "a"));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+  void bindInASharedTransaction_doesNotMakeAReplicaPassForAPrimary(Database database) {
+    Set<Traits.Trait> traits = new HashSet<>(Traits.DYNAMIC_DATASOURCE);
+    traits.add(Traits.Trait.REPLICA);
+    try (Site site = site(database);
+        WritableReplica replica = new WritableReplica(site);
+        Wrapper wrapper = new Wrapper(new Traits(traits), site::url);
+        Bank bank =
+            site.application(Target.PRIMARY)
+                .with(Site.SHORT_WAIT)
+                .wrapped(pool -> wrapper.dataSource())
+                .start()) {
+      replica.pause();
+      bank.calls.transactional("a", () -> bank.deposit("a", 5));
+      Runnable copy =
+          () ->
+              bank.jdbc.update(
+                  "CREATE TEMPORARY TABLE copy AS SELECT * FROM account WHERE id = ?",
+                  statement -> statement.setObject(1, "a"));
+      Runnable caller =
+          () -> {
+            assertThat(bank.balance("a")).isZero();
+            bank.calls.programmatic("a", copy);
+          };
+
+      assertThatThrownBy(() -> wrapper.inScope(() -> wrapper.routed(Target.REPLICA, caller)))
+          .hasMessageContaining("replica");
+      assertThat(Bank.acceptedToken(site.admin(Target.REPLICA), "a")).isZero();
     }
   }
 
