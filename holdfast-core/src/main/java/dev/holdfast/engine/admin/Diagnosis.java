@@ -95,7 +95,8 @@ public final class Diagnosis {
             cycle.deadlock()
                 ? "These threads stay blocked until a wait or a lease ends."
                 : "It may resolve itself: it involves a Lease, a reader behind a writer, or a client that has not confirmed it.",
-            "End one of these processes, or let the first thread continue without its lock: "
+            "End one of these processes. Unless the first thread has locked database rows, you can"
+                + " instead let it continue without its lock: "
                 + cycle.releaseCommand());
   }
 
