@@ -29,14 +29,14 @@ import picocli.CommandLine.Spec;
       "safe while clients run, and can be repeated. It never lowers a token, and",
       "cannot be undone. Leases that are already held keep their tokens.",
       "",
-      "A token far beyond the clock causes a warning and, on a terminal, a question.",
+      "A token far beyond the clock causes a warning.",
       "",
       "JSON fields: store and above.",
       "",
       "Exit code:",
       "    0  new leases get higher tokens",
       "    1  no --url, and no embedded Redis is running",
-      "   64  invalid command line, or the raise was not confirmed",
+      "   64  invalid command line",
       "   69  a store is unreachable or refused the request",
       "   70  internal error",
       "",
@@ -56,7 +56,8 @@ final class RaiseCommand implements Callable<Integer> {
       description = "A token, or the complete address of a store whose tokens to exceed.")
   private String above = "";
 
-  @Option(names = "--yes", description = "Do not ask before a raise far beyond the clock.")
+  @Option(names = "--yes", description = "Has no effect; the command asks no question.")
+  @SuppressWarnings("UnusedVariable") // Existing scripts pass it.
   private boolean yes;
 
   @Mixin private final StoreOptions store = new StoreOptions();
@@ -87,6 +88,6 @@ final class RaiseCommand implements Callable<Integer> {
           "--above must be a token from 1 to %d or a store's address, not '%s'"
               .formatted(Limits.RAISE_MAX, Printable.text(StoreAddress.redact(above))));
     }
-    return RaiseTask.aboveToken(Long.parseLong(above), yes);
+    return RaiseTask.aboveToken(Long.parseLong(above));
   }
 }

@@ -45,11 +45,11 @@ public final class ListTask implements AdminCommand.Task {
     }
     if (count > 0
         && !command.isJson()
-        && Question.hasTerminal()
+        && Terminal.isPresent()
         && client.store().matches("(redlock|rediss?-plain).*")) {
       command.printNotice("this store has no queue, so WAITING counts nobody");
     }
-    if (count == 0 && !command.isJson() && Question.hasTerminal()) {
+    if (count == 0 && !command.isJson() && Terminal.isPresent()) {
       command.printNotice(
           Printable.text(
               "no lock%s is held or awaited in %s"

@@ -6,7 +6,6 @@ import dev.holdfast.cli.report.Printable;
 import dev.holdfast.spi.TokenClock;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** {@code holdfast tokens raise}: raises the store's tokens above a token or another store's. */
@@ -14,20 +13,18 @@ public final class RaiseTask implements AdminCommand.Task {
 
   private final long token;
   private final @Nullable String otherStore;
-  private final boolean confirmed;
 
-  private RaiseTask(long token, @Nullable String otherStore, boolean confirmed) {
-    this.confirmed = confirmed;
+  private RaiseTask(long token, @Nullable String otherStore) {
     this.token = token;
     this.otherStore = otherStore;
   }
 
-  public static RaiseTask aboveToken(long token, boolean confirmed) {
-    return new RaiseTask(token, null, confirmed);
+  public static RaiseTask aboveToken(long token) {
+    return new RaiseTask(token, null);
   }
 
   public static RaiseTask aboveStore(String address) {
-    return new RaiseTask(0, address, /* confirmed= */ true);
+    return new RaiseTask(0, address);
   }
 
   static TokenClock clockOf(LockClient client) {
@@ -43,15 +40,7 @@ public final class RaiseTask implements AdminCommand.Task {
         above = other.highestToken();
       }
     }
-    // If nobody is asked, the client logs the warning.
-    Optional<String> warning = clockOf(client).warning(above);
-    if (warning.isPresent() && !confirmed && !command.isJson() && Question.canAsk()) {
-      command.printNotice(warning.get());
-      if (!Question.confirm("Raise the tokens?", command)) {
-        command.printNotice("nothing was raised; --yes skips the question");
-        return ExitCode.USAGE;
-      }
-    }
+    // The client warns of a token far beyond the clock.
     client.raiseTokens(above);
     if (command.isJson()) {
       Map<String, Object> fields = new LinkedHashMap<>();

@@ -66,25 +66,18 @@ class TokensTest {
   }
 
   @Test
-  void raiseFarBeyondTheClock_warns_asksOnlyOnATerminal_andShowsInDoctor() throws IOException {
+  void raiseFarBeyondTheClock_warns_readsNoInput_andShowsInDoctor() throws IOException {
     String url = "--url " + redis("far");
     String raise = "tokens raise " + url + " --above " + AHEAD;
-    String onTerminal = " | SHELL=$BASH script -qec \"exec ${*@Q}\" /dev/null";
+    String readsNextLine = " | SHELL=$BASH script -qec \"${*@Q} && sed 's/^/read: /;q'\" /dev/null";
     String distance = "years ahead of the clock";
 
-    assertThat(holdfast(raise).inScript("echo n" + onTerminal).run().expect(64).out())
-        .contains(distance, "[y/N]", "nothing was raised");
-    assertThat(token(url)).isLessThan(AHEAD);
-    holdfast(raise).inScript("echo y" + onTerminal).run().expect(0);
+    assertThat(holdfast(raise).inScript("echo n" + readsNextLine).run().expect(0).out())
+        .contains(distance, "read: n");
+    assertThat(token(url)).isGreaterThan(AHEAD);
     assertThat(holdfast("doctor " + url).run().expect(0).out())
         .containsPattern("ok +tokens .*" + distance);
-
-    holdfast(raise).inScript("true" + onTerminal).run().expect(0);
-    String readsNextLine = " | SHELL=$BASH script -qec \"${*@Q} && sed 's/^/read: /;q'\" /dev/null";
-    assertThat(holdfast(raise).inScript("echo next command" + readsNextLine).run().expect(0).out())
-        .contains(distance, "read: next command");
-    holdfast(raise + " --yes").inScript("echo n" + onTerminal).run().expect(0);
-    assertThat(holdfast(raise).run().expect(0).err()).contains(distance);
+    assertThat(holdfast(raise + " --yes").run().expect(0).err()).contains(distance);
   }
 
   @ParameterizedTest
