@@ -66,7 +66,12 @@ abstract class ModeState {
   private StoreRequest newRequest(Waiter waiter) {
     queue.onRequestStarted();
     boolean shared = this != lockState.exclusive();
-    return new StoreRequest(queue, shared, waiter.spec(), waiter.leaseTimeDeferred());
+    // A switch of servers can delay the request, which must not use up its lease time.
+    boolean deferLeaseTime =
+        waiter.leaseTimeDeferred()
+            || (waiter.spec().options().leaseTime().isPresent()
+                && queue.context().store().isSwitchingServers());
+    return new StoreRequest(queue, shared, waiter.spec(), deferLeaseTime);
   }
 
   /** Serves the remaining waiters, after the request or lease that they waited for has ended. */

@@ -11,7 +11,10 @@ import dev.holdfast.testing.server.RedisSentinel;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -35,7 +38,11 @@ class PlannedFailoverTest {
   @BeforeEach
   void start() {
     RedisVersion.DISTRIBUTION.assumeAvailable();
-    group = RedisSentinel.builder().downAfter(WAIT).start();
+    group =
+        RedisSentinel.builder()
+            .servers(server -> server.config("enable-debug-command local"))
+            .downAfter(WAIT)
+            .start();
   }
 
   @AfterEach
@@ -73,6 +80,16 @@ class PlannedFailoverTest {
         "failover-timeout",
         Long.toString(timeout.toMillis()));
     startFailover();
+  }
+
+  /** The sentinel tries the promotion after it has announced the failover to its subscribers. */
+  private void awaitRefusedPromotion() {
+    await()
+        .atMost(WAIT)
+        .until(
+            () ->
+                group.replicas().stream()
+                    .anyMatch(replica -> !List.of().equals(command(replica, "ACL", "LOG"))));
   }
 
   private boolean isFailingOver() {
@@ -162,11 +179,80 @@ class PlannedFailoverTest {
   }
 
   @Test
+  @Tag("full")
   void stuckFailover_holdsGrantsBackOnlyForALimitedTime() throws Exception {
     startFailoverThatCannotPromote(Duration.ofMinutes(5));
     try (LockClient client = LockClient.connect(group.uri());
         Lease unused = client.lock("n").acquire(WAIT)) {
       assertThat(isFailingOver()).isTrue();
+    }
+  }
+
+  @Test
+  void stuckFailover_losesNoLease_andStillHoldsGrantsBack() throws Exception {
+    keepsLeasesInAStuckFailover(() -> {});
+  }
+
+  @Test
+  @Tag("full")
+  void reconnectDuringAStuckFailover_losesNoLease() throws Exception {
+    keepsLeasesInAStuckFailover(() -> killLockConnections(group.primary()));
+  }
+
+  /** A new replication id makes the clients recover as they do after a restart. */
+  @Test
+  @Tag("full")
+  void recoveryDuringAStuckFailover_losesNoLease() throws Exception {
+    keepsLeasesInAStuckFailover(
+        () -> {
+          command(group.primary(), "DEBUG", "CHANGE-REPL-ID");
+          killLockConnections(group.primary());
+        });
+  }
+
+  private static void killLockConnections(RedisServer server) {
+    String.valueOf(command(server, "CLIENT", "LIST"))
+        .lines()
+        .filter(line -> line.contains(" name=holdfast:"))
+        .map(line -> line.substring("id=".length(), line.indexOf(' ')))
+        .forEach(id -> command(server, "CLIENT", "KILL", "ID", id));
+  }
+
+  /** Calls are held back for 5 s, which would end the short TTLs and shorten a lease time. */
+  private void keepsLeasesInAStuckFailover(Runnable fault) throws Exception {
+    List<LockClient> clients = new ArrayList<>();
+    try (WarningCapture log = WarningCapture.of("dev.holdfast.redis.topology")) {
+      Map<String, Lease> leases = new LinkedHashMap<>();
+      for (String options :
+          List.of(
+              "ttl=30s",
+              "ttl=3s",
+              "ttl=5s",
+              "ttl=4s&minReplicas=1",
+              "ttl=4s&layout=redisson",
+              "ttl=8s")) {
+        LockClient client = LockClient.connect(group.uri() + "?" + options);
+        clients.add(client);
+        leases.put(options, client.lock(options).acquire(WAIT));
+      }
+      startFailoverThatCannotPromote(Duration.ofMinutes(5));
+      awaitRefusedPromotion();
+      fault.run();
+
+      Duration leaseTime = Duration.ofSeconds(20);
+      try (Lease fresh = clients.get(0).lock("fresh").leaseTime(leaseTime).acquire(WAIT)) {
+        assertThat(log.warnings()).anyMatch(text -> text.contains("no outcome"));
+        assertThat(fresh.remaining()).isGreaterThan(leaseTime.minusSeconds(3));
+      }
+
+      assertThat(isFailingOver()).isTrue();
+      assertThat(leases).allSatisfy((name, lease) -> assertThat(lease.isHeld()).as(name).isTrue());
+      try (LockClient other = LockClient.connect(group.primary().uri())) {
+        leases.keySet().forEach(name -> assertThat(other.lock(name).tryLock()).as(name).isFalse());
+      }
+      assertThat(command(group.primary(), "EXISTS", "ttl=4s&layout=redisson")).isEqualTo(1L);
+    } finally {
+      clients.forEach(LockClient::close);
     }
   }
 

@@ -206,6 +206,11 @@ public final class ShardConnection implements ScriptRunner {
     return gate.call(script, () -> batcher.runForList(script, keys, arguments));
   }
 
+  /** Returns a runner whose calls a failover does not hold back. */
+  ScriptRunner withoutHoldBack() {
+    return batcher;
+  }
+
   /** Sends each call as a separate command. */
   private final class UnbatchedRunner implements ScriptRunner {
     @Override

@@ -21,7 +21,8 @@ import java.util.function.Supplier;
  * Takes one shard connection through a {@link Switchover}. While the server is suspended, script
  * calls, replies and messages wait here. They continue in order if the server stays the primary,
  * and otherwise fail with the connection, so that the calls are repeated on the new primary. The
- * client's limit on calls in flight and the suspension's time limit bound the queue.
+ * client's limit on calls in flight and the suspension's time limit bound the queue. Renewals
+ * bypass it if they {@linkplain RenewalSlack cannot wait}.
  *
  * <p>Thread-safe: any thread may add to the queue, and {@code draining} lets one at a time run it.
  */

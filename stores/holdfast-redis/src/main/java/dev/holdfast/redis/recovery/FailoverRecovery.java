@@ -5,6 +5,7 @@ import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.script.LockScripts;
 import dev.holdfast.redis.script.LockScripts.MovedRequest;
 import dev.holdfast.redis.script.ScriptResult;
+import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.PendingReleases;
@@ -46,6 +47,7 @@ final class FailoverRecovery {
 
   private final ShardContext shard;
   private final ShardConnection connection;
+  private final ScriptRunner runner;
   private final SessionEventDispatcher events;
   private final Duration ttl;
   private final PendingReleases pendingReleases;
@@ -54,6 +56,7 @@ final class FailoverRecovery {
   FailoverRecovery(ShardContext shard, ShardConnection connection, RedisSession session) {
     this.shard = shard;
     this.connection = connection;
+    this.runner = session.renewalRunner(connection);
     this.events = session.events();
     this.ttl = session.ttl();
     this.pendingReleases = session.pendingReleases();
@@ -68,7 +71,7 @@ final class FailoverRecovery {
    */
   CompletionStage<Set<RequestId>> moveToNewSession(List<String> oldIds, String newId) {
     SessionIdentity caller = connection.sessionIdentity(newId);
-    return SessionOpener.open(shard, connection, newId, ttl)
+    return SessionOpener.open(shard, connection, runner, newId, ttl)
         .thenCompose(opened -> events.trackedRequestsInOrder())
         .thenCompose(
             requests ->
@@ -83,8 +86,7 @@ final class FailoverRecovery {
         oldIds.stream()
             .map(
                 id ->
-                    SessionScripts.close(
-                        connection, shard.keys, connection.sessionIdentity(id), newId))
+                    SessionScripts.close(runner, shard.keys, connection.sessionIdentity(id), newId))
             .map(CompletionStage::toCompletableFuture)
             .toArray(CompletableFuture<?>[]::new));
   }
@@ -109,13 +111,13 @@ final class FailoverRecovery {
       SessionIdentity caller, List<String> oldIds, Known request) {
     LockKeys keys = shard.keys.lock(request.resource());
     // A release alone cannot tell a holder from a waiter whose grant the server has lost.
-    return LockScripts.move(connection, keys, caller, request.id(), oldIds)
+    return LockScripts.move(runner, keys, caller, request.id(), oldIds)
         .thenCompose(
             stored -> {
               if (valueOf(stored).heldUnits() > 0) {
                 pendingReleases.markIntact(request.id());
               }
-              return LockScripts.release(connection, keys, caller, request.id());
+              return LockScripts.release(runner, keys, caller, request.id());
             })
         .handle((released, failure) -> null);
   }
@@ -141,7 +143,7 @@ final class FailoverRecovery {
   private CompletionStage<Void> moveRequest(
       SessionIdentity caller, List<String> oldIds, Known request) {
     return LockScripts.move(
-            connection, shard.keys.lock(request.resource()), caller, request.id(), oldIds)
+            runner, shard.keys.lock(request.resource()), caller, request.id(), oldIds)
         .thenCompose(result -> reconcile(caller, request, valueOf(result)));
   }
 
@@ -167,7 +169,7 @@ final class FailoverRecovery {
    */
   private CompletionStage<Void> releaseExcessUnits(SessionIdentity caller, Known request) {
     LockKeys keys = shard.keys.lock(request.resource());
-    return LockScripts.shrink(connection, keys, caller, request.id(), request.units())
+    return LockScripts.shrink(runner, keys, caller, request.id(), request.units())
         .thenCompose(
             result -> {
               if (result.mustRepeat()) {
@@ -188,7 +190,7 @@ final class FailoverRecovery {
   }
 
   private void cancelQueuedRequest(SessionIdentity caller, Known request) {
-    LockScripts.release(connection, shard.keys.lock(request.resource()), caller, request.id())
+    LockScripts.release(runner, shard.keys.lock(request.resource()), caller, request.id())
         .whenComplete(
             (reply, failure) -> {
               if (failure != null) {

@@ -57,7 +57,8 @@ public final class SessionReattachment {
         .subscribe(connection, attaching.id())
         .thenCompose(
             subscribed ->
-                SessionScripts.renew(connection, shard.keys, attaching.identity(), List.of()))
+                SessionScripts.renew(
+                    session.renewalRunner(connection), shard.keys, attaching.identity(), List.of()))
         .whenComplete(
             (reply, failure) -> {
               if (failure != null) {

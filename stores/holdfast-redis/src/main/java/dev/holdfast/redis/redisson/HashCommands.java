@@ -9,6 +9,7 @@ import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.redis.script.HashScripts;
 import dev.holdfast.redis.script.HashScripts.ExpireReply;
 import dev.holdfast.redis.script.HashScripts.Expiry;
+import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.RevokeAnswer;
 import java.time.Duration;
@@ -83,13 +84,26 @@ public final class HashCommands {
    * Sets the expiry; false if the request no longer holds the hash.
    *
    * @param durable whether to wait for {@code minReplicas}
+   * @param runner selects one of the connection's runners
    */
   CompletionStage<Boolean> renew(
-      String name, RequestId id, long sequence, Expiry expiry, boolean durable) {
+      String name,
+      RequestId id,
+      long sequence,
+      Expiry expiry,
+      boolean durable,
+      Function<ShardConnection, ScriptRunner> runner) {
     return call(
         name,
         connection ->
-            expire(connection, name, ownerField(id.value()), sequence, expiry)
+            HashScripts.expire(
+                    runner.apply(connection),
+                    name,
+                    ownerField(id.value()),
+                    sequence,
+                    expiry,
+                    channel(name),
+                    connection.usesShardedPubSub())
                 .thenCompose(
                     reply ->
                         reply.wasHeld() && durable

@@ -90,7 +90,14 @@ final class HashLease {
 
   private CompletionStage<Boolean> setExpiry(Expiry expiry, boolean durable) {
     CompletionStage<Boolean> write =
-        state.onDispatcher(state.hashes.renew(name, id, sequence, expiry, durable));
+        state.onDispatcher(
+            state.hashes.renew(
+                name,
+                id,
+                sequence,
+                expiry,
+                durable,
+                connection -> state.renewalSlack.runner(connection, ttl)));
     if (expiry.lease() >= 0 && expiry.lease() < millis(ttl)) {
       trackShortWrite(write, expiry.lease());
     }

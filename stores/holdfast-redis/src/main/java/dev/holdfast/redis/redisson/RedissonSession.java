@@ -87,8 +87,13 @@ public final class RedissonSession implements ExclusiveOnlySession, ExtendableSe
                   result ->
                       result == RenewAnswer.GONE
                           ? completedFuture(result)
-                          : renewals.renew().thenApply(renewed -> result));
+                          : renewHashes().thenApply(renewed -> result));
         });
+  }
+
+  private CompletionStage<Void> renewHashes() {
+    long sentNanos = state.context.time().nanos();
+    return renewals.renew().thenRun(() -> state.renewalSlack.onRenewed(sentNanos));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.holdfast.redis.redisson;
 
+import dev.holdfast.redis.connection.RenewalSlack;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.SessionListener;
@@ -24,6 +25,8 @@ final class RedissonSessionState {
   final HashCommands hashes;
   final StoreContext context;
   final SessionEventDispatcher events;
+  // That of the hashes, which are renewed after the native session.
+  final RenewalSlack renewalSlack;
   final Map<RequestId, RedissonRequest> requests = new HashMap<>();
   private final CallLimiter backgroundTasks = new CallLimiter(BACKGROUND_IN_FLIGHT_MAX);
   long renewalCount;
@@ -33,6 +36,7 @@ final class RedissonSessionState {
     this.hashes = hashes;
     this.context = context;
     this.events = new SessionEventDispatcher(listener);
+    this.renewalSlack = new RenewalSlack(context.time());
   }
 
   /** Starts a call on the dispatcher. */

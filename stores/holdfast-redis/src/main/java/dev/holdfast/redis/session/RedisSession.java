@@ -1,6 +1,7 @@
 package dev.holdfast.redis.session;
 
 import dev.holdfast.HoldfastException;
+import dev.holdfast.redis.connection.RenewalSlack;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.latch.LatchOperations;
 import dev.holdfast.redis.latch.SessionScriptRunner;
@@ -55,6 +56,7 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
   private final ReplicaConfirmation replicaConfirmation;
   private final AtomicReference<SessionState> state;
   private final SessionSubscription subscription;
+  private final RenewalSlack renewalSlack;
   private final SessionRenewal renewal;
   private final PendingReleases pendingReleases = new PendingReleases();
   private final LockOperations lockOperations;
@@ -74,6 +76,7 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
     this.replicaConfirmation = replicaConfirmation;
     this.state = new AtomicReference<>(opening);
     this.subscription = new SessionSubscription(shard, this);
+    this.renewalSlack = new RenewalSlack(shard.storeContext.time());
     this.renewal = new SessionRenewal(shard, this, replicaConfirmation);
     this.lockOperations = new LockOperations(shard, this, replicaConfirmation);
     this.permitOperations = new PermitOperations(shard, this);
@@ -109,6 +112,15 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
 
   public ReplicaConfirmation replicaConfirmation() {
     return replicaConfirmation;
+  }
+
+  RenewalSlack renewalSlack() {
+    return renewalSlack;
+  }
+
+  /** Returns the runner for calls that keep this session's leases. */
+  public ScriptRunner renewalRunner(ShardConnection connection) {
+    return renewalSlack.runner(connection, ttl);
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.holdfast.redis.session;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.redis.script.SessionScripts;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -17,9 +18,19 @@ public final class SessionOpener {
    */
   public static CompletionStage<Void> open(
       ShardContext shard, ShardConnection connection, String id, Duration ttl) {
+    return open(shard, connection, connection, id, ttl);
+  }
+
+  /** Opens the session through one of the connection's runners. */
+  public static CompletionStage<Void> open(
+      ShardContext shard,
+      ShardConnection connection,
+      ScriptRunner runner,
+      String id,
+      Duration ttl) {
     long sentNanos = shard.storeContext.time().nanos();
     return SessionScripts.open(
-            connection,
+            runner,
             shard.keys,
             connection.sessionIdentity(id),
             shard.highestSequence(),

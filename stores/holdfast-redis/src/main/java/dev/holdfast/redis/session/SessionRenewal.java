@@ -44,7 +44,8 @@ final class SessionRenewal {
           long sentNanos = shard.storeContext.time().nanos();
           connection.subscriptions().pingPubSubSocket();
           CompletableFuture<ScriptResult<Renewed>> reply =
-              SessionScripts.renew(connection, shard.keys, state.identity(), heldRequests)
+              SessionScripts.renew(
+                      session.renewalRunner(connection), shard.keys, state.identity(), heldRequests)
                   .toCompletableFuture();
           failConnectionIfSilent(connection, reply);
           return reply
@@ -52,7 +53,12 @@ final class SessionRenewal {
                   result ->
                       result.map(renewed -> onRenewed(state, renewed, sentNanos, heldRequests)))
               .thenApply(result -> session.unwrapResult(state, "", RenewAnswer.GONE, result))
-              .thenCompose(result -> replicaConfirmation.confirmRenewal(state, sentNanos, result));
+              .thenCompose(result -> replicaConfirmation.confirmRenewal(state, sentNanos, result))
+              .thenApply(
+                  result -> {
+                    session.renewalSlack().onRenewed(sentNanos);
+                    return result;
+                  });
         });
   }
 
@@ -66,13 +72,13 @@ final class SessionRenewal {
       return;
     }
     long replies = connection.replyCount();
-    boolean heldBack = connection.isHoldingBack();
+    boolean heldBack = isHeldBack(connection);
     Runnable check =
         () -> {
           if (reply.isDone()) {
             return;
           }
-          if (connection.replyCount() == replies && !heldBack && !connection.isHoldingBack()) {
+          if (connection.replyCount() == replies && !heldBack && !isHeldBack(connection)) {
             connection.failNodeConnections(
                 new ConnectionDownException(
                     "a renewal timed out after " + DurationText.of(replyTimeout)));
@@ -82,6 +88,10 @@ final class SessionRenewal {
         };
     Scheduler.Timer timer = shard.storeContext.scheduler().schedule(check, replyTimeout.toNanos());
     var unused = reply.whenComplete((result, failure) -> timer.cancel());
+  }
+
+  private boolean isHeldBack(ShardConnection connection) {
+    return connection.isHoldingBack() && session.renewalSlack().canWait(session.ttl());
   }
 
   private RenewAnswer onRenewed(

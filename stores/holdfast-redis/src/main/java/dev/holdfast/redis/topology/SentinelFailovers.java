@@ -26,9 +26,6 @@ final class SentinelFailovers {
   private static final Logger LOGGER = System.getLogger(SentinelFailovers.class.getName());
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-  /** A promotion takes about a second. Renewals wait too, so this is far below the default TTL. */
-  private static final Duration SUSPENSION_MAX = Duration.ofSeconds(5);
-
   private record Key(Endpoint sentinel, Endpoint outgoing) {}
 
   private final SentinelQuorumQuery query;
@@ -58,7 +55,8 @@ final class SentinelFailovers {
     if (earlier != null) {
       earlier.end();
     }
-    Scheduler.Timer unused = scheduler.schedule(failover::expire, SUSPENSION_MAX.toNanos());
+    Scheduler.Timer unused =
+        scheduler.schedule(failover::expire, Switchover.SUSPENSION_MAX.toNanos());
     failover.poll();
   }
 
@@ -152,7 +150,7 @@ final class SentinelFailovers {
                 + " are no longer held back, and those that this server grants may be lost.",
             key.sentinel(),
             key.outgoing(),
-            SUSPENSION_MAX.toSeconds());
+            Switchover.SUSPENSION_MAX.toSeconds());
       }
       end();
     }

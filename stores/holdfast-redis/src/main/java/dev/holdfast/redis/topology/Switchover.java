@@ -12,6 +12,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 public final class Switchover {
 
+  /** The longest suspension. A promotion takes about a second, and a stuck failover minutes. */
+  public static final Duration SUSPENSION_MAX = Duration.ofSeconds(5);
+
   /** Covers a full resynchronization of the replicas, which Redis delays by 5 s by default. */
   private static final long RECENT_NANOS = Duration.ofSeconds(10).toNanos();
 
