@@ -7,7 +7,7 @@
 
   <groupId>dev.holdfast</groupId>
   <artifactId>holdfast-parent</artifactId>
-  <version>0.5.0-SNAPSHOT</version>
+  <version>0.6.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>Holdfast</name>
@@ -60,10 +60,10 @@
     <!-- That of Spring Boot 3.5; LinkageTest checks our code against older ones. -->
     <lettuce.version>6.6.0.RELEASE</lettuce.version>
     <!-- The lines of Spring Boot 3.5. Lettuce itself asks for older versions. -->
-    <netty.version>4.1.141.Final</netty.version>
+    <netty.version>4.1.142.Final</netty.version>
     <reactor.version>3.7.19</reactor.version>
     <grpc.version>1.85.1</grpc.version>
-    <zookeeper.version>3.9.6</zookeeper.version>
+    <zookeeper.version>3.9.7</zookeeper.version>
     <picocli.version>4.7.7</picocli.version>
     <embedded-redis.version>1.4.4</embedded-redis.version>
     <redisson.version>4.7.0</redisson.version>
@@ -133,6 +133,8 @@
     <legacyMode>true</legacyMode>
     <!-- Further options of the static checks of the main sources. -->
     <errorprone.more/>
+    <!-- False if another module runs this one's compiled tests. -->
+    <tests.private>true</tests.private>
     <!-- Bound of each single test; a test that needs more says so with @Timeout. -->
     <test.timeout>120 s</test.timeout>
     <test.forks>2</test.forks>
@@ -178,6 +180,14 @@
         <groupId>io.lettuce</groupId>
         <artifactId>lettuce-core</artifactId>
         <version>${lettuce.version}</version>
+      </dependency>
+      <dependency>
+        <!-- For the CLI and the tests. A module's own import, such as Spring Boot's, wins. -->
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <!-- holdfast-zookeeper declares what the client needs: no native libraries. -->
@@ -538,7 +548,7 @@
 
   <profiles>
     <profile>
-      <!-- Every build except those of dev/lib/build.sh. -->
+      <!-- Every build except those of dev/lib/build.sh and the default run of dev/test. -->
       <id>static-checks</id>
       <activation>
         <property>
@@ -620,7 +630,7 @@
                     <bannedDependencies>
                       <message>A shipped library is older than its minimum in the root POM.</message>
                       <excludes>
-                        <exclude>io.netty:*:(,4.1.141.Final)</exclude>
+                        <exclude>io.netty:*:(,4.1.142.Final)</exclude>
                         <exclude>io.projectreactor:reactor-core:(,3.7.19)</exclude>
                         <exclude>io.grpc:grpc-netty-shaded:(,1.85.1)</exclude>
                       </excludes>
@@ -683,6 +693,48 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Removes what dev/test compiled without checks, which would count as up to date. -->
+      <id>after-unchecked</id>
+      <activation>
+        <file>
+          <exists>${basedir}/target/unchecked</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>remove-unchecked</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- A module that dev/test builds only because a selected one needs it. -->
+      <id>not-selected</id>
+      <activation>
+        <property>
+          <name>holdfast.selection</name>
+        </property>
+        <file>
+          <missing>${basedir}/target/selected</missing>
+        </file>
+      </activation>
+      <properties>
+        <skipTests>true</skipTests>
+        <maven.test.skip>${tests.private}</maven.test.skip>
+      </properties>
     </profile>
     <profile>
       <!-- Tests are unbound, because skipped ones would still download their libraries. -->

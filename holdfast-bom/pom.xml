@@ -7,7 +7,7 @@
   <!-- No parent: an importer would inherit the versions of our test libraries from it. -->
   <groupId>dev.holdfast</groupId>
   <artifactId>holdfast-bom</artifactId>
-  <version>0.5.0-SNAPSHOT</version>
+  <version>0.6.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>Holdfast BOM</name>
@@ -20,6 +20,8 @@
     </license>
   </licenses>
 
+  <!-- Only our own modules. A Netty here would replace the one that an importer's Lettuce 7,
+       Redisson 4 or Spring Boot needs. -->
   <dependencyManagement>
     <dependencies>
       <dependency>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.holdfast</groupId>
     <artifactId>holdfast-parent</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>0.6.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -20,6 +20,7 @@
     <automatic.module.name>dev.holdfast.spring.test</automatic.module.name>
     <!-- That of this Boot version: the parent's would win over the imported one. -->
     <hikari.version>6.3.3</hikari.version>
+    <tests.private>false</tests.private>
   </properties>
 
   <dependencyManagement>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.holdfast</groupId>
     <artifactId>holdfast-parent</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>0.6.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -22,6 +22,7 @@
     <hikari.version>6.3.3</hikari.version>
     <!-- The other starter is tested with Redisson 4. -->
     <redisson.version>3.27.2</redisson.version>
+    <tests.private>false</tests.private>
   </properties>
 
   <dependencyManagement>
@@ -283,7 +284,7 @@
 
   <profiles>
     <profile>
-      <!-- CI runs the slow tests on Boot 4 only. -->
+      <!-- CI runs a selection here; the other starter has the same tests. -->
       <id>ci</id>
       <activation>
         <property>
@@ -292,7 +293,11 @@
         </property>
       </activation>
       <properties>
-        <excludedGroups>slow,full</excludedGroups>
+        <excludedGroups>full</excludedGroups>
+        <surefire.includes>
+          **/boot3/*Test, ActuatorTest, CounterTest, OpenInViewTest, FencedDatabaseTest,
+          CollectionRefreshTest, RedissonBeanTest
+        </surefire.includes>
       </properties>
     </profile>
   </profiles>

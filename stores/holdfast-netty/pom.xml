@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.holdfast</groupId>
     <artifactId>holdfast-parent</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>0.6.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -15,6 +15,7 @@
     Maven picks the version nearest to the application, and ignores a library's dependencyManagement.
     Declared in a store, these jars would be as near as those of the application's own Lettuce 7 or
     Redisson 4, and could replace a part of their Netty 4.2. Here they are one step further away.
+    An application that declares this module itself gets them instead of those of our Lettuce.
     This is a jar because Gradle puts a dependency of type "pom" on the class path.
   -->
   <artifactId>holdfast-netty</artifactId>

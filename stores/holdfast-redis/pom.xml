@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.holdfast</groupId>
     <artifactId>holdfast-parent</artifactId>
-    <version>0.5.0-SNAPSHOT</version>
+    <version>0.6.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -32,34 +32,23 @@
     </dependency>
     <dependency>
       <groupId>dev.holdfast</groupId>
-      <artifactId>holdfast-netty</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.holdfast</groupId>
       <artifactId>holdfast-reactor</artifactId>
     </dependency>
     <dependency>
-      <!-- No wildcard: Lettuce 7, which Spring Boot 4 selects, needs further parts of Netty. -->
+      <!-- Its Netty is not excluded: an application may select Lettuce 7, which needs Netty 4.2. -->
       <groupId>io.lettuce</groupId>
       <artifactId>lettuce-core</artifactId>
       <exclusions>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>netty-common</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>netty-handler</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>netty-transport</artifactId>
-        </exclusion>
         <exclusion>
           <groupId>io.projectreactor</groupId>
           <artifactId>reactor-core</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <!-- After Lettuce, so that Maven prefers Lettuce's Netty. Gradle takes the higher version. -->
+      <groupId>dev.holdfast</groupId>
+      <artifactId>holdfast-netty</artifactId>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

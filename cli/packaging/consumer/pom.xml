@@ -12,6 +12,8 @@
   <modules>
     <module>plain</module>
     <module>lettuce7</module>
+    <module>lettuce7-managed</module>
+    <module>patched-netty</module>
     <module>boot</module>
   </modules>
 
@@ -65,6 +67,17 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.11.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -21,13 +21,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.11.0</version>
         <executions>
-          <execution>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-          </execution>
           <execution>
             <!-- For the server that dev/test-dist starts. -->
             <id>zookeeper-server</id>

@@ -17,6 +17,7 @@ import dev.holdfast.Permits;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.spi.Token;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.Depth;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
@@ -242,6 +243,7 @@ class MixedClientsTest implements UsesReleases {
 
   @ParameterizedTest
   @MethodSource("cachingStores")
+  @CiCases({1, 4})
   void cachedLock_isHandedOffToAnOlderClient_andBack(Store store, Version older) throws Exception {
     connect(store, older, Version.CURRENT);
     DistributedLock olderLock = a.lock(name);
@@ -385,6 +387,7 @@ class MixedClientsTest implements UsesReleases {
 
   @ParameterizedTest
   @MethodSource("storedMinimumHolds")
+  @CiCases(1)
   void minimumHold_outlivesItsKilledProcess_untilItIsRevoked(
       Store store, Version killed, Version waiter) throws Exception {
     connect(store, waiter, Version.CURRENT);
@@ -426,8 +429,8 @@ class MixedClientsTest implements UsesReleases {
 
   @ParameterizedTest
   @MethodSource("storesWithQueues")
-  void reportOfLongHoldsAndWaits_correctsTheView_andOlderClientIgnoresIt(Store store, Version older)
-      throws Exception {
+  void reportOfLongHoldsAndWaits_correctsTheView_ofEachVersionThatReadsIt(
+      Store store, Version older) throws Exception {
     connect(store, older, Version.CURRENT);
     String passed = name + "-passed";
     Lease first = current.lock(passed).acquire(WAIT);
@@ -447,6 +450,31 @@ class MixedClientsTest implements UsesReleases {
     assertThat(holder.fencingToken()).isEqualTo(token);
     assertThat(a.list(name + "*").count()).isEqualTo(2);
     assertThat(a.inspect(passed).size()).isOne();
+    if (older.compareTo(Version.V0_5) >= 0) {
+      // Its views have other classes than ours.
+      List<?> summaries = a.list(name).toList();
+      assertThat(summaries).singleElement().hasFieldOrPropertyWithValue("waiting", 30);
+    }
+    held.close();
+    assertThat(get(waiting.get(0)).isHeld()).isTrue();
+  }
+
+  static Stream<Arguments> reportingReleases() {
+    return storesWithQueues()
+        .filter(pair -> ((Version) pair.get()[1]).compareTo(Version.V0_5) >= 0);
+  }
+
+  @ParameterizedTest
+  @MethodSource("reportingReleases")
+  @CiCases({1, 2})
+  void reportOfAnOlderClient_correctsTheView(Store store, Version older) throws Exception {
+    connect(store, older, Version.CURRENT);
+    Lease held = current.lock(name).acquire(WAIT);
+    List<? extends Future<Lease>> waiting =
+        Stream.generate(() -> a.lock(name).acquireAsync()).limit(30).toList();
+
+    awaitWaiters(store, 30);
+
     held.close();
     assertThat(get(waiting.get(0)).isHeld()).isTrue();
   }

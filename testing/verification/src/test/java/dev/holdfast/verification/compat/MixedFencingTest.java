@@ -136,20 +136,31 @@ class MixedFencingTest implements UsesReleases {
     Writer spring2 = new Writer(Api.SPRING, Version.V0_2);
     Writer spring3 = new Writer(Api.SPRING, Version.V0_3);
     Writer fence3 = new Writer(Api.FENCE, Version.V0_3);
-    Writer guard4 = new Writer(Api.GUARD, Version.V0_4);
-    Writer spring4 = new Writer(Api.SPRING, Version.V0_4);
-    Writer fence4 = new Writer(Api.FENCE, Version.V0_4);
     return Stream.of(
             bothWays(program, Setup.REDIS_AND_GUARD_TABLE, spring, guard1, spring2, spring3),
             bothWays(program, Setup.REDIS_AND_GUARD_TABLE, guard, guard1, spring2, spring3),
             bothWays(program, Setup.LOCK_ROW, spring, spring3, fence3),
             bothWays(program, Setup.LOCK_ROW, fence, spring3),
             bothWays(program, Setup.LOCK_ROW_AND_GUARD_TABLE, spring, guard1, spring3),
-            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, spring, guard4, spring4),
-            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, guard, guard4, spring4),
-            bothWays(program, Setup.LOCK_ROW, spring, spring4, fence4),
-            bothWays(program, Setup.LOCK_ROW, fence, spring4),
-            bothWays(program, Setup.LOCK_ROW_AND_GUARD_TABLE, spring, guard4, spring4))
+            pairsWithRelease(program, Version.V0_4),
+            pairsWithRelease(program, Version.V0_5))
+        .flatMap(pairs -> pairs);
+  }
+
+  /** The pairs for a release that has every API. */
+  private static Stream<Arguments> pairsWithRelease(DatabaseProgram program, Version release) {
+    Writer spring = new Writer(Api.SPRING, Version.CURRENT);
+    Writer guard = new Writer(Api.GUARD, Version.CURRENT);
+    Writer fence = new Writer(Api.FENCE, Version.CURRENT);
+    Writer oldSpring = new Writer(Api.SPRING, release);
+    Writer oldGuard = new Writer(Api.GUARD, release);
+    Writer oldFence = new Writer(Api.FENCE, release);
+    return Stream.of(
+            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, spring, oldGuard, oldSpring),
+            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, guard, oldGuard, oldSpring),
+            bothWays(program, Setup.LOCK_ROW, spring, oldSpring, oldFence),
+            bothWays(program, Setup.LOCK_ROW, fence, oldSpring),
+            bothWays(program, Setup.LOCK_ROW_AND_GUARD_TABLE, spring, oldGuard, oldSpring))
         .flatMap(pairs -> pairs);
   }
 

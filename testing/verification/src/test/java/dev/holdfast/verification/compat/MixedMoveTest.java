@@ -16,10 +16,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Two clients of a move ask for one lock at the same moment, with equal or swapped addresses. */
 @Tag("slow")
@@ -37,8 +39,19 @@ class MixedMoveTest implements UsesReleases {
   private final CyclicBarrier tick = new CyclicBarrier(2);
   private final List<Long> tokens = new CopyOnWriteArrayList<>();
 
+  static Stream<Arguments> otherClients() {
+    return Stream.concat(
+        Version.testedReleases()
+            .filter(release -> release.compareTo(Version.V0_4) >= 0)
+            .flatMap(
+                release ->
+                    Stream.of(
+                        Arguments.of(release, "b", "a", 30), Arguments.of(release, "a", "b", 30))),
+        Stream.of(Arguments.of(Version.CURRENT, "a", "b", 0)));
+  }
+
   @ParameterizedTest
-  @CsvSource({"V0_4, b, a, 30", "V0_4, a, b, 30", "CURRENT, a, b, 0"})
+  @MethodSource("otherClients")
   void everyTick_hasAHolder(Version version, String next, String previous, int waitSeconds)
       throws Exception {
     Duration wait = Duration.ofSeconds(waitSeconds);

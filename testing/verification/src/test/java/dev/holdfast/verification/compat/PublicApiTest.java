@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -59,7 +59,7 @@ class PublicApiTest implements UsesReleases {
   @TempDir Path folder;
 
   @ParameterizedTest
-  @EnumSource
+  @MethodSource("dev.holdfast.verification.compat.UsesReleases#releases")
   void currentApi_isBinaryAndSourceCompatible(Release release) throws Exception {
     List<JApiClass> api =
         compare(release.classes(), ClassPath.modules(), ClassPath.compileLibraries());

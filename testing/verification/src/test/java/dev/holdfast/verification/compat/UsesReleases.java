@@ -1,6 +1,8 @@
 package dev.holdfast.verification.compat;
 
+import dev.holdfast.testing.Depth;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
@@ -11,10 +13,16 @@ import org.junit.jupiter.api.Timeout;
  */
 interface UsesReleases {
 
+  /** The releases of this run. CI has only the last, whose API includes those of the others. */
+  static List<Release> releases() {
+    List<Release> all = List.of(Release.values());
+    return Depth.current() == Depth.CI ? all.subList(all.size() - 1, all.size()) : all;
+  }
+
   @BeforeAll
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   static void buildReleases() throws IOException, InterruptedException {
-    for (Release release : Release.values()) {
+    for (Release release : releases()) {
       release.build();
     }
   }

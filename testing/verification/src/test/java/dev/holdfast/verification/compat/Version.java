@@ -40,6 +40,7 @@ enum Version {
   V0_2,
   V0_3,
   V0_4,
+  V0_5,
   CURRENT;
 
   private static final List<Class<?>> PROXIED_TYPES =

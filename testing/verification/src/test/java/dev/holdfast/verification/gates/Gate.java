@@ -69,7 +69,7 @@ enum Gate {
       """),
 
   ONE_VERSION_OF_EACH_LIBRARY(
-      "Dependency convergence error for io.netty",
+      "Dependency convergence error for io.projectreactor",
       List.of("io.lettuce:lettuce-core", "org.redisson:redisson")),
 
   NO_DOWNGRADE(

@@ -41,17 +41,32 @@ final class GateTestProject {
     return project;
   }
 
+  /** Compiles the modules as the default run of {@code dev/test} does; returns Maven's output. */
+  String compileUnchecked(Gate... gates) throws IOException, InterruptedException {
+    for (Gate gate : gates) {
+      Path target = Files.createDirectories(root.resolve(gate.module()).resolve("target"));
+      Files.createFile(target.resolve("unchecked"));
+    }
+    String modules = Arrays.stream(gates).map(Gate::module).collect(joining(","));
+    return maven("-P!static-checks,!after-unchecked", "-pl", modules, "compile");
+  }
+
   /** Builds all modules, continuing after failures, and returns Maven's output. */
   String build() throws IOException, InterruptedException {
+    return maven("--fail-at-end", "verify");
+  }
+
+  private String maven(String... arguments) throws IOException, InterruptedException {
     Path log = root.resolve("build.log");
-    Process maven =
+    ProcessBuilder builder =
         new ProcessBuilder(
-                System.getProperty("maven.home") + "/bin/mvn",
-                "-B",
-                "-ntp",
-                "--fail-at-end",
-                "-Dmaven.repo.local=" + System.getProperty("maven.repo.local"),
-                "verify")
+            System.getProperty("maven.home") + "/bin/mvn",
+            "-B",
+            "-ntp",
+            "-Dmaven.repo.local=" + System.getProperty("maven.repo.local"));
+    builder.command().addAll(List.of(arguments));
+    Process maven =
+        builder
             .directory(root.toFile())
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
@@ -124,7 +139,7 @@ final class GateTestProject {
           <parent>
             <groupId>dev.holdfast</groupId>
             <artifactId>holdfast-parent</artifactId>
-            <version>0.5.0-SNAPSHOT</version>
+            <version>0.6.0-SNAPSHOT</version>
           </parent>
           <artifactId>%s</artifactId>
           <properties>

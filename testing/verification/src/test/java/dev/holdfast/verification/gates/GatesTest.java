@@ -26,7 +26,11 @@ class GatesTest {
   @BeforeAll
   @Timeout(value = 6, unit = TimeUnit.MINUTES)
   static void build(@TempDir Path folder) throws Exception {
-    log = GateTestProject.create(folder).build();
+    GateTestProject project = GateTestProject.create(folder);
+    // The checks must not take these classes for up to date.
+    assertThat(project.compileUnchecked(Gate.NO_ERROR_PRONE_FINDING, Gate.NO_NULL_AWAY_FINDING))
+        .contains("BUILD SUCCESS");
+    log = project.build();
   }
 
   @Test

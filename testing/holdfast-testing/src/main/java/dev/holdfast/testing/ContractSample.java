@@ -1,0 +1,49 @@
+package dev.holdfast.testing;
+
+import java.util.Optional;
+import java.util.Set;
+import org.junit.platform.engine.FilterResult;
+import org.junit.platform.engine.TestDescriptor;
+import org.junit.platform.engine.support.descriptor.ClassSource;
+import org.junit.platform.launcher.PostDiscoveryFilter;
+
+/**
+ * Applies {@link SampledBelow}, unless the tests were selected by name. JUnit finds it as a
+ * service, because it ignores conditions on a suite class.
+ */
+public final class ContractSample implements PostDiscoveryFilter {
+
+  /** Exclusion, loss and tokens, through the API and the SPI; and what a later JDK repeats. */
+  private static final Set<String> CONTRACTS =
+      Set.of(
+          "MutexContract",
+          "LossContract",
+          "TokenContract",
+          "ReleaseContract",
+          "SequenceContract",
+          "VirtualThreadsContract");
+
+  @Override
+  public FilterResult apply(TestDescriptor test) {
+    boolean sampled = false;
+    boolean inSample = false;
+    for (TestDescriptor container : test.getAncestors()) {
+      Optional<Class<?>> type = classOf(container);
+      sampled |= type.filter(ContractSample::isSampled).isPresent();
+      inSample |= type.map(Class::getSimpleName).filter(CONTRACTS::contains).isPresent();
+    }
+    return FilterResult.includedIf(!sampled || inSample || System.getProperty("test") != null);
+  }
+
+  private static Optional<Class<?>> classOf(TestDescriptor container) {
+    return container
+        .getSource()
+        .filter(ClassSource.class::isInstance)
+        .map(source -> ((ClassSource) source).getJavaClass());
+  }
+
+  private static boolean isSampled(Class<?> suite) {
+    SampledBelow sampled = suite.getAnnotation(SampledBelow.class);
+    return sampled != null && Depth.current().compareTo(sampled.value()) < 0;
+  }
+}
