@@ -17,10 +17,18 @@ concurrency:
 
 jobs:
   test:
+    name: ${{ matrix.part }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      # Together they run what .ci/run does, or dev/test --full.
+      matrix:
+        part: [stores, spring, verification, others, checks]
     env:
       FULL: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
+      STORES: holdfast-redis,holdfast-etcd,holdfast-zookeeper,holdfast-jdbc
+      SPRING: holdfast-spring-boot-starter,verification-spring,verification-libraries
     steps:
       - uses: actions/checkout@v7
         with:
@@ -43,15 +51,25 @@ jobs:
           init-shell: none
       # A test runs the CLI as process 1, in a user namespace.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - if: env.FULL != 'true'
-        run: .ci/run
-        timeout-minutes: 90
-      - if: env.FULL == 'true'
-        run: ./dev/test --full
+      - name: Test
+        env:
+          PART: ${{ matrix.part }}
+        run: |
+          depth=--ci
+          packaging=(clone)
+          [ "$FULL" != true ] || depth=--full packaging=()
+          named=$STORES,$SPRING,verification
+          case $PART in
+            stores) dev/test "$depth" -pl "$STORES" ;;
+            spring) dev/test "$depth" -pl "$SPRING" ;;
+            verification) dev/test "$depth" -pl verification ;;
+            others) dev/test "$depth" -pl "!${named//,/,!}" ;;
+            checks) dev/check --workflows && dev/test-dist "${packaging[@]}" ;;
+          esac
       - if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: test-reports
+          name: test-reports-${{ matrix.part }}
           path: |
             target/*.log
             **/target/surefire-reports

@@ -1,5 +1,7 @@
 package dev.holdfast.verification.build;
 
+import static dev.holdfast.verification.build.Summary.clock;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,12 +55,24 @@ final class MavenLog {
   private static final class Build {
     final String module;
     final Duration started;
+    Duration testing = Duration.ZERO;
+    Duration goalStarted;
+    boolean goalRunsTests;
     Counts counts = Counts.NONE;
     boolean failed;
 
     Build(String module, Duration started) {
       this.module = module;
       this.started = started;
+      this.goalStarted = started;
+    }
+
+    void startGoal(Duration now, boolean runsTests) {
+      if (goalRunsTests) {
+        testing = testing.plus(now.minus(goalStarted));
+      }
+      goalStarted = now;
+      goalRunsTests = runsTests;
     }
   }
 
@@ -114,6 +128,7 @@ final class MavenLog {
   private void onGoal(String thread, String goal, String execution, String module) {
     Build build = builds.computeIfAbsent(module, name -> new Build(name, elapsed.get()));
     buildByThread.put(thread, build);
+    build.startGoal(elapsed.get(), goal.contains("surefire"));
     // A parent POM gets no line. It runs neither, except for the execution that it declares.
     if (execution.equals("default-resources")
         || (goal.contains("surefire") && !execution.equals("virtual-threads"))) {
@@ -170,26 +185,25 @@ final class MavenLog {
     for (Build build : running.values()) {
       printModule(build, build.failed || build.counts.failed() > 0 ? "FAILED" : "stopped");
     }
-    summary.print(out, clock(elapsed.get()));
+    summary.print(out, elapsed.get());
   }
 
   private void printModule(Build build, String outcome) {
+    Duration now = elapsed.get();
+    build.startGoal(now, /* runsTests= */ false);
+    summary.addModule(build.module, now.minus(build.started), build.testing);
     print(
         String.format(
             Locale.ROOT,
             "%-7s %-36s %6s  %s",
             outcome,
             build.module,
-            clock(elapsed.get().minus(build.started)),
+            clock(now.minus(build.started)),
             build.counts.equals(Counts.NONE) ? "no tests ran" : build.counts));
   }
 
   private void print(String line) {
     lastPrinted = elapsed.get();
     out.accept(line);
-  }
-
-  private static String clock(Duration time) {
-    return String.format(Locale.ROOT, "%d:%02d", time.toMinutes(), time.toSecondsPart());
   }
 }

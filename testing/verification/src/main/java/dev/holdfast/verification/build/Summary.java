@@ -1,5 +1,6 @@
 package dev.holdfast.verification.build;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -10,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The end of the report: slow classes, skip reasons, failures and totals. Not thread-safe. */
+/** The end of the report: skip reasons, times, failures and totals. Not thread-safe. */
 final class Summary {
 
   /** The most lines that are kept of one log entry, and of Maven's errors. */
@@ -28,12 +29,15 @@ final class Summary {
 
   private record Timing(String testClass, double seconds) {}
 
+  private record ModuleTime(String module, Duration total, Duration testing) {}
+
   /** A log entry, whose continuation lines arrive after its heading. */
   private record Entry(String heading, List<String> continuation) {}
 
   private record Failure(Entry entry, String module, List<String> output) {}
 
   private final List<Timing> timings = new ArrayList<>();
+  private final Map<String, ModuleTime> moduleTimes = new TreeMap<>();
   private final Map<String, Map<String, Integer>> skipsByReasonAndModule = new TreeMap<>();
   private final List<Failure> failures = new ArrayList<>();
   private final List<Entry> errors = new ArrayList<>();
@@ -43,6 +47,10 @@ final class Summary {
 
   void addCounts(Counts counts) {
     total = total.plus(counts);
+  }
+
+  void addModule(String module, Duration total, Duration testing) {
+    moduleTimes.putIfAbsent(module, new ModuleTime(module, total, testing));
   }
 
   void addClass(String testClass, double seconds, SurefireReports.Details details) {
@@ -82,14 +90,37 @@ final class Summary {
     }
   }
 
-  void print(Consumer<String> out, String time) {
-    printSlowest(out);
+  void print(Consumer<String> out, Duration time) {
     printSkips(out);
+    printSlowest(out);
+    printModuleTimes(out);
     failures.stream().limit(FAILURES_SHOWN).forEach(failure -> printFailure(out, failure));
     printErrors(out);
     out.accept("");
     failures.forEach(failure -> out.accept("failed: " + failure.entry().heading()));
-    out.accept("tests: " + total + ", in " + time);
+    out.accept("tests: " + total + ", in " + clock(time));
+  }
+
+  static String clock(Duration time) {
+    return String.format(Locale.ROOT, "%d:%02d", time.toMinutes(), time.toSecondsPart());
+  }
+
+  private void printModuleTimes(Consumer<String> out) {
+    if (!moduleTimes.isEmpty()) {
+      out.accept("\nTime per module:\n  total   build   tests");
+    }
+    moduleTimes.values().stream()
+        .sorted(Comparator.comparing(ModuleTime::total).reversed())
+        .map(
+            it ->
+                String.format(
+                    Locale.ROOT,
+                    "%7s %7s %7s  %s",
+                    clock(it.total()),
+                    clock(it.total().minus(it.testing())),
+                    clock(it.testing()),
+                    it.module()))
+        .forEach(out);
   }
 
   private void printSlowest(Consumer<String> out) {

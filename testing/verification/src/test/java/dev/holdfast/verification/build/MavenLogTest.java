@@ -55,7 +55,26 @@ class MavenLogTest {
         .containsExactly(
             "ok redis 1:05 6 passed, 0 failed, 2 skipped",
             "ok core 1:05 3 passed, 0 failed, 0 skipped",
+            "Time per module:",
+            "total build tests",
+            "1:05 1:05 0:00 core",
+            "1:05 1:05 0:00 redis",
             "tests: 9 passed, 0 failed, 2 skipped, in 1:05");
+  }
+
+  @Test
+  void timePerModule_separatesAllTestGoalsFromTheBuild_andListsTheSlowestFirst() {
+    for (String goal :
+        List.of(
+            "[two] [INFO] --- maven-surefire-plugin:3.6.1:test (default-test) @ redis ---",
+            "[one] [INFO] --- enforcer:3.7.0:display-info (default-cli) @ core ---",
+            "[two] [INFO] --- maven-surefire-plugin:3.6.1:test (virtual-threads) @ redis ---",
+            "[two] [INFO] --- maven-jar-plugin:3.5.1:jar (default-jar) @ redis ---",
+            "[two] [INFO] --- enforcer:3.7.0:display-info (default-cli) @ redis ---")) {
+      now = now.plusSeconds(10);
+      read(goal);
+    }
+    assertThat(finish()).containsSequence("0:50 0:20 0:30 redis", "0:20 0:20 0:00 core");
   }
 
   @Test

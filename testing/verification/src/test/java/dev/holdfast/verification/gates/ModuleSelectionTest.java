@@ -1,0 +1,110 @@
+package dev.holdfast.verification.gates;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests {@code dev/select-modules}, which resolves {@code -pl} and {@code --changed}. */
+class ModuleSelectionTest {
+
+  private static final String SCRIPT =
+      Path.of("../../dev/select-modules").toAbsolutePath().toString();
+
+  @TempDir Path root;
+
+  private record Result(int exitCode, String output) {}
+
+  @BeforeEach
+  void createProject() throws Exception {
+    write("pom.xml", "");
+    write("core/pom.xml", "");
+    write("stores/redis/pom.xml", "<artifactId>core</artifactId>");
+    write("stores/redis/Old.java", "");
+    write("stores/redis2/pom.xml", "");
+    write("stores/shared/pom.xml", "<source>../redis2/src/test</source>");
+    write("examples/shop/pom.xml", "<artifactId>redis</artifactId>");
+    write("testing/verification/pom.xml", "");
+    String commit = "git -c user.name=test -c user.email=test@example.invalid commit -q -m test";
+    assertThat(run("sh", "-c", "git init -q && git add -A && " + commit).exitCode()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          quick | redis | stores/redis
+          quick | :core,./stores/redis/,shop | core examples/shop stores/redis
+          quick | core,redis,!core | stores/redis
+          quick | !redis2,!shared | core stores/redis testing/verification
+          ci | !redis2,!shared,!verification | core examples/shop stores/redis
+          """)
+  void list_selectsOnlyItsModules(String depth, String list, String folders) throws Exception {
+    assertSelects(folders, depth, list);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          quick | core/New.java | core stores/redis testing/verification
+          ci | core/New.java | core examples/shop stores/redis testing/verification
+          quick | stores/redis/Old.java | stores/redis testing/verification
+          quick | stores/redis2/New.java | stores/redis2 stores/shared testing/verification
+          ci | README.md | testing/verification
+          quick | pom.xml | core stores/redis stores/redis2 stores/shared testing/verification
+          """)
+  void changedFile_selectsItsModuleAndTheDependents(String depth, String file, String folders)
+      throws Exception {
+    write(file, "changed");
+    assertSelects(folders, depth, "", "HEAD");
+  }
+
+  @Test
+  void noChange_selectsNothing() throws Exception {
+    assertSelects("", "quick", "", "HEAD");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"rediss, '', no module 'rediss'", "!cor, '', no module 'cor'", "'', mian, 'mian'"})
+  void unknownName_fails(String list, String commit, String message) throws Exception {
+    Result result = run(SCRIPT, "quick", list, commit);
+    assertThat(result.exitCode()).isOne();
+    assertThat(result.output()).contains(message);
+  }
+
+  private void assertSelects(String folders, String depth, String list) throws Exception {
+    assertSelects(folders, depth, list, "");
+  }
+
+  private void assertSelects(String folders, String depth, String list, String commit)
+      throws Exception {
+    Result result = run(SCRIPT, depth, list, commit);
+    assertThat(result.exitCode()).as(result.output()).isZero();
+    assertThat(String.join(" ", result.output().lines().sorted().toList())).isEqualTo(folders);
+  }
+
+  private void write(String file, String text) throws IOException {
+    Files.createDirectories(root.resolve(file).getParent());
+    Files.writeString(root.resolve(file), text);
+  }
+
+  private Result run(String... command) throws Exception {
+    ProcessBuilder builder = new ProcessBuilder(List.of(command)).directory(root.toFile());
+    builder.environment().keySet().removeIf(name -> name.startsWith("GIT_"));
+    builder.environment().put("GIT_CONFIG_GLOBAL", "/dev/null");
+    Process process = builder.redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    return new Result(process.waitFor(), output);
+  }
+}
