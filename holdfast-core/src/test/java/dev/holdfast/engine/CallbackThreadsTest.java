@@ -19,9 +19,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that callbacks that block indefinitely do not stall the client. */
+@Tag("slow")
 class CallbackThreadsTest {
 
   private static final String ADDRESS = "memory://CallbackThreadsTest";

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -93,6 +94,7 @@ class CloseAsyncTest {
   }
 
   @Test
+  @Tag("slow")
   void unresponsiveStore_failsWithReleaseUnknown() {
     Lease lease = time.get(lockA.acquireAsync());
     CompletableFuture<Void> closed = time.withDelayedResponses(lease::closeAsync);

@@ -132,6 +132,7 @@ class LostHoldsTest {
   }
 
   @Test
+  @Tag("slow")
   void unlockedHolds_doNotCountTowardsTheLimit() {
     int count = 2 * LostHolds.KEPT_MAX;
     lockAndAwaitLoss(count);

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a rejection tells the operator. */
+@Tag("slow")
 class AdviceTest {
 
   private static final Duration WAIT = Duration.ofSeconds(30);

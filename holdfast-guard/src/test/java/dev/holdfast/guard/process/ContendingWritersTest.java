@@ -6,6 +6,7 @@ import dev.holdfast.guard.jdbc.CounterWriter;
 import dev.holdfast.guard.jdbc.EachDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.jdbc.TestDatabase;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.Depth;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
@@ -48,6 +49,7 @@ class ContendingWritersTest {
 
   @ParameterizedTest
   @EachDatabase
+  @CiCases(1)
   void pausedAndKilledWriters_commitNoStaleWrite(TestDatabase database) throws Exception {
     BooleanSupplier hasEnoughWrites =
         () -> countLines("refused") > 0 && countLines("committed") > PROCESSES;

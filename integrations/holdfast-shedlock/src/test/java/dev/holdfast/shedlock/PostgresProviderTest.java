@@ -4,7 +4,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 
 /** Runs ShedLock's provider tests on the SQL store. */
-@Tag("slow")
+@Tag("full")
 class PostgresProviderTest extends ProviderContract {
 
   private static final Database DATABASE = new Database();

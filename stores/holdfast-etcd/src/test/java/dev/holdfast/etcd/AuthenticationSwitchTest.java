@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An administrator enables and disables authentication under clients that have credentials. */
+@Tag("slow")
 class AuthenticationSwitchTest {
 
   private static final String OPTIONS = "?timeout=30s&connectTimeout=30s&ttl=10m";

@@ -3,6 +3,8 @@ package dev.holdfast.etcd;
 import dev.holdfast.tck.ConcurrentContracts;
 import dev.holdfast.tck.StoreContracts;
 import dev.holdfast.tck.StoreUnderTest;
+import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.SampledBelow;
 import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.IncludePackages;
 
@@ -16,4 +18,5 @@ import org.junit.platform.suite.api.IncludePackages;
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.etcd.EtcdUnderTest$ConcurrencyLayout")
 @IncludePackages("dev.holdfast.tck.lock")
+@SampledBelow(Depth.FULL)
 class ConcurrencyLockContractTest {}

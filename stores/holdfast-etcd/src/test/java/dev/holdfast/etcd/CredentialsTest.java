@@ -25,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests changes of passwords, tokens and permissions while a client is running. */
+@Tag("slow")
 class CredentialsTest {
 
   private static final Duration WAIT = Duration.ofSeconds(30);

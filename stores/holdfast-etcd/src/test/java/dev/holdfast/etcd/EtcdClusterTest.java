@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.EtcdCluster;
 import dev.holdfast.testing.server.EtcdServer;
 import java.time.Duration;
@@ -54,6 +55,7 @@ class EtcdClusterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
+  @CiCases(1)
   void memberFrozenForThreeTtls_noSessionIsLost_andOthersAreServed(int index) throws Exception {
     awaitLeader();
     EtcdServer frozen = cluster.members().get(index);

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Addresses that lead to {@code etcd grpc-proxy} or {@code etcd gateway}. */
+@Tag("slow")
 class EtcdProxyTest {
 
   private static final String OPTIONS = "?timeout=30s&connectTimeout=30s&ttl=10m";

@@ -108,6 +108,7 @@ class EtcdctlTest {
   }
 
   @Test
+  @Tag("full")
   void etcdctlKilled_holdfastAcquiresWithinItsTtl() throws Exception {
     try (LineProcess holder = etcdctl("lock", "--ttl", "6", "killed")) {
       holder.await("killed/", WAIT);

@@ -56,6 +56,7 @@ class LateRenewalTest {
 
   /** The link needs 25 s for these events, so renewals must overtake most of them. */
   @Test
+  @Tag("full")
   void watchEventsSaturateTheLink_leaseStaysHeld() throws Exception {
     try (LockClient client = LockClient.builder(address).sessionTtl(TTL).connect()) {
       Lease lease = client.lock("k").acquire(WAIT);

@@ -133,6 +133,7 @@ class LoadTest {
    * the lock engine's limit on calls in flight does not apply to them.
    */
   @Test
+  @Tag("full")
   void manyHandoffsOverSlowLink_doNotStarveRenewals() throws Exception {
     LockClient holderClient = clientWithLongTimeouts(server.port());
     assertThat(allOf(listOf(1500, i -> holderClient.lock("k" + i).acquireAsync(WAIT))))

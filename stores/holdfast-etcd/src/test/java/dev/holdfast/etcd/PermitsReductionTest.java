@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Reduces the permits of a semaphore with more holders or waiters than fit into one transaction.
  * Current holders must keep their permits.
  */
+@Tag("slow")
 class PermitsReductionTest {
 
   private static final Duration WAIT = Duration.ofSeconds(60);

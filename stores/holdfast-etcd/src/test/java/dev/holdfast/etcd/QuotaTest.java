@@ -72,6 +72,7 @@ class QuotaTest {
   }
 
   @Test
+  @Tag("full")
   void quotaExceeded_onlyLeaseWithLongMinimumHoldIsLost() throws Exception {
     try (LockClient client = connect(TTL)) {
       Lease ordinaryLease = client.lock("plain").acquire(WAIT);

@@ -16,12 +16,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests a server with a low {@code --max-txn-ops}, its limit on operations per transaction. Each
  * new client has to discover the limit.
  */
+@Tag("slow")
 class TxnLimitTest {
 
   private static final Duration WAIT = Duration.ofSeconds(30);

@@ -7,6 +7,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.CiCases;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,6 +26,7 @@ class BlockedRowTest {
   private static final Duration WAIT = Duration.ofMinutes(1);
 
   @OnEachDatabase
+  @CiCases(2)
   void otherNames_areServed_andTheWaitersKeepTheirOrder(StoreFixture database) throws Exception {
     LockClient client = database.client();
     Lease held = database.client().lock("job").acquire();
@@ -41,6 +43,7 @@ class BlockedRowTest {
   }
 
   @OnEachDatabase
+  @CiCases(1)
   void timeoutsOfTheWaiters_doNotFailOtherNames(StoreFixture database) throws Exception {
     LockClient client = database.client("timeout=2s");
     database.client().lock("job").acquire();

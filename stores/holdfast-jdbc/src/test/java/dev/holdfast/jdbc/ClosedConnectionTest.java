@@ -15,6 +15,7 @@ import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.tck.fixture.TestSession;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.TcpProxy;
 import java.util.List;
 import java.util.Map;
@@ -64,6 +65,7 @@ class ClosedConnectionTest {
   }
 
   @OnEachDatabase
+  @CiCases(1)
   void grantWhoseResponseIsLost_isFoundByTheRetry(StoreFixture database) throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     RawSession session = database.session(network.dataSource());

@@ -9,6 +9,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.jdbc.state.WriteTurns;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.Token;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.process.Polling;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
@@ -86,6 +87,7 @@ class ContentionTest {
 
   @OnEachDatabase
   @Tag("slow")
+  @CiCases(1)
   void lockOnTheResourceTable_losesNoLease_andLeavesNoWaitingConnections(StoreFixture database)
       throws Exception {
     // With this option of the test's URL, the driver would wait for the table lock when it

@@ -11,11 +11,14 @@ import dev.holdfast.jdbc.table.Schema;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.CiCases;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 
 /** The tables vanish under running clients, as with Flyway's {@code clean}. */
+@Tag("slow")
 class DroppedTablesTest {
 
   private static final String CREATE = "createTables=true";
@@ -42,6 +45,7 @@ class DroppedTablesTest {
   }
 
   @OnEachDatabase
+  @CiCases(1)
   void eitherTableAlone_isCreatedAgain_andAnotherClientsHolderLearnsOfItsLoss(StoreFixture database)
       throws Exception {
     LockClient holder = database.client("ttl=6s");

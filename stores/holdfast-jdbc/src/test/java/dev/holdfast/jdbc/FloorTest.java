@@ -21,6 +21,7 @@ import dev.holdfast.spi.StoreSession;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.fixture.TestThread.ThrowingRunnable;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.CiCases;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -220,6 +221,7 @@ class FloorTest {
 
   @OnEachDatabase
   @Tag("slow")
+  @CiCases(1)
   void raise_waitsForALockedRow_untilTheTimeout(StoreFixture database) throws Exception {
     RawSession session = database.session("timeout=3s");
     long floor = raiseByADay(database, session);

@@ -17,6 +17,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -328,6 +329,7 @@ abstract class JdbcFenceContract {
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
+  @CiCases(2)
   void writeWaitsForACheckedRow_renewalsAndOtherNamesProceed(Isolation isolation) throws Exception {
     connection.setTransactionIsolation(isolation.level);
     try (LockClient holder = client("&ttl=6s");
@@ -453,6 +455,7 @@ abstract class JdbcFenceContract {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("slow")
+  @CiCases(2)
   void idleTransaction_isEndedAfterTheTtl_whichFreesItsRows(boolean checked) throws Exception {
     LockClient holder = client("&ttl=3s");
     try (holder) {

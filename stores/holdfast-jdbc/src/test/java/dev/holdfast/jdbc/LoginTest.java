@@ -16,6 +16,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -136,6 +137,7 @@ class LoginTest {
   }
 
   @OnEachDatabase
+  @CiCases(1)
   void closedPort_isReportedAsUnreachable(StoreFixture database) throws Exception {
     Login login = createUser(database);
     TcpProxy proxy = database.proxy();
@@ -158,6 +160,7 @@ class LoginTest {
 
   @OnEachDatabase
   @Tag("slow")
+  @CiCases(2)
   void fullServer_isNamed_andConnectedClientsKeepTheirLeases(StoreFixture database)
       throws Exception {
     Login login = createUser(database);
@@ -178,6 +181,7 @@ class LoginTest {
 
   @OnEachDatabase
   @Tag("slow")
+  @CiCases(1)
   void exhaustedPool_doesNotAffectAConnectedClient(StoreFixture database) throws Exception {
     HikariDataSource pool = database.closeLater(new HikariDataSource());
     pool.setJdbcUrl(createUser(database).jdbcUrl());

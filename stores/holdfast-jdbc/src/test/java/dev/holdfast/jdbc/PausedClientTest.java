@@ -7,6 +7,7 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import java.sql.SQLException;
@@ -43,6 +44,7 @@ class PausedClientTest {
   }
 
   @OnEachDatabase
+  @CiCases(1)
   void clientStoppedUnderLoad_leavesNoRowLocked_andItsLocksExpire(StoreFixture database)
       throws Exception {
     LineProcess child =

@@ -15,6 +15,7 @@ import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.tck.fixture.TestSession;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
@@ -181,6 +182,7 @@ class ProgressTest {
 
   @OnEachDatabase
   @Tag("slow")
+  @CiCases(1)
   void distantClient_acquiresAndReleases_inFewStatements(StoreFixture database) throws Exception {
     TcpProxy proxy = database.proxy();
     StatementInterceptor network =
@@ -231,6 +233,7 @@ class ProgressTest {
 
   @OnEachDatabase
   @Tag("slow")
+  @CiCases(2)
   void fiftyReadersOfOneLock_needFewStatementsPerGrant(StoreFixture database) throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     int rounds = 6;
@@ -305,6 +308,7 @@ class ProgressTest {
 
   @OnEachDatabase
   @Tag("slow")
+  @CiCases(1)
   void close_leavesNoneOfManyLocksHeld(StoreFixture database) throws Exception {
     TcpProxy proxy = database.proxy();
     // With the default timeouts, which bound the close.

@@ -15,6 +15,7 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Crashes and restores of a single server. */
+@Tag("slow")
 class RecoveryTest {
 
   @OnEachDatabase
@@ -85,6 +87,7 @@ class RecoveryTest {
 
   @OnEachDatabase
   @Tag("slow")
+  @CiCases(1)
   void releaseThatACrashHasLost_isRepeatedForItsLiveSession(StoreFixture database)
       throws Exception {
     DatabaseServer server = database.useOwnServer(DatabaseServer::startDurable);
@@ -119,6 +122,7 @@ class RecoveryTest {
   }
 
   @OnEachDatabase
+  @CiCases(1)
   void partialReleaseThatWasLost_isRepeated(StoreFixture database) throws Exception {
     TcpProxy proxy = database.proxy();
     LockClient holder = database.connect(database.tables().uriThrough(proxy.port()) + "&ttl=6s");
@@ -155,6 +159,7 @@ class RecoveryTest {
   }
 
   @OnEachDatabase
+  @CiCases(1)
   void lostExtensionOfALeaseThatHasExpired_isALoss(StoreFixture database) throws Exception {
     TcpProxy proxy = database.proxy();
     LockClient holder = database.connect(database.tables().uriThrough(proxy.port()) + "&ttl=6s");

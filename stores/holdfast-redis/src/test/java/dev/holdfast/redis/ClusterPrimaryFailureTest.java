@@ -11,6 +11,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisErrorException;
@@ -131,6 +132,7 @@ class ClusterPrimaryFailureTest {
   }
 
   @Test
+  @Tag("full")
   void frozenPrimary_doesNotAffectLocksOnOtherPrimaries() throws Exception {
     RedisServer frozen = primaryOf(0);
     Map<Boolean, List<Lease>> leases = acquireOneLockPerShard("frozen", frozen);
@@ -169,6 +171,7 @@ class ClusterPrimaryFailureTest {
 
   @ParameterizedTest
   @EnumSource(DataLoss.class)
+  @CiCases(1)
   void primaryLosesData_onlyItsLocksAreLost_andTokensKeepIncreasing(DataLoss dataLoss)
       throws Exception {
     RedisServer primary = primaryOf(0);

@@ -12,6 +12,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -67,6 +68,7 @@ class FullServerTest {
     "redis-plain, '', reconnect",
     "redis-plain, '', restart"
   })
+  @CiCases({1, 5, 6})
   void standaloneServer_renewsAndReleases(String scheme, String options, String fault)
       throws Exception {
     try (RedisServer server = start();
@@ -111,6 +113,7 @@ class FullServerTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
+  @CiCases(2)
   void sentinelFailover_renewsAndReleases(int minReplicas) throws Exception {
     // A long timeout keeps the Sentinels from starting a second failover.
     RedisSentinel.Builder builder = RedisSentinel.builder().downAfter(Duration.ofMinutes(1));

@@ -10,6 +10,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisServer;
@@ -143,6 +144,7 @@ class HandoverTest {
 
   @ParameterizedTest
   @CsvSource({"'', false", "'', true", "&layout=redisson, false"})
+  @CiCases(1)
   void extensionThatTheServerLost_isRepeated(String options, boolean multi) throws Exception {
     try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
         LockClient holder = LockClient.connect(server.uri() + "?ttl=10m" + options);
@@ -164,6 +166,7 @@ class HandoverTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "&layout=redisson"})
+  @Tag("full")
   void extensionThatTheServerLost_isRepeatedWhileReplicasAreMissing(String options)
       throws Exception {
     try (RedisServer server =
@@ -202,6 +205,7 @@ class HandoverTest {
   }
 
   @Test
+  @Tag("full")
   void extensionThatIsLostWhileTheOtherStoreOfAMoveResponds_isRepeated() throws Exception {
     String options = "?ttl=10m&timeout=30s";
     try (RedisServer previous = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();

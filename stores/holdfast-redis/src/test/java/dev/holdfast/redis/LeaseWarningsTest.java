@@ -24,9 +24,11 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The warnings about lost and leaked leases, on a real Redis. */
+@Tag("slow")
 class LeaseWarningsTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

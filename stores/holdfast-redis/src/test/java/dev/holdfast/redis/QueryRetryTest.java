@@ -145,7 +145,7 @@ class QueryRetryTest {
     assertQueriesSurvive(group.uri() + "?" + LONG_TIMEOUTS, group::failOver);
   }
 
-  @Tag("slow")
+  @Tag("full")
   @Test
   void clusterFailover_failsNoQuery() throws Exception {
     RedisCluster cluster = RedisCluster.builder().start();

@@ -3,6 +3,8 @@ package dev.holdfast.redis;
 import dev.holdfast.tck.ConcurrentContracts;
 import dev.holdfast.tck.StoreContracts;
 import dev.holdfast.tck.StoreUnderTest;
+import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.SampledBelow;
 import org.junit.platform.suite.api.ConfigurationParameter;
 
 @StoreContracts
@@ -10,4 +12,5 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.redis.RedisUnderTest$Distribution")
+@SampledBelow(Depth.CI)
 class RedisContractTest {}

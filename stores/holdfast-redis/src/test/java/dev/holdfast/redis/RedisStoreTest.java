@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -123,6 +124,7 @@ class RedisStoreTest {
   }
 
   @Test
+  @Tag("slow")
   void request_holderLeaseExpired_isGrantedWithoutARelease() throws Exception {
     a.request(Peer.leasedRequest("r1", "n", Duration.ofSeconds(3)));
     Queued queued = (Queued) b.request(waitingRequest("r2", "n"));
@@ -132,6 +134,7 @@ class RedisStoreTest {
   }
 
   @Test
+  @Tag("slow")
   void leaseTime_ofAGrantFromTheQueue_isStartedOnlyOnce() throws Exception {
     a.request(waitingRequest("r1", "n"));
     b.request(waitingRequest("r2", "n"));

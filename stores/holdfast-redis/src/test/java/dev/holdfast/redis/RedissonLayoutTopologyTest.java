@@ -60,6 +60,7 @@ class RedissonLayoutTopologyTest {
   }
 
   @Test
+  @Tag("full")
   void cluster_followsTheHash_andWaitsForTheReplicasOfItsPrimary() throws Exception {
     try (RedisCluster cluster = RedisCluster.builder().replicas(1).nodeTimeout(WAIT).start();
         Peer peer = Peer.connect(cluster.uri() + OPTIONS, "a", TTL)) {

@@ -85,6 +85,7 @@ class RefusalTest {
   }
 
   @Test
+  @Tag("slow")
   void releaseWithoutPermission_isReported_andRetriedUntilPermitted() throws Exception {
     try (RedisServer server =
             RedisServer.builder()

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -197,6 +198,7 @@ class TlsTest {
   }
 
   @Test
+  @Tag("slow")
   void tlsConnectionToAPlaintextPort_isRefused() {
     try (RedisServer plaintextServer = RedisServer.start()) {
       assertThatThrownBy(() -> Peer.connect("rediss://127.0.0.1:" + plaintextServer.port(), "a"))
@@ -205,6 +207,7 @@ class TlsTest {
   }
 
   @Test
+  @Tag("slow")
   void blackHole_isDetected_andTheClientReconnects() throws Exception {
     TestCertificates certificates = startServer("IP:127.0.0.1", false);
     try (TcpProxy proxy = TcpProxy.ofBytes(server.host(), server.port());

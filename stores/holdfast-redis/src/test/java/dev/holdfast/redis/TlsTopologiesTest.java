@@ -106,6 +106,7 @@ class TlsTopologiesTest {
   }
 
   @Test
+  @Tag("full")
   void clusterNodes_areVerified_includingDiscoveredOnes() throws Exception {
     String sessionTable = ShardKeys.inCluster("hf", 0).sessions();
     String name = nameInShardZero();

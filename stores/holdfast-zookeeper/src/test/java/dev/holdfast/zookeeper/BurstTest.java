@@ -76,6 +76,7 @@ class BurstTest extends ServerFixture {
    * does not cover those reads, so they could delay its renewals.
    */
   @Test
+  @Tag("full")
   void manyHandoffsOverSlowLink_doNotStarveRenewals() throws Exception {
     LockClient first = client();
     assertThat(all(acquire(first, "k", 2000))).succeedsWithin(LONG_WAIT);

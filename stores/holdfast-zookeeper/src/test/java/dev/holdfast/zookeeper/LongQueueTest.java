@@ -10,6 +10,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.zookeeper.layout.EntryName;
 import java.time.Duration;
@@ -62,6 +63,7 @@ class LongQueueTest extends ServerFixture {
     "READERS,SERVED",
     "LATCH,SERVED"
   })
+  @CiCases({1, 2})
   void fourTimesTheWaiters_costAboutFourTimesAsMuch(Kind kind, WaitOutcome outcome)
       throws Exception {
     Cost small = measureCost(kind, outcome, 250);
@@ -213,6 +215,7 @@ class LongQueueTest extends ServerFixture {
   }
 
   @Test
+  @Tag("slow")
   void deletedWaiters_areEnqueuedAgain() throws Exception {
     Lease holder = client().lock("k").acquire(WAIT);
     LockClient client = client("ttl=9s");

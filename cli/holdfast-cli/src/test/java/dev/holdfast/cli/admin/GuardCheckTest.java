@@ -8,6 +8,7 @@ import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.Prerequisites;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -40,6 +41,7 @@ class GuardCheckTest {
 
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
+  @CiCases(1)
   void hungTransaction_isNamed_andAWarningOnceItBlocksAnother(DatabaseProgram program)
       throws Exception {
     Prerequisites.assume(program.isAvailable(), program + " is not installed");

@@ -131,6 +131,7 @@ class ContentionTest {
   }
 
   @Test
+  @Tag("full")
   void stoppedWhileWaiting_leavesTheQueue() throws Exception {
     CliProcess holder = startHolder();
     for (Map.Entry<String, Integer> stop : Map.of("INT", 130, "TERM", 143, "HUP", 129).entrySet()) {

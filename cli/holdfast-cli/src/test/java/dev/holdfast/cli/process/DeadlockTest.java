@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.process.Polling;
@@ -48,6 +49,7 @@ class DeadlockTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"redis", "POSTGRESQL", "etcd", "zookeeper"})
+  @CiCases(1)
   void cyclesOfTwoAndThree_areNamedAndBroken_andOrderedLocksAreNot(String store) throws Exception {
     url = start(store);
     LockClient operator = closeLater(LockClient.connect(url));

@@ -22,6 +22,7 @@ class ExitCodeTest {
 
   @ParameterizedTest
   @CsvSource({"exit 0,0", "exit 3,3", "exit 255,255", "kill -KILL $$,137", "kill -TERM $$,143"})
+  @Tag("slow")
   void commandExitCode_isPropagated(String script, int code) throws IOException {
     run("run", "x", "--url", "memory:", "--", "sh", "-c", script).expect(code);
   }
@@ -131,6 +132,7 @@ class ExitCodeTest {
   }
 
   @Test
+  @Tag("slow")
   void helpAndVersion() throws IOException {
     assertThat(run("--help").expect(0).out()).contains("run", "completion");
     for (String command : List.of("ls", "show", "release")) {

@@ -6,6 +6,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.embedded.SharedRedis;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.process.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -84,6 +85,7 @@ class ProcessTreeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"revoke", "TERM", "Ctrl-C", "KILL", "KILL to the group"})
+  @CiCases({1, 4})
   void treeEnds_beforeTheNextHolderAcquires(String cause) throws Exception {
     try (SharedRedis redis = SharedRedis.join(folder.resolve("state"));
         LockClient next = LockClient.connect(redis.uriWithPassword())) {

@@ -2,6 +2,7 @@ package dev.holdfast.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.Prerequisites;
 import dev.holdfast.testing.process.Polling;
 import java.nio.file.Path;
@@ -44,6 +45,7 @@ class SignalDeliveryTest {
 
   @ParameterizedTest
   @CsvSource({"pid, env", "group, env", "group, setsid", "pid and group, env", "all, setsid"})
+  @CiCases({1, 4})
   void eachSignal_arrivesOnce(String target, String prefix) throws Exception {
     CliProcess run =
         CliProcess.command(folder, "run", "x", "-v", "--", prefix, "sh", "-c", PRINT_SIGNALS_SCRIPT)

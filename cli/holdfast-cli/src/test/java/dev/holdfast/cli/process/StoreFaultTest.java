@@ -93,6 +93,7 @@ class StoreFaultTest {
 
   @ParameterizedTest
   @CsvSource({"0,15s", "16s,16s"})
+  @Tag("full")
   void unresponsiveStore_waitOptionLimitsConnecting(String wait, String reportedTimeout)
       throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {

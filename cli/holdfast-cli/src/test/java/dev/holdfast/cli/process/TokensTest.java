@@ -3,6 +3,7 @@ package dev.holdfast.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.cli.report.Json;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.EtcdServer;
@@ -116,6 +117,7 @@ class TokensTest {
 
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+  @CiCases(1)
   void doctor_comparesTheStoreWithAGuardTable(DatabaseProgram program) throws Exception {
     try (DatabaseServer server = DatabaseServer.start(program);
         Connection connection = DriverManager.getConnection(server.jdbcUrl());
@@ -148,6 +150,7 @@ class TokensTest {
   }
 
   @Test
+  @Tag("full")
   void runDuringAMove_excludesBothStores_andIsReleasedInBoth() throws IOException {
     try (EtcdServer etcd = EtcdServer.start()) {
       String previous = redis("previous");

@@ -68,6 +68,7 @@ class PauseAndQueueTest {
   }
 
   @Test
+  @Tag("full")
   void pause_keepsHoldfastsLockInASqlDatabase() throws Exception {
     try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
         DemoProcess demo =
@@ -93,6 +94,7 @@ class PauseAndQueueTest {
   }
 
   @Test
+  @Tag("full")
   void queue_sendsFewerCommandsWithHoldfast() throws Exception {
     try (DemoProcess demo = DemoProcess.start(folder, "queue", "--out", "pictures")) {
       assertThat(demo.awaitExit()).as(demo.output() + demo.errors()).isZero();

@@ -10,6 +10,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.EtcdServer;
@@ -48,6 +49,7 @@ class EtcdNetworkCasesTest {
   }
 
   @Test
+  @Tag("full")
   void slowResponses_leaseStaysHeld_andOtherLocksWork() throws Exception {
     try (LockClient faultyClient = connectThroughProxy("ttl=6s")) {
       Lease held = faultyClient.lock("long").acquire(WAIT);
@@ -152,6 +154,7 @@ class EtcdNetworkCasesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "&layout=concurrency"})
+  @CiCases(1)
   void unresponsiveServer_callsFailInsteadOfReportingBusy(String layout) throws Exception {
     try (LockClient faultyClient =
         LockClient.connect(server.uri() + "?ttl=10m&timeout=500ms" + layout)) {

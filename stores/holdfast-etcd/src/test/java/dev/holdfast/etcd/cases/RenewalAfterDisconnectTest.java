@@ -26,6 +26,7 @@ class RenewalAfterDisconnectTest {
   }
 
   @Test
+  @Tag("full")
   void connectionsCut_leaseStaysHeld() throws Exception {
     try (EtcdServer server = EtcdServer.start();
         TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());

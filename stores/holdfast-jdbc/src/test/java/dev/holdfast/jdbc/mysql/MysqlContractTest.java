@@ -3,6 +3,8 @@ package dev.holdfast.jdbc.mysql;
 import dev.holdfast.tck.ConcurrentContracts;
 import dev.holdfast.tck.StoreContracts;
 import dev.holdfast.tck.StoreUnderTest;
+import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.SampledBelow;
 import org.junit.platform.suite.api.ConfigurationParameter;
 
 /**
@@ -14,4 +16,5 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.jdbc.JdbcUnderTest$Mysql")
+@SampledBelow(Depth.FULL)
 class MysqlContractTest {}

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.SteppableClock;
 import java.time.Duration;
 import java.util.List;
@@ -66,6 +67,7 @@ class ClockStepTest {
 
   @ParameterizedTest
   @ValueSource(longs = {3_600_000, -3_600_000, 4_000, -4_000})
+  @CiCases(1)
   void stepOnAMinority_hasNoEffect(long millis) throws Exception {
     String name = "minority" + millis;
     try (LockClient a = connect();

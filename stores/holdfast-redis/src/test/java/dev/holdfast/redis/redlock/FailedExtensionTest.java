@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockListener;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.AfterDrop;
 import dev.holdfast.testing.proxy.FaultTrap;
 import dev.holdfast.testing.proxy.HeldRequest;
@@ -35,6 +36,7 @@ class FailedExtensionTest {
 
   @ParameterizedTest(name = "inherited by a caller without a lease time: {0}")
   @ValueSource(booleans = {false, true})
+  @CiCases(2)
   void grantAfterFailedExtension_excludesOtherClients(boolean takenOverBySecondCaller)
       throws Exception {
     try (RedlockServers nodes = RedlockServers.start(1);

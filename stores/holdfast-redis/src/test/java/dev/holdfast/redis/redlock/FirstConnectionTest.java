@@ -10,9 +10,11 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients that start while nodes are unavailable. */
+@Tag("slow")
 class FirstConnectionTest {
 
   /** Shorter than the connect timeout. */

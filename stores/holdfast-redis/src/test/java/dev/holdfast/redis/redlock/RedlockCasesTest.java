@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Failures that users of other Redlock implementations have reported, tested on three servers. */
 @SuppressWarnings("LockNotBeforeTry")
+@Tag("slow")
 class RedlockCasesTest {
 
   private static RedlockServers nodes;

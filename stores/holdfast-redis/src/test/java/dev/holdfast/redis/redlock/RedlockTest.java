@@ -148,6 +148,7 @@ class RedlockTest {
   }
 
   @Test
+  @Tag("slow")
   void foreignKeyOnOneNode_isLeftIntact() {
     nodes.command(1, "SET", "f", "foreign", "PX", "60000");
     try (LockClient client = nodes.connect("&ttl=4s")) {

@@ -6,6 +6,7 @@ import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.Lease;
 import dev.holdfast.redis.simulation.RedisSimulation.Client;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,6 +56,7 @@ class BackgroundCommandsTest {
 
   @ParameterizedTest
   @EnumSource
+  @CiCases(2)
   void manyHeldLocks_surviveASlowLinkAndAReconnect(Format format) {
     connect(format);
     acquireLocks(LOCK_COUNT);
@@ -68,6 +70,7 @@ class BackgroundCommandsTest {
 
   @ParameterizedTest
   @EnumSource
+  @CiCases(1)
   void waitingForManyLocks_losesNoLease_andAllAreGranted(Format format) {
     connect(format);
     acquireLocks(1);

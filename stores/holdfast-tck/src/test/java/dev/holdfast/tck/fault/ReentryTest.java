@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -134,6 +135,7 @@ class ReentryTest {
   }
 
   @Test
+  @Tag("slow")
   void unconfirmedExtension_isRolledBack() throws Exception {
     lock.lock(5, MINUTES);
     faults.dropCalls(call -> call == CallType.EXTEND_LEASE_TIME);

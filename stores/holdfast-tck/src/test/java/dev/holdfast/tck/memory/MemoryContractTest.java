@@ -10,4 +10,8 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 @ConfigurationParameter(
     key = StoreUnderTest.PARAMETER,
     value = "dev.holdfast.tck.memory.MemoryUnderTest")
+// These tests mostly wait, and every other store's build waits for them.
+@ConfigurationParameter(
+    key = "junit.jupiter.execution.parallel.config.fixed.parallelism",
+    value = "8")
 class MemoryContractTest {}

@@ -6,6 +6,7 @@ import dev.holdfast.DistributedReadWriteLock;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
@@ -83,6 +84,7 @@ class AbortedAcquireTest {
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
+  @CiCases(1)
   void connectionIsCutAfterEachCall_theSweepCanFindEveryKey(Kind kind) throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       LockClient holder = fixture.client(Duration.ofSeconds(60));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a multi-lock whose locks are on different primaries of a Redis Cluster. */
-@Tag("slow")
+@Tag("full")
 class CrossShardMultiLockTest {
 
   private static final Duration TTL = Duration.ofSeconds(6);

@@ -25,6 +25,7 @@ class DisconnectedWaiterTest {
   private static final Duration LONG_TTL = Duration.ofHours(1);
 
   @Test
+  @Tag("full")
   void fairLock_nextWaiterAcquiresWithinOneTtl() throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       DistributedLock a = fixture.client(LONG_TTL).lock("k");

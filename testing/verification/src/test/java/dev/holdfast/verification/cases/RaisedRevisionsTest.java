@@ -376,6 +376,7 @@ class RaisedRevisionsTest {
   }
 
   @Test
+  @Tag("full")
   void rebuiltEnsemble_issuesHigherTokensAfterARaise() throws Exception {
     try (ZooKeeperEnsemble ensemble = ZooKeeperEnsemble.start()) {
       long before = 0;

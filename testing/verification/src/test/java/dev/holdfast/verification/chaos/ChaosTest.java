@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -34,6 +35,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(600)
 class ChaosTest {
+
+  /** A single Redis has the run that saves round trips. */
+  private static final Set<ChaosStore> CI_STORES =
+      Set.of(ChaosStore.SENTINEL, ChaosStore.ETCD, ChaosStore.ZOOKEEPER, ChaosStore.POSTGRESQL);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path folder;
@@ -74,8 +79,7 @@ class ChaosTest {
     // The longest runs start first.
     Stream<DynamicTest> withDefaults =
         Stream.of(ChaosStore.values())
-            // Redis 6.2 has the run that saves round trips.
-            .filter(store -> Depth.isFull() || store != ChaosStore.REDIS_6_2)
+            .filter(store -> Depth.isFull() || CI_STORES.contains(store))
             .sorted(Comparator.comparing(ChaosStore::ttl).reversed())
             .map(this::underFaults);
     return Stream.concat(withDefaults, Stream.of(ChaosStore.REDIS_6_2).map(this::savingRoundTrips))

@@ -66,6 +66,7 @@ class FailoverUnderLoadTest {
   }
 
   @Test
+  @Tag("full")
   void clusterFailovers_preserveExclusionAndTokenOrder() throws Exception {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     int shards = ShardKeys.shardCount(true);

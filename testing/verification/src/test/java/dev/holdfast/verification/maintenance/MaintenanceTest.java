@@ -50,7 +50,7 @@ class MaintenanceTest {
                 "Redis Sentinel with paused writes",
                 () -> RedisProcedures.sentinelFailovers(1, "", true)),
             new Procedure(FULL, "Redis Cluster failover", RedisProcedures::clusterFailover),
-            new Procedure(CI, "Redis Cluster resharding", RedisProcedures::reshard),
+            new Procedure(FULL, "Redis Cluster resharding", RedisProcedures::reshard),
             new Procedure(FULL, "etcd rolling restart", QuorumProcedures::etcdRollingRestart),
             new Procedure(CI, "etcd authentication", QuorumProcedures::etcdAuthentication),
             new Procedure(FULL, "etcd restore", QuorumProcedures::etcdRestore),
@@ -69,7 +69,7 @@ class MaintenanceTest {
                 () -> SqlProcedures.dumpAndRestore(POSTGRESQL, "pg_dump", "psql")),
             new Procedure(FULL, "MariaDB restart", () -> SqlProcedures.restart(MARIADB)),
             new Procedure(
-                CI,
+                FULL,
                 "MariaDB restore",
                 () -> SqlProcedures.dumpAndRestore(MARIADB, "mariadb-dump", "mariadb")),
             new Procedure(FULL, "MySQL restart", () -> SqlProcedures.restart(MYSQL)),

@@ -11,6 +11,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.guard.jdbc.FencedDatabase;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.Depth;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -148,6 +149,7 @@ class StorePairsTest {
 
   @ParameterizedTest
   @EnumSource
+  @CiCases({1, 3})
   void fencedDatabase_keepsEveryDeposit_duringAMove(Store from) throws Exception {
     String url = ADDRESSES.get(Store.POSTGRESQL);
     JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(url));
@@ -187,6 +189,7 @@ class StorePairsTest {
 
   @ParameterizedTest
   @MethodSource("pairs")
+  @CiCases(6)
   void swappedAddresses_makeProgress(Store from, Store to) throws Exception {
     List<Future<?>> loops = new ArrayList<>();
     for (LockClient client :

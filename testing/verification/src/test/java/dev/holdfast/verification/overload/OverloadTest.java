@@ -102,7 +102,16 @@ class OverloadTest {
             store ->
                 selected("scenarios", Scenario.values())
                     .filter(scenario -> scenario.appliesTo(store))
+                    .filter(scenario -> runsAtThisDepth(store, scenario))
                     .map(scenario -> Arguments.of(store, scenario)));
+  }
+
+  /** CI has every scenario on Redis, and one on each other store. */
+  private static boolean runsAtThisDepth(LoadStore store, Scenario scenario) {
+    return Depth.current() != Depth.CI
+        || System.getProperty("scenarios") != null
+        || store == LoadStore.REDIS
+        || scenario == Scenario.STALL;
   }
 
   private static <T extends Enum<T>> Stream<T> selected(String property, T[] all) {

@@ -3,6 +3,7 @@ package dev.holdfast.verification.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.DistributedLock;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.verification.scenario.RedisFixture;
 import dev.holdfast.verification.scenario.RemoteClient;
@@ -31,6 +32,7 @@ class HandoffCostTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @CiCases(1)
   void fortyWaiters_costTwoCommandsEach(boolean fair) throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       DistributedLock lock = fixture.client(TTL).lock("k");

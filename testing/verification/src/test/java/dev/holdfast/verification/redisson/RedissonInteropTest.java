@@ -29,6 +29,7 @@ import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.tck.fixture.SessionLog;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -75,6 +76,7 @@ class RedissonInteropTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 4})
+  @CiCases(2)
   void librariesExcludeAndWakeEachOther(int major) throws Exception {
     try (InstanceProcess redisson = InstanceProcess.withRedisson(major)) {
       assertLibrariesExcludeEachOther(

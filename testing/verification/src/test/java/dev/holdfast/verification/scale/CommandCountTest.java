@@ -185,6 +185,7 @@ class CommandCountTest {
   }
 
   @Test
+  @Tag("full")
   void tenThousandHeldLocks_areRenewedByOneCommand() throws Exception {
     Duration ttl = Duration.ofSeconds(9);
     try (LockClient client = connect(ttl)) {

@@ -19,6 +19,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -152,6 +153,7 @@ class DocumentedLimitsTest {
   }
 
   @Test
+  @Tag("slow")
   void sqlPrefix() throws IOException {
     assertOptionLimit("postgresql", "prefix", "p".repeat(40), "p".repeat(41));
     assertOptionLimit("postgresql", "prefix", "s".repeat(63) + ".p", "s".repeat(64) + ".p");

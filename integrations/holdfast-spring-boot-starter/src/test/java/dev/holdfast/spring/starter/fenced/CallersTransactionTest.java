@@ -29,12 +29,13 @@ class CallersTransactionTest {
     try (Bank bank =
         new Bank.Setup(Database.H2.create(), Access.JDBC)
             .with("spring.datasource.hikari.maximum-pool-size=1")
+            // A running pool would take up to 30 s to apply a new timeout.
+            .with("spring.datasource.hikari.connection-timeout=3000")
             .start()) {
       JoiningCalls calls = bank.context.getBean(JoiningCalls.class);
       String id = bank.openAccount();
       bank.transaction(
           () -> {
-            bank.pool.getHikariConfigMXBean().setConnectionTimeout(250);
             assertThatThrownBy(() -> calls.requiresNew(id, () -> bank.deposit(id, 1)))
                 .isInstanceOf(CannotCreateTransactionException.class);
             calls.fenced(id, () -> bank.deposit(id, 10));
@@ -128,7 +129,7 @@ class CallersTransactionTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MariadbJpa extends CallersTransactionContract {
     MariadbJpa() {
       super(Database.MARIADB, Access.JPA, Store.MEMORY);
@@ -152,7 +153,7 @@ class CallersTransactionTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MysqlJdbcInSqlStore extends CallersTransactionContract {
     MysqlJdbcInSqlStore() {
       super(Database.MYSQL, Access.JDBC, Store.SQL);

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 class EquivalenceTest {
 
   @Nested
+  @Tag("slow")
   class H2Jdbc extends EquivalenceContract {
     H2Jdbc() {
       super(Database.H2, Access.JDBC, false);
@@ -46,7 +47,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class PostgresqlMybatisWithoutBeans extends EquivalenceContract {
     PostgresqlMybatisWithoutBeans() {
       super(Database.POSTGRESQL, Access.MYBATIS, true);
@@ -94,7 +95,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MysqlJdbc extends EquivalenceContract {
     MysqlJdbc() {
       super(Database.MYSQL, Access.JDBC, false);

@@ -44,6 +44,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 
 /** The plain call, on its own and together with fenced methods. */
+@Tag("slow")
 class FencedDatabaseTest {
 
   private static final Duration WAIT = Duration.ofMinutes(1);

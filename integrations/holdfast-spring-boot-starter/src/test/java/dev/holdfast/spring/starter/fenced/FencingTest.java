@@ -14,7 +14,7 @@ class FencingTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class H2JpaWithoutBeans extends FencingContract {
     H2JpaWithoutBeans() {
       super(Database.H2, Access.JPA, true);
@@ -30,7 +30,7 @@ class FencingTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class PostgresqlJdbc extends FencingContract {
     PostgresqlJdbc() {
       super(Database.POSTGRESQL, Access.JDBC, false);
@@ -54,7 +54,7 @@ class FencingTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MariadbJpa extends FencingContract {
     MariadbJpa() {
       super(Database.MARIADB, Access.JPA, false);
@@ -70,7 +70,7 @@ class FencingTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MysqlJdbc extends FencingContract {
     MysqlJdbc() {
       super(Database.MYSQL, Access.JDBC, false);

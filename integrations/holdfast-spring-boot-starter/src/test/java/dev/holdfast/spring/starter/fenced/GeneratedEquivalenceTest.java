@@ -78,6 +78,7 @@ class GeneratedEquivalenceTest {
   }
 
   @TestFactory
+  @Tag("full")
   List<DynamicTest> mysql() {
     return tests(Database.MYSQL.assumeAvailable());
   }

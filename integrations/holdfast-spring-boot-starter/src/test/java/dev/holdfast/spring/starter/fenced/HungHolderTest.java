@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.CiCases;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -42,6 +43,7 @@ class HungHolderTest {
 
   @ParameterizedTest
   @CsvSource({"POSTGRESQL, JDBC", "POSTGRESQL, JPA", "MARIADB, JDBC", "MARIADB, JPA", "MYSQL, JPA"})
+  @CiCases({1, 3, 5})
   void idleTimeout_releasesTheRowLocks_andDoesNotAffectOtherTransactions(
       Database database, Access access) {
     Bank.Setup setup =

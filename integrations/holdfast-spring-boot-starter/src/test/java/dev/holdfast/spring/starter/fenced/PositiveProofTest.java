@@ -10,6 +10,7 @@ import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import jakarta.persistence.Entity;
@@ -224,6 +225,7 @@ class PositiveProofTest {
     "MARIADB, &sessionVariables=idle_write_transaction_timeout=600",
     "MYSQL, ''"
   })
+  @CiCases({1, 2})
   void healthyCallThatIsIdleTooLong_isEnded_andLearnsOfTheSetting(
       Database database, String option) {
     Bank.Setup setup =

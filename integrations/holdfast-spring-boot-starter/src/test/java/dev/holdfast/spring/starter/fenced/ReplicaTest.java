@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.util.ArrayList;
@@ -106,6 +107,7 @@ class ReplicaTest {
     "ROUTER_BY_READ_ONLY_FLAG, JPA, SQL",
     "SEPARATE_BEAN, JDBC, SQL"
   })
+  @CiCases({1, 7})
   void laggingReplica_callWaitsForIt_orThrowsARetryableException(
       Routing routing, Access access, Store store) {
     String schema = createSchema();

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 class SqlStoreEquivalenceTest {
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class PostgresqlJpa extends EquivalenceContract {
     PostgresqlJpa() {
       super(Database.POSTGRESQL, Access.JPA, false, Store.SQL);
@@ -24,7 +24,7 @@ class SqlStoreEquivalenceTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MariadbJdbc extends EquivalenceContract {
     MariadbJdbc() {
       super(Database.MARIADB, Access.JDBC, false, Store.SQL);

@@ -48,7 +48,7 @@ class SqlStoreFencingTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MariadbJpaWithoutBeans extends FencingContract {
     MariadbJpaWithoutBeans() {
       super(Database.MARIADB, Access.JPA, true, Store.SQL);

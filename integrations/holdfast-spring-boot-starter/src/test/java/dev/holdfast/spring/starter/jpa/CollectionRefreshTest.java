@@ -14,6 +14,7 @@ import java.util.Set;
 import org.hibernate.Hibernate;
 import org.hibernate.Session;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * acquired, and then changed by the lock's previous holder. {@code shop.execute} simulates that
  * holder on a separate connection.
  */
+@Tag("slow")
 class CollectionRefreshTest extends ShopFixture {
 
   private static final String ADD_LINE = "INSERT INTO line (wallet_id, amount) VALUES (1, 3)";

@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.hibernate.Session;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,7 @@ import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 
 /** Tests detached entities as arguments of a locked method. */
+@Tag("slow")
 class EntityArgumentTest extends ShopFixture {
 
   private void depositAndFail(Wallet wallet) {

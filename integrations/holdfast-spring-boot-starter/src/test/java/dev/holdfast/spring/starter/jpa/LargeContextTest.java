@@ -25,6 +25,7 @@ import org.springframework.dao.OptimisticLockingFailureException;
  * Tests repeated locked calls in a persistence context that is too large to reread each time, so
  * that entities are refreshed when the method uses them.
  */
+@Tag("slow")
 class LargeContextTest extends ShopFixture {
 
   private List<Owner> loadOwners(int count) {
@@ -54,7 +55,7 @@ class LargeContextTest extends ShopFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("slow")
+  @Tag("full")
   void loopOver2000Entities_readsOneRowPerCall_andLosesNoUpdate(boolean byId) {
     assertLinear(
         loadOwners(2000),

@@ -8,6 +8,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.guard.jdbc.FencedDatabase;
 import dev.holdfast.spring.starter.setups.Setup.Store;
+import dev.holdfast.testing.CiCases;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.sql.DataSource;
@@ -24,6 +25,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 
 /** Counts the round trips of the README's deposit, to the database and the lock store together. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
 class RoundTripsTest {
 
   /** The lock, the read, the write, the commit and the release. */
@@ -58,6 +60,7 @@ class RoundTripsTest {
   @Tag("slow")
   @ParameterizedTest
   @CsvSource({"MARIADB, REDIS", "MARIADB, SQL", "MYSQL, REDIS", "MYSQL, SQL"})
+  @CiCases({1, 4})
   void statementsOutsideFencedCalls_onOtherDatabases_costNoExtraRoundTrip(
       Topology on, Store store) {
     assertNoExtraCost(Setup.on(on, store));

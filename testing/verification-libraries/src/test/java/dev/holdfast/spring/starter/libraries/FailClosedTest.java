@@ -8,6 +8,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.jdbc.JdbcFence;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.DatabaseProgram;
 import io.agroal.api.AgroalDataSource;
 import jakarta.transaction.TransactionManager;
@@ -110,6 +111,7 @@ class FailClosedTest {
 
   @ParameterizedTest
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+  @CiCases({1, 4})
   void jta_caughtFailureOfTheCheck_failsTheCommit(boolean xa, boolean noticed) throws Exception {
     try (AgroalDataSource pool = pool(xa)) {
       Lease lease = acquire();
@@ -134,6 +136,7 @@ class FailClosedTest {
 
   @ParameterizedTest
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+  @CiCases({1, 4})
   void jta_fenceClosedWithoutACheck_canOnlyRollBack(boolean xa, boolean commits) throws Exception {
     try (AgroalDataSource pool = pool(xa);
         Lease lease = acquire()) {
