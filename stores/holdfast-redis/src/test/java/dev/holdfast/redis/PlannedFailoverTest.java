@@ -242,11 +242,11 @@ class PlannedFailoverTest {
       Duration leaseTime = Duration.ofSeconds(20);
       try (Lease fresh = clients.get(0).lock("fresh").leaseTime(leaseTime).acquire(WAIT)) {
         assertThat(log.warnings()).anyMatch(text -> text.contains("no outcome"));
+        assertThat(leases).allSatisfy((name, held) -> assertThat(held.isHeld()).as(name).isTrue());
         assertThat(fresh.remaining()).isGreaterThan(leaseTime.minusSeconds(3));
       }
 
       assertThat(isFailingOver()).isTrue();
-      assertThat(leases).allSatisfy((name, lease) -> assertThat(lease.isHeld()).as(name).isTrue());
       try (LockClient other = LockClient.connect(group.primary().uri())) {
         leases.keySet().forEach(name -> assertThat(other.lock(name).tryLock()).as(name).isFalse());
       }
