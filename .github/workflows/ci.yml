@@ -45,7 +45,12 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-          cache: maven
+      # Each part downloads other libraries.
+      - uses: actions/cache@v4
+        with:
+          path: ~/.m2/repository
+          key: maven-${{ matrix.part }}-${{ hashFiles('**/pom.xml') }}
+          restore-keys: maven-${{ matrix.part }}-
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -32,7 +32,11 @@ public final class ContractSample implements PostDiscoveryFilter {
       sampled |= type.filter(ContractSample::isSampled).isPresent();
       inSample |= type.map(Class::getSimpleName).filter(CONTRACTS::contains).isPresent();
     }
-    return FilterResult.includedIf(!sampled || inSample || System.getProperty("test") != null);
+    return FilterResult.includedIf(!sampled || inSample || isSelectedByName());
+  }
+
+  private static boolean isSelectedByName() {
+    return System.getProperty("test") != null || System.getProperty("tck.only") != null;
   }
 
   private static Optional<Class<?>> classOf(TestDescriptor container) {
