@@ -295,8 +295,7 @@
       <properties>
         <excludedGroups>full</excludedGroups>
         <surefire.includes>
-          **/boot3/*Test, ActuatorTest, CounterTest, OpenInViewTest, FencedDatabaseTest,
-          CollectionRefreshTest, RedissonBeanTest
+          **/boot3/*Test, ActuatorTest, CounterTest, OpenInViewTest, RedissonBeanTest
         </surefire.includes>
       </properties>
     </profile>

@@ -16,6 +16,7 @@ import dev.holdfast.spi.StoreSession;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.fixture.TestSession;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.EtcdServer;
@@ -81,6 +82,7 @@ class LateRenewalTest {
   /** The late response arrives either while the next renewal is pending, or before it is sent. */
   @ParameterizedTest
   @CsvSource({"'', true", "?layout=concurrency, false"})
+  @CiCases(1)
   void lateResponse_confirmsOneRenewal_countedFromWhenItsCallWasSent(
       String options, boolean arrivesWhilePending) throws Exception {
     TimeSource time = new SystemTime();

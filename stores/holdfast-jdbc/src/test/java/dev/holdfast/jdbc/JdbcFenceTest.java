@@ -45,7 +45,7 @@ class JdbcFenceTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MariadbWithSnapshotIsolation extends JdbcFenceContract {
     MariadbWithSnapshotIsolation() {
       super(DatabaseProgram.MARIADB, "&sessionVariables=innodb_snapshot_isolation=ON");

@@ -209,6 +209,7 @@ class SentinelTest {
   }
 
   @Test
+  @Tag("full")
   void schemeThatDoesNotMatchTheServerMode_isRefused() {
     RedisServer server = group.servers().get(0);
     assertThatThrownBy(() -> Peer.connect(uri(server), "a"))

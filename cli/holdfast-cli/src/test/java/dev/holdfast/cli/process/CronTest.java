@@ -2,6 +2,7 @@ package dev.holdfast.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.process.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,6 +32,7 @@ class CronTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"exit 137", "kill -s KILL $PPID"})
+  @CiCases(1)
   void minimumHold_survivesCliAndServerExit_untilRevoked(String script) throws IOException {
     job(script).run().expect(137);
     Polling.until(

@@ -79,7 +79,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MariadbMybatis extends EquivalenceContract {
     MariadbMybatis() {
       super(Database.MARIADB, Access.MYBATIS, false);

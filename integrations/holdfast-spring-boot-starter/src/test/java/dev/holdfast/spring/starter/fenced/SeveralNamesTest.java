@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.RedisServer;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +40,7 @@ class SeveralNamesTest {
     "MARIADB, JPA, true",
     "MYSQL, JPA, true"
   })
+  @CiCases({1, 2})
   void transfersInBothDirections_loseNoUpdate_andEveryMemberIsFenced(
       Database database, Access access, boolean sqlStore) {
     Bank.Setup setup = new Bank.Setup(database.create(), access);

@@ -310,6 +310,7 @@ class ChangingDataSourceTest {
   }
 
   @Test
+  @Tag("full")
   void otherServer_isUsedAfterOneTtl_ifTheEarlierSettingsFail() {
     TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
     DelegatingDataSource source = new DelegatingDataSource(pool(database));

@@ -47,6 +47,7 @@ class RoundTripsTest {
   @Tag("slow")
   @ParameterizedTest
   @CsvSource({"MARIADB, REDIS, 10", "MARIADB, SQL, 11", "MYSQL, REDIS, 14", "MYSQL, SQL, 17"})
+  @CiCases({1, 4})
   void fencedDeposit_onOtherDatabases_staysWithinItsLimit(Topology on, Store store, int limit) {
     assertFencedDeposit(Setup.on(on, store), limit);
   }
