@@ -63,6 +63,14 @@ class SelectionCheckTest {
   }
 
   @Test
+  void reportOfAModuleThreeFoldersDeep_isFound() throws IOException {
+    writeSurefireReport("integrations/lines/3.2", "dev.x.LockTest", PASSED);
+    try (LineProcess check = check("-Dtest=LockTest")) {
+      assertThat(check.awaitExit(WAIT)).isZero();
+    }
+  }
+
+  @Test
   void withoutTestFilter_passesEvenIfNoTestRan() {
     try (LineProcess check = check("-DskipTests")) {
       assertThat(check.awaitExit(WAIT)).isZero();
