@@ -3,6 +3,7 @@ package dev.holdfast.verification.docs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
@@ -34,27 +35,31 @@ final class Repository {
 
   /** Returns the matching file names, relative to the root and with forward slashes. */
   static List<String> files(Predicate<String> filter) {
-    try (Stream<Path> found = Files.walk(ROOT)) {
-      return found
-          .filter(Files::isRegularFile)
-          .map(ROOT::relativize)
-          .filter(Repository::isSourceFile)
-          .map(path -> path.toString().replace('\\', '/'))
-          .filter(filter)
-          .sorted()
-          .toList();
+    return sourceFilesIn(ROOT)
+        .map(path -> ROOT.relativize(path).toString().replace('\\', '/'))
+        .filter(filter)
+        .sorted()
+        .toList();
+  }
+
+  /** Never enters build output, whose files come and go while other modules are tested. */
+  private static Stream<Path> sourceFilesIn(Path folder) {
+    try (Stream<Path> entries = Files.list(folder)) {
+      return entries.filter(Repository::isSource).toList().stream()
+          .flatMap(
+              entry ->
+                  Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
+                      ? sourceFilesIn(entry)
+                      : Stream.of(entry).filter(Files::isRegularFile));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static boolean isSourceFile(Path path) {
-    for (Path part : path) {
-      if (IGNORED_FOLDERS.contains(part.toString())) {
-        return false;
-      }
-    }
-    return true;
+  /** While an agent attaches to a JVM, there is a trigger file in its working directory. */
+  private static boolean isSource(Path entry) {
+    String name = entry.getFileName().toString();
+    return !IGNORED_FOLDERS.contains(name) && !name.startsWith(".attach_pid");
   }
 
   /** Copies the files that a fresh clone would have, preserving their permissions. */
