@@ -60,6 +60,15 @@ public interface LockListener {
       LockKind kind, String name, long fencingToken, Duration held, LossReason reason) {}
 
   /**
+   * A lease was written to the store again, with its token, after a crash of the store had lost it.
+   * Its holder continues.
+   *
+   * @param kind what is held
+   * @param name the name of the lock or semaphore
+   */
+  default void onReclaimed(LockKind kind, String name) {}
+
+  /**
    * An attempt to renew a session ended.
    *
    * @param success whether the store confirmed it

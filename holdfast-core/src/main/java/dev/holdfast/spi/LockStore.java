@@ -161,8 +161,9 @@ public interface LockStore {
   }
 
   /**
-   * Whether a failure means that the store is reachable but a shard is migrating. Callers without a
-   * timeout then keep waiting, whereas they eventually give up on an unreachable store.
+   * Whether a failure means that the store is reachable but a shard is migrating, or pauses its
+   * grants after a crash. Callers without a timeout then keep waiting, whereas they eventually give
+   * up on an unreachable store.
    *
    * @param failure the failure of a call to this store
    * @return whether to keep waiting indefinitely

@@ -309,9 +309,16 @@ public final class EngineLease {
 
   /** What the store must have left of an extended lease time. Called under the queue's mutex. */
   Optional<Duration> remainingExtension(long nowNanos) {
-    long nanos = untilDeadlineNanos(nowNanos);
     LeaseTimers current = timers;
-    return current != null && current.isExtended() && nanos > 0
+    return current != null && current.isExtended()
+        ? remainingLeaseTime(nowNanos)
+        : Optional.empty();
+  }
+
+  /** What the store must have left of the lease time; empty if there is none, or it has ended. */
+  Optional<Duration> remainingLeaseTime(long nowNanos) {
+    long nanos = untilDeadlineNanos(nowNanos);
+    return hasLeaseTime() && nanos > 0
         ? Optional.of(Duration.ofNanos(nanos + nanos / (CLOCK_MARGIN_DIVISOR - 1)).plusMillis(1))
         : Optional.empty();
   }

@@ -9,7 +9,10 @@ import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Words the warnings about lost and long-held leases. Never called under a queue's mutex. */
+/**
+ * Words the warnings about lost, reclaimed and long-held leases. Never called under a queue's
+ * mutex.
+ */
 public final class LeaseWarnings {
 
   private LeaseWarnings() {}
@@ -39,6 +42,21 @@ public final class LeaseWarnings {
         "was lost (EXPIRED): its lease time ran out before it was released. If that is intended,"
             + " turn off the logger dev.holdfast.lease.overrun.",
         null);
+  }
+
+  /** Also notifies the listeners. */
+  static void reclaimed(EngineLease lease) {
+    EngineContext context = lease.queue().context();
+    ResourceId resource = lease.queue().resource();
+    warn(
+        context.logs().reclaimed(),
+        lease,
+        "was reclaimed: the store had lost it in a restart or failover. It stays held.",
+        null);
+    context
+        .callbacks()
+        .notifyListeners(
+            listener -> listener.onReclaimed(resource.kind().shown(), resource.name()));
   }
 
   static void heldLong(EngineLease lease, AcquireSite site) {

@@ -107,9 +107,19 @@ public final class MinimumHold {
       EngineLease lease, Duration minimumHoldTime, Effects effects) {
     long nowNanos = queue.client().nanos();
     endNanos.put(lease, nowNanos + minimumHoldTime.toNanos());
-    long longestRemainingNanos =
-        endNanos.values().stream().mapToLong(end -> end - nowNanos).max().orElseThrow();
-    return send(Duration.ofNanos(longestRemainingNanos), effects);
+    return send(Duration.ofNanos(longestRemainingNanos(nowNanos)), effects);
+  }
+
+  /** Stores the rest of the minimum again, after the store has lost it. Not retried. */
+  void repeat(Effects effects) {
+    long remainingNanos = longestRemainingNanos(queue.client().nanos());
+    if (remainingNanos > 0 && !discarded) {
+      var unused = send(Duration.ofNanos(remainingNanos), effects);
+    }
+  }
+
+  private long longestRemainingNanos(long nowNanos) {
+    return endNanos.values().stream().mapToLong(end -> end - nowNanos).max().orElse(0);
   }
 
   private CompletableFuture<HoldAnswer> send(Duration minimumHoldTime, Effects effects) {

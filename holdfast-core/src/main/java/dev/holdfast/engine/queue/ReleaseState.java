@@ -82,6 +82,12 @@ final class ReleaseState {
     }
   }
 
+  void repeatMinimumHold(Effects effects) {
+    if (minimumHold != null && request.state().isGranted()) {
+      minimumHold.repeat(effects);
+    }
+  }
+
   void discardMinimumHold() {
     if (minimumHold != null) {
       minimumHold.discard();

@@ -8,7 +8,10 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.store.support.ReclaimingListener.HeldGrant;
+import java.time.Duration;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Registers a {@link StoreRequest} with its session as a {@link SessionMember}, and handles the
@@ -144,6 +147,40 @@ record RequestMember(StoreRequest request) implements SessionMember {
   @Override
   public Optional<Known> trackedRequest() {
     return queue().read(this::snapshot);
+  }
+
+  @Override
+  public @Nullable HeldGrant heldGrant() {
+    return queue().read(this::validGrant).orElse(null);
+  }
+
+  private Optional<HeldGrant> validGrant() {
+    long nowNanos = queue().client().nanos();
+    if (!request.state().isGranted() || request.remainingNanos(nowNanos) <= 0) {
+      return Optional.empty();
+    }
+    Optional<Duration> leaseTime = Optional.empty();
+    // A lease with a lease time never shares its grant.
+    for (EngineLease lease : request.modeState().leasesOf(request)) {
+      leaseTime = lease.remainingLeaseTime(nowNanos);
+      if (lease.hasLeaseTime() && leaseTime.isEmpty()) {
+        return Optional.empty();
+      }
+    }
+    Request asked = request.spec().toRequest(id(), resource(), leaseTime);
+    return Optional.of(new HeldGrant(asked, request.grantSequence(), request.units()));
+  }
+
+  @Override
+  public void onReclaimed() {
+    queue()
+        .transition(
+            effects -> {
+              for (EngineLease lease : request.modeState().leasesOf(request)) {
+                effects.add(() -> LeaseWarnings.reclaimed(lease));
+              }
+              request.releaseState().repeatMinimumHold(effects);
+            });
   }
 
   @Override

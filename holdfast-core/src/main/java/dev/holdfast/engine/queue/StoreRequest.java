@@ -49,6 +49,7 @@ final class StoreRequest extends RequestDriver {
   private volatile long firstSentNanos;
   private volatile long lastSentNanos;
   private volatile boolean sent;
+  private volatile int verificationsAtSend;
   // Created on first use, which for most requests is their release.
   private @Nullable ReleaseState releaseState;
 
@@ -287,6 +288,7 @@ final class StoreRequest extends RequestDriver {
         sentNanos -> {
           sent = true;
           lastSentNanos = sentNanos;
+          verificationsAtSend = session.verifications();
           if (firstCall) {
             firstSentNanos = sentNanos;
             recordRefreshedNanos = sentNanos;
@@ -301,6 +303,14 @@ final class StoreRequest extends RequestDriver {
     recordRefreshedNanos = lastSentNanos;
     if (answer instanceof RequestAnswer.Gone) {
       onSessionGone(effects);
+      return;
+    }
+    if (answer instanceof RequestAnswer.Granted
+        && state.isWaiting()
+        && verificationsAtSend != session().verifications()) {
+      // The grant may come from a former server, and the recovery has seen only a waiter. Ask
+      // again.
+      advance(effects);
       return;
     }
     // Whether this is the response to a poll. The state is RELEASING if the waiter timed out while

@@ -15,6 +15,7 @@ import dev.holdfast.engine.session.SessionMember;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreSession;
 import java.util.Objects;
 import java.util.Optional;
@@ -218,10 +219,18 @@ public abstract class RequestDriver {
       long sentNanos) {
     String name = resource().name();
     Optional<HoldfastException> failure =
-        store.unavailable(name).or(() -> flowControl.inDoubtLimiter().failureIfFull(name));
+        store
+            .unavailable(name)
+            .filter(this::isAffectedBy)
+            .or(() -> flowControl.inDoubtLimiter().failureIfFull(name));
     return failure.isPresent()
         ? CompletableFuture.failedFuture(new NotSentException(failure.get()))
         : start.apply(sentNanos);
+  }
+
+  /** A store that has only paused its grants still serves latches. */
+  private boolean isAffectedBy(HoldfastException failure) {
+    return resource().kind() != ResourceKind.LATCH || !client.context().store().isMoving(failure);
   }
 
   private <T> BiConsumer<@Nullable T, @Nullable Throwable> beginCall(

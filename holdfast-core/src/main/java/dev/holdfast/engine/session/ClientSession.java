@@ -14,6 +14,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.ReclaimingListener;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -47,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * always either notified or refused: {@link #join} inserts it before reading the final state, and
  * the ending thread sets that state before iterating.
  */
-public final class ClientSession implements SessionListener {
+public final class ClientSession implements SessionListener, ReclaimingListener {
 
   private static final Logger LOGGER = System.getLogger(ClientSession.class.getName());
   private static final long STILL_DISCONNECTED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -75,6 +76,7 @@ public final class ClientSession implements SessionListener {
   // stale value costs one failed attempt.
   private volatile boolean connected = true;
   private final AtomicInteger serverChanges = new AtomicInteger();
+  private final AtomicInteger verifications = new AtomicInteger();
 
   private ClientSession(
       EngineContext context,
@@ -440,7 +442,25 @@ public final class ClientSession implements SessionListener {
   /** The requests that this client holds or waits for, for the store to verify. */
   @Override
   public List<Known> known() {
+    verifications.incrementAndGet();
     return members.trackedRequests();
+  }
+
+  /** How often the store has listed the requests. It rises before any request is read. */
+  public int verifications() {
+    return verifications.get();
+  }
+
+  /** After a suspend, the session may have expired long before the store crashed. */
+  @Override
+  public @Nullable HeldGrant heldGrant(RequestId id) {
+    SessionMember member = members.get(id);
+    return member == null || clock.mayHaveBeenSuspended() ? null : member.heldGrant();
+  }
+
+  @Override
+  public void onReclaimed(RequestId id) {
+    members.notifyMember(id, SessionMember::onReclaimed);
   }
 
   @Override

@@ -3,19 +3,21 @@ package dev.holdfast.engine.session;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.store.support.AbstractSessionListener;
+import dev.holdfast.store.support.ReclaimingListener;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers the session events that arrive before the store's response to {@code openSession}, and so
  * before the {@link ClientSession} exists. Each event is chained to the previous one, because
  * several callbacks on a single future would run in no defined order.
  */
-final class EarlyEvents extends AbstractSessionListener {
+final class EarlyEvents extends AbstractSessionListener implements ReclaimingListener {
 
   private static final Logger LOGGER = System.getLogger(EarlyEvents.class.getName());
 
@@ -56,6 +58,16 @@ final class EarlyEvents extends AbstractSessionListener {
   public List<Known> releasing() {
     SessionListener session = target.getNow(null);
     return session == null ? List.of() : session.releasing();
+  }
+
+  @Override
+  public @Nullable HeldGrant heldGrant(RequestId id) {
+    return ReclaimingListener.of(target.getNow(null)).heldGrant(id);
+  }
+
+  @Override
+  public void onReclaimed(RequestId id) {
+    ReclaimingListener.of(target.getNow(null)).onReclaimed(id);
   }
 
   @Override

@@ -11,9 +11,15 @@ import java.util.concurrent.Executor;
  * frequent kind hides no other and can be turned off alone. The logger names are documented.
  *
  * @param overrun for lease times that ran out, which some programs intend
+ * @param reclaimed has a limit only to bound its memory, because no reclaim should be silent
  */
 public record LeaseLogs(
-    LimitedLog lost, LimitedLog revoked, LimitedLog overrun, LimitedLog leak, LimitedLog cycle) {
+    LimitedLog lost,
+    LimitedLog revoked,
+    LimitedLog overrun,
+    LimitedLog leak,
+    LimitedLog cycle,
+    LimitedLog reclaimed) {
 
   /** Creates the logs; {@code writer} calls the logging framework, and may block. */
   public static LeaseLogs of(TimeSource time, Scheduler timer, Executor writer) {
@@ -23,7 +29,8 @@ public record LeaseLogs(
         new LimitedLog(logger("revoked"), 100, minute, time, timer, writer),
         new LimitedLog(logger("overrun"), 3, Duration.ofMinutes(10), time, timer, writer),
         new LimitedLog(logger("leak"), 10, minute, time, timer, writer),
-        new LimitedLog(logger("cycle"), 20, minute, time, timer, writer));
+        new LimitedLog(logger("cycle"), 20, minute, time, timer, writer),
+        new LimitedLog(logger("reclaimed"), 100_000, minute, time, timer, writer));
   }
 
   private static System.Logger logger(String kind) {
@@ -33,6 +40,11 @@ public record LeaseLogs(
   /** Logs what was suppressed. Completes when everything is written. */
   public CompletableFuture<?> close() {
     return CompletableFuture.allOf(
-        lost.close(), revoked.close(), overrun.close(), leak.close(), cycle.close());
+        lost.close(),
+        revoked.close(),
+        overrun.close(),
+        leak.close(),
+        cycle.close(),
+        reclaimed.close());
   }
 }

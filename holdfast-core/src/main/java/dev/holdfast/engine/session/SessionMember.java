@@ -7,7 +7,9 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.store.support.ReclaimingListener.HeldGrant;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request (for a lock, semaphore or latch) that is registered with a session and receives its
@@ -74,6 +76,14 @@ public interface SessionMember {
   default Optional<Known> trackedRequest() {
     return Optional.empty();
   }
+
+  /** The request's grant while it is valid; otherwise null. */
+  default @Nullable HeldGrant heldGrant() {
+    return null;
+  }
+
+  /** The store had lost the grant in a crash, and has it again. */
+  default void onReclaimed() {}
 
   /** Whether the request was sent, and the store has yet to confirm its release. */
   default boolean isReleasing() {

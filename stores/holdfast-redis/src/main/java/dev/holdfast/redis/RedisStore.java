@@ -8,6 +8,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.ConnectionManager;
 import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.grace.GracePeriod;
 import dev.holdfast.redis.layout.ShardCharset;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
@@ -145,15 +146,16 @@ final class RedisStore implements LockStore {
     return Optional.of(LEGACY_RECORD_TTL);
   }
 
-  /** Whether a call failed only because its Cluster slot is migrating. */
+  /** Whether a call failed only because its Cluster slot is migrating, or grants are paused. */
   @Override
   public boolean isMoving(HoldfastException failure) {
-    return RedisErrors.isSlotMigrating(failure);
+    return RedisErrors.isSlotMigrating(failure) || GracePeriod.isCauseOf(failure);
   }
 
   @Override
   public boolean isSwitchingServers() {
-    return connectionManager.switchover().isRecent();
+    return connectionManager.switchover().isRecent()
+        || shards.stream().anyMatch(RedisShard::isPaused);
   }
 
   @Override
@@ -227,6 +229,12 @@ final class RedisStore implements LockStore {
   @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
+    try {
+      options.checkTtl(ttl);
+    } catch (IllegalArgumentException tooLong) {
+      return CompletableFuture.failedFuture(
+          new StoreRefusedException(String.valueOf(tooLong.getMessage()), "", address(), tooLong));
+    }
     return redissonCommands == null
         ? shards.get(shard).openSession(ttl, listener)
         : RedissonSession.open(

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Session recovery when the server process changes, with all, some or none of its data. The client
  * opens a new session and moves to it the requests that it still tracks (set here with {@code
- * setKnown}); untracked requests are released.
+ * setKnown}); untracked requests are released. Reclaiming is off; {@link RestartTest} covers it.
  */
 class FailoverRecoveryTest {
 
@@ -58,7 +58,8 @@ class FailoverRecoveryTest {
   void connect() throws Exception {
     server = RedisServer.start(RedisVersion.DISTRIBUTION.assumeAvailable());
     proxy = TcpProxy.to(server.host(), server.port());
-    peer = Peer.connect("redis://127.0.0.1:" + proxy.port() + Peer.LONG_TIMEOUT, "a");
+    String options = Peer.LONG_TIMEOUT + "&longestTtl=0s";
+    peer = Peer.connect("redis://127.0.0.1:" + proxy.port() + options, "a");
   }
 
   @AfterEach

@@ -163,7 +163,7 @@ public final class NodeConnection {
   }
 
   /** Returns what the server reported during the handshake. */
-  ServerInfo serverInfo() {
+  public ServerInfo serverInfo() {
     return serverInfo;
   }
 

@@ -34,8 +34,12 @@ public final class RenewalSlack {
 
   /** Whether leases with this TTL survive if a call is held back from now on. */
   public boolean canWait(Duration ttl) {
-    Duration remaining = ttl.minusNanos(time.nanos() - renewedNanos.get());
-    return remaining.compareTo(Switchover.SUSPENSION_MAX.plus(RESERVE)) > 0;
+    return remaining(ttl).compareTo(Switchover.SUSPENSION_MAX.plus(RESERVE)) > 0;
+  }
+
+  /** Returns what is left of a TTL since the last confirmed renewal. */
+  public Duration remaining(Duration ttl) {
+    return ttl.minusNanos(time.nanos() - renewedNanos.get());
   }
 
   /** Returns the runner for calls that keep leases with this TTL. */

@@ -6,6 +6,7 @@ import dev.holdfast.spi.ResourceKind;
 import io.lettuce.core.cluster.SlotHash;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -215,5 +216,12 @@ public final class ShardKeys {
   /** The keys of {@code open-session}. */
   public String[] forOpening() {
     return new String[] {sessions, descriptions(), layout()};
+  }
+
+  /** Appends the key of the roster, which lists the sessions that a grace period awaits. */
+  public String[] withRoster(String[] keys) {
+    String[] all = Arrays.copyOf(keys, keys.length + 1);
+    all[keys.length] = tag + "g";
+    return all;
   }
 }

@@ -1,6 +1,7 @@
 package dev.holdfast.redis.options;
 
 import dev.holdfast.spi.AddressOptions;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
@@ -55,6 +56,15 @@ public final class RedisOptions extends StoreOptions {
     IGNORE
   }
 
+  /** Whether holders reclaim the leases that a crash of Redis has lost. */
+  public enum Reclaim {
+    OFF,
+    /** After a restart of a single server that the client has witnessed. */
+    BEST_EFFORT,
+    /** After every restart and failover. */
+    GUARANTEED
+  }
+
   private enum Layout {
     NATIVE,
     REDISSON
@@ -62,9 +72,11 @@ public final class RedisOptions extends StoreOptions {
 
   private static final String MIN_REPLICAS = "minReplicas";
   private static final String MIN_REPLICAS_TIMEOUT = "minReplicasTimeout";
+  private static final String LONGEST_TTL = "longestTtl";
   private static final List<String> SUPPORTED =
       List.of(
           "ttl",
+          "longestTtl",
           "timeout",
           "connectTimeout",
           "prefix",
@@ -100,6 +112,7 @@ public final class RedisOptions extends StoreOptions {
   private final boolean credentialsSupplied;
   private final int minReplicas;
   private final Duration minReplicasTimeout;
+  private final Duration longestTtl;
 
   private RedisOptions(StoreAddress address, boolean credentialsSupplied) {
     super(address, usesTls(address.scheme()), "Redis", SUPPORTED);
@@ -125,6 +138,15 @@ public final class RedisOptions extends StoreOptions {
       throw new IllegalArgumentException(
           "minReplicasTimeout requires minReplicas, as in ?minReplicas=1&minReplicasTimeout=1s");
     }
+    this.longestTtl =
+        options
+            .text(LONGEST_TTL)
+            .map(text -> DurationText.parse(LONGEST_TTL, text, Duration.ZERO, Duration.ofHours(1)))
+            .orElse(Duration.ZERO);
+    require(
+        longestTtl.isZero() || !redissonLayout,
+        "longestTtl cannot be combined with layout=redisson: Redisson does not wait for holders");
+    options.text("ttl").map(text -> DurationText.parse("ttl", text)).ifPresent(this::checkTtl);
     if (!address.user().isEmpty() && address.password().isEmpty() && !credentialsSupplied) {
       // The message omits the user name, because it may be a password written without the leading
       // colon.
@@ -332,6 +354,35 @@ public final class RedisOptions extends StoreOptions {
   /** Returns how long replicas may take to confirm. */
   public Duration minReplicasTimeout() {
     return minReplicasTimeout;
+  }
+
+  /** Returns the longest session TTL of any client; zero unless reclaiming is guaranteed. */
+  public Duration longestTtl() {
+    return longestTtl;
+  }
+
+  /** Without the option, a promoted replica could have granted a lock unseen. */
+  public Reclaim reclaim() {
+    if (options.text(LONGEST_TTL).isPresent()) {
+      return longestTtl.isZero() ? Reclaim.OFF : Reclaim.GUARANTEED;
+    }
+    return topology == Topology.SINGLE && minReplicas == 0 && !redissonLayout
+        ? Reclaim.BEST_EFFORT
+        : Reclaim.OFF;
+  }
+
+  /**
+   * Rejects a TTL that could outlast a grace period.
+   *
+   * @throws IllegalArgumentException if it exceeds {@code longestTtl}
+   */
+  public void checkTtl(Duration ttl) {
+    if (!longestTtl.isZero() && ttl.compareTo(longestTtl) > 0) {
+      throw new IllegalArgumentException(
+          "The TTL %s exceeds longestTtl=%s, the time for which holders are awaited after a crash;"
+                  .formatted(DurationText.of(ttl), DurationText.of(longestTtl))
+              + " in every client, set longestTtl to the longest TTL that any client uses");
+    }
   }
 
   /** Whether locks are shared with Redisson's {@code RLock}. */

@@ -8,13 +8,17 @@ import dev.holdfast.redis.script.ScriptResult;
 import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.script.SessionScripts;
+import dev.holdfast.redis.script.SessionScripts.ShardState;
 import dev.holdfast.redis.session.PendingReleases;
 import dev.holdfast.redis.session.RedisSession;
 import dev.holdfast.redis.session.SessionOpener;
 import dev.holdfast.redis.session.ShardContext;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.store.support.ReclaimingListener;
+import dev.holdfast.store.support.ReclaimingListener.HeldGrant;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -34,7 +38,8 @@ import java.util.stream.Collectors;
  * <p>Even if the session survived, its latest grants and releases may have been lost. The client
  * therefore moves its tracked requests ({@link Known}), both held and waiting, to a new session. It
  * completes pending releases, and notes which of them the server still had. The old session is then
- * closed, which invalidates every stored holder and waiter that still refers to it.
+ * closed, which invalidates every stored holder and waiter that still refers to it. A lease that
+ * the server has lost is reclaimed, if nothing was granted since the crash.
  *
  * <p>If the recovery is interrupted, the next attempt opens another session and moves the requests
  * from all earlier sessions. A delayed call from an earlier attempt cannot move a request back,
@@ -51,7 +56,12 @@ final class FailoverRecovery {
   private final SessionEventDispatcher events;
   private final Duration ttl;
   private final PendingReleases pendingReleases;
+  private final ReclaimingListener holder;
+  private final Set<RequestId> reclaiming;
   private final Set<RequestId> lostGrants = ConcurrentHashMap.newKeySet();
+
+  /** Cleared by the reply that opens the new session, before any request moves. */
+  private volatile boolean mayReclaim;
 
   FailoverRecovery(ShardContext shard, ShardConnection connection, RedisSession session) {
     this.shard = shard;
@@ -60,6 +70,10 @@ final class FailoverRecovery {
     this.events = session.events();
     this.ttl = session.ttl();
     this.pendingReleases = session.pendingReleases();
+    this.holder = session.holder();
+    this.reclaiming = session.reclaiming();
+    this.mayReclaim =
+        shard.crashDetector.mayReclaim(connection, ttl, session.state().serverIdentity());
   }
 
   /**
@@ -71,8 +85,18 @@ final class FailoverRecovery {
    */
   CompletionStage<Set<RequestId>> moveToNewSession(List<String> oldIds, String newId) {
     SessionIdentity caller = connection.sessionIdentity(newId);
-    return SessionOpener.open(shard, connection, runner, newId, ttl)
-        .thenCompose(opened -> events.trackedRequestsInOrder())
+    List<Known> releasedEarlier = events.releasing();
+    return SessionOpener.open(shard, connection, runner, newId, ttl, oldIds.get(oldIds.size() - 1))
+        .thenCompose(
+            found -> {
+              if (found != ShardState.UNTOUCHED && found != ShardState.MARKED) {
+                mayReclaim = false;
+              } else if (mayReclaim && found == ShardState.UNTOUCHED) {
+                // Their work ended before anyone else could have acquired the lock.
+                releasedEarlier.forEach(request -> pendingReleases.markIntact(request.id()));
+              }
+              return events.trackedRequestsInOrder();
+            })
         .thenCompose(
             requests ->
                 inChunks(requests, 0, request -> moveRequest(caller, oldIds, request))
@@ -144,7 +168,34 @@ final class FailoverRecovery {
       SessionIdentity caller, List<String> oldIds, Known request) {
     return LockScripts.move(
             runner, shard.keys.lock(request.resource()), caller, request.id(), oldIds)
-        .thenCompose(result -> reconcile(caller, request, valueOf(result)));
+        .thenCompose(result -> reclaimIfLost(caller, request, valueOf(result)))
+        .thenCompose(stored -> reconcile(caller, request, stored));
+  }
+
+  /** A grant that survived may still lack an extension of its lease time. */
+  private CompletionStage<MovedRequest> reclaimIfLost(
+      SessionIdentity caller, Known request, MovedRequest moved) {
+    HeldGrant grant = mayReclaim && request.held() ? holder.heldGrant(request.id()) : null;
+    boolean lost = moved.heldUnits() == 0;
+    if (grant == null || (!lost && grant.request().leaseTime().isEmpty())) {
+      return CompletableFuture.completedFuture(moved);
+    }
+    if (lost) {
+      // Before the call, so that a reclaim is reported even if its reply is lost.
+      reclaiming.add(request.id());
+    }
+    return reclaim(caller, grant)
+        .thenApply(stored -> lost && stored ? new MovedRequest(true, grant.units()) : moved);
+  }
+
+  private CompletionStage<Boolean> reclaim(SessionIdentity caller, HeldGrant grant) {
+    LockKeys keys = shard.keys.lock(grant.request().resource());
+    return LockScripts.reclaim(runner, keys, caller, grant, shard.clientDescription())
+        .thenCompose(
+            result ->
+                result.mustRepeat()
+                    ? reclaim(caller, grant)
+                    : CompletableFuture.completedFuture(valueOf(result) == HoldAnswer.STORED));
   }
 
   private CompletionStage<Void> reconcile(

@@ -42,8 +42,15 @@ public final class SessionReattachment {
   public void start(SessionState attaching) {
     if (attaching.serverIdentity().equals(attaching.connection().serverIdentity())) {
       resumeOnSameServer(attaching);
-    } else {
+    } else if (shard.grace.outlastsOldPrimary(session.renewalSlack(), session.ttl())) {
       recoverAfterFailover(attaching);
+    } else {
+      LOGGER.log(
+          Level.WARNING,
+          "Session {0} is given up: it reached a new server with 3s or less of its TTL left, so the"
+              + " old one could still grant its locks. A longer TTL survives more failovers.",
+          attaching.id());
+      session.markExpired(attaching);
     }
   }
 
@@ -68,6 +75,7 @@ public final class SessionReattachment {
                 completeAttach(
                     () -> session.compareAndSetState(attaching, attached),
                     () -> {},
+                    /* replacedIds= */ List.of(),
                     sentNanos,
                     /* serverChanged= */ false,
                     /* lostGrants= */ Set.of());
@@ -113,6 +121,7 @@ public final class SessionReattachment {
                     shard.sessionsByChannel.remove(newChannel);
                     closeIfSessionEnded(attaching.connection(), newId);
                   },
+                  attaching.allIds(),
                   sentNanos,
                   /* serverChanged= */ true,
                   lostGrants);
@@ -126,6 +135,7 @@ public final class SessionReattachment {
   private void completeAttach(
       BooleanSupplier transition,
       Runnable ifSuperseded,
+      List<String> replacedIds,
       long sentNanos,
       boolean serverChanged,
       Set<RequestId> lostGrants) {
@@ -136,10 +146,21 @@ public final class SessionReattachment {
           if (transition.getAsBoolean()) {
             events.deliverNow(
                 listener -> listener.onAttached(renewedNanos, serverChanged, lostGrants));
+            reportReclaimed(lostGrants);
+            // Last, because the report can end the grace period: losses must be visible by then.
+            shard.grace.onSessionsEnded(replacedIds, /* closed= */ true);
           } else {
             ifSuperseded.run();
           }
         });
+  }
+
+  private void reportReclaimed(Set<RequestId> lostGrants) {
+    for (RequestId id : session.reclaiming()) {
+      if (session.reclaiming().remove(id) && !lostGrants.contains(id)) {
+        session.holder().onReclaimed(id);
+      }
+    }
   }
 
   private boolean switchToNewSession(SessionState recovering, String newId) {

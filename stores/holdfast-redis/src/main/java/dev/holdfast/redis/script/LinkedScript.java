@@ -21,6 +21,7 @@ final class LinkedScript {
   static final List<String> LIBRARIES =
       List.of(
           "formats.lua",
+          "grace.lua",
           "handoff.lua",
           "hash-owner.lua",
           "latch.lua",

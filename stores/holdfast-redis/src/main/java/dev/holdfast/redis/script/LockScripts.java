@@ -6,6 +6,7 @@ import static dev.holdfast.redis.script.ScriptResult.run;
 import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.LockKeys;
+import dev.holdfast.redis.layout.RevocationCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
@@ -18,11 +19,13 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.store.support.ReclaimingListener.HeldGrant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
@@ -73,7 +76,7 @@ public final class LockScripts {
       long leaseMillis) {
     boolean mayWait = request.mayWait() && !drainsPermits(request);
     String waitMode = !mayWait ? "once" : request.fair() ? "fair" : WAIT;
-    String units = formatUnits(request);
+    String units = drainsPermits(request) ? "free" : formatUnits(request, request.units());
     Object[] arguments = {
       request.id().value(), encodeThreadAndNote(request), units, waitMode, leaseMillis
     };
@@ -94,13 +97,9 @@ public final class LockScripts {
     return request.units() == Request.WHAT_IS_FREE;
   }
 
-  private static String formatUnits(Request request) {
-    if (drainsPermits(request)) {
-      return "free";
-    }
-    boolean exclusive =
-        request.units() == Request.ALL && request.resource().kind() == ResourceKind.LOCK;
-    return exclusive ? ALL_UNITS : Integer.toString(request.units());
+  private static String formatUnits(Request request, int units) {
+    boolean exclusive = units == Request.ALL && request.resource().kind() == ResourceKind.LOCK;
+    return exclusive ? ALL_UNITS : Integer.toString(units);
   }
 
   private static String encodeThreadAndNote(Request request) {
@@ -258,6 +257,26 @@ public final class LockScripts {
       case "missing" -> new MovedRequest(false, 0);
       default -> throw reply.unexpected();
     };
+  }
+
+  /**
+   * Writes a lease again that a crash has lost, or restores the lease time of one that was moved.
+   *
+   * @param client the caller's description, for the holders of earlier leases that give way
+   */
+  public static CompletionStage<ScriptResult<HoldAnswer>> reclaim(
+      ScriptRunner runner, LockKeys keys, SessionIdentity caller, HeldGrant held, String client) {
+    Request request = held.request();
+    Object[] arguments = {
+      request.id().value(),
+      encodeThreadAndNote(request),
+      formatUnits(request, held.units()),
+      String.format(Locale.ROOT, "%016d", held.sequence()),
+      request.leaseTime().map(LeaseMillis::of).orElse(0L),
+      RevocationCodec.of("", OptionalLong.empty(), /* force= */ true, keys.record(), client)
+    };
+    var parser = enumParser(HoldAnswer.class);
+    return run(runner, caller, Script.RECLAIM_LOCK, parser, keys.forRequests(), arguments);
   }
 
   /**

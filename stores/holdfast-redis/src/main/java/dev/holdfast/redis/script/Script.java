@@ -21,6 +21,7 @@ public final class Script {
   static final Script ACKNOWLEDGE_REVOCATION = new Script("acknowledge-revocation-1.lua");
   static final Script ACQUIRE_HASH = new Script("acquire-hash-1.lua");
   static final Script ACQUIRE_PLAIN = new Script("take-plain-2.lua");
+  static final Script AWAIT_GRACE = new Script("await-grace-2.lua");
   static final Script AWAIT_LATCH = new Script("await-latch-4.lua");
   static final Script BATCH_LOCKS = new Script("batch-locks-1.lua");
   static final Script CANCEL_LATCH_AWAIT = new Script("leave-latch-2.lua");
@@ -47,6 +48,7 @@ public final class Script {
   static final Script READ_ACTIVITY = new Script("read-activity-2.lua");
   static final Script READ_LATCH = new Script("read-latch-2.lua");
   static final Script READ_PERMITS = new Script("read-permits-4.lua");
+  static final Script RECLAIM_LOCK = new Script("reclaim-lock-5.lua");
   public static final Script RELEASE_LOCK = new Script("release-lock-5.lua");
   static final Script RELEASE_PLAIN = new Script("free-plain-1.lua");
   static final Script RELEASE_SOME_UNITS = new Script("shrink-lock-5.lua");
@@ -68,6 +70,7 @@ public final class Script {
   public static final List<Script> NATIVE =
       List.of(
           ACKNOWLEDGE_REVOCATION,
+          AWAIT_GRACE,
           AWAIT_LATCH,
           BATCH_LOCKS,
           CHANGE_PERMITS,
@@ -90,6 +93,7 @@ public final class Script {
           READ_LATCH,
           READ_PERMITS,
           MOVE_REQUEST,
+          RECLAIM_LOCK,
           RELEASE_LOCK,
           REQUEST_LOCK,
           REQUEST_LOCKS,

@@ -21,6 +21,8 @@ public record ScriptResult<T>(Status status, @Nullable T value) {
     MORE,
     /** The sequence numbers, from which fencing tokens are derived, have reached their maximum. */
     EXHAUSTED,
+    /** Nothing is granted, because holders are reclaiming their leases after a crash. */
+    GRACE,
     /** The session has ended. */
     GONE,
     /** The call came from a connection that a newer one has replaced. */
@@ -46,7 +48,7 @@ public record ScriptResult<T>(Status status, @Nullable T value) {
 
   private static <T> ScriptResult<T> parse(ScriptReply reply, Function<ScriptReply, T> parser) {
     return switch (reply.text()) {
-      case "more", "exhausted", "gone", "stale" ->
+      case "more", "exhausted", "grace", "gone", "stale" ->
           new ScriptResult<>(reply.toEnum(reply.text(), Status.class), null);
       // A release reports its outcome even if it has to be repeated.
       case "released more", "not-holding more" ->

@@ -2,11 +2,19 @@ package dev.holdfast.redis.script;
 
 import static dev.holdfast.redis.script.ScriptResult.run;
 
+import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.script.ScriptResult.Status;
+import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -26,10 +34,37 @@ public final class SessionScripts {
    * The session is open.
    *
    * @param serverMillis the server time, in Unix milliseconds
-   * @param sweepDue whether any locks, semaphores or latches are due for a sweep, which removes
-   *     what dead sessions left behind
    */
-  public record Opened(long serverMillis, boolean sweepDue) implements OpenReply {}
+  public record Opened(long serverMillis, ShardState state) implements OpenReply {}
+
+  /** What opening a session found. A grace period may be running in all but the first two. */
+  public enum ShardState {
+    OPENED,
+    /** Records are due for a sweep, which removes what dead sessions left behind. */
+    SWEEP,
+    /** Nothing was granted since a crash. */
+    UNTOUCHED,
+    /** Nothing was granted since the grace period began. */
+    MARKED,
+    /** A client of an earlier release has acquired a lock in spite of the grace period. */
+    PAUSED
+  }
+
+  /**
+   * What lets {@code open-session} detect a crash.
+   *
+   * @param predecessor the session that the new one replaces; empty if none
+   * @param longestTtl zero if the caller has only witnessed a restart
+   */
+  public record CrashCheck(ServerInfo server, String predecessor, Duration longestTtl) {}
+
+  /**
+   * A running grace period.
+   *
+   * @param remaining how long it lasts at most
+   * @param awaited the descriptions of up to 10 clients; an empty one stands for forgotten clients
+   */
+  public record Pause(Duration remaining, List<String> awaited) {}
 
   /** The session id was used before. */
   public record IdInUse() implements OpenReply {}
@@ -60,25 +95,73 @@ public final class SessionScripts {
       SessionIdentity caller,
       long highestSequence,
       long ttlMillis,
-      String description) {
-    Object[] arguments = {
-      caller.session(),
-      caller.epoch(),
-      highestSequence,
-      ttlMillis,
-      description,
-      ShardKeys.LAYOUT_VERSION
-    };
+      String description,
+      Optional<CrashCheck> check) {
+    List<Object> arguments =
+        new ArrayList<>(
+            List.of(
+                caller.session(),
+                caller.epoch(),
+                highestSequence,
+                ttlMillis,
+                description,
+                ShardKeys.LAYOUT_VERSION));
+    boolean guaranteed = check.isPresent() && !check.get().longestTtl().isZero();
+    if (check.isPresent()) {
+      ServerInfo server = check.get().server();
+      Collections.addAll(arguments, server.startMillis(), check.get().predecessor());
+      if (guaranteed) {
+        long longestMillis = LeaseMillis.of(check.get().longestTtl());
+        Collections.addAll(arguments, longestMillis, server.identity(), server.wasPromoted());
+      }
+    }
+    String[] names = guaranteed ? keys.withRoster(keys.forOpening()) : keys.forOpening();
     return ScriptReply.run(
-        runner, Script.OPEN_SESSION, SessionScripts::parseOpen, keys.forOpening(), arguments);
+        runner, Script.OPEN_SESSION, SessionScripts::parseOpen, names, arguments.toArray());
   }
 
   private static OpenReply parseOpen(ScriptReply reply) {
     return switch (reply.prefix()) {
-      case "opened " -> new Opened(reply.toLong(reply.textFrom(1)), false);
-      case "sweep " -> new Opened(reply.toLong(reply.textFrom(1)), true);
+      case "opened ", "sweep ", "untouched ", "marked ", "paused " ->
+          new Opened(
+              reply.toLong(reply.textFrom(1)), reply.toEnum(reply.word(0), ShardState.class));
       case "layout " -> new OtherLayout(reply.textFrom(1));
       case "exists" -> new IdInUse();
+      default -> throw reply.unexpected();
+    };
+  }
+
+  /**
+   * Reports ended sessions, and ends the grace period if it is due. Completes with the pause, if
+   * one is still running.
+   *
+   * @param hurried whether to end a best-effort pause now
+   */
+  public static CompletionStage<Optional<Pause>> awaitGrace(
+      ScriptRunner runner, ShardKeys keys, boolean hurried, List<String> endedSessions) {
+    Object[] arguments = Stream.concat(Stream.of(hurried), endedSessions.stream()).toArray();
+    Function<String[], CompletionStage<Optional<Pause>>> call =
+        names ->
+            ScriptReply.run(
+                runner, Script.AWAIT_GRACE, SessionScripts::parsePause, names, arguments);
+    // An ACL that lists the keys of an earlier release must not keep a pause from ending.
+    return call.apply(keys.withRoster(keys.sessionsAndDescriptions()))
+        .exceptionallyCompose(
+            failure ->
+                RedisErrors.isForbiddenKey(failure)
+                    ? call.apply(keys.sessionsAndDescriptions())
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static Optional<Pause> parsePause(ScriptReply reply) {
+    List<String> lines = List.of(reply.text().split("\n", -1));
+    return switch (reply.prefix()) {
+      case "over" -> Optional.empty();
+      case "paused " ->
+          Optional.of(
+              new Pause(
+                  reply.toDuration(lines.get(0).substring(reply.prefix().length())),
+                  lines.subList(1, lines.size())));
       default -> throw reply.unexpected();
     };
   }

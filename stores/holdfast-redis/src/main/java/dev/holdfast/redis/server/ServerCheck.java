@@ -4,6 +4,7 @@ import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreCheck;
@@ -56,6 +57,13 @@ public final class ServerCheck {
       throw errors.refused(
           "Cluster notifications need RESP3 on Redis 7 and later: remove"
               + " protocol=resp2, and allow the user to run HELLO",
+          "",
+          null);
+    }
+    if (options.reclaim() == Reclaim.GUARANTEED && !info.reportsHistory()) {
+      throw errors.refused(
+          "longestTtl needs run_id, master_replid, uptime_in_seconds and server_time_usec from INFO"
+              + " to detect a crash; connect without a proxy, or remove the option",
           "",
           null);
     }

@@ -134,6 +134,16 @@ public record ServerInfo(
     return !runId.isEmpty() && !replicationId.isEmpty();
   }
 
+  /** Whether it reports all that is needed to reason about a crash. */
+  public boolean reportsHistory() {
+    return reportsIdentity() && !field("uptime_in_seconds").isEmpty() && startMillis() > 0;
+  }
+
+  /** Returns a time on the server's clock that is one to two seconds before the process started. */
+  public long startMillis() {
+    return (parseNumber(field("server_time_usec")) / 1_000_000 - uptimeSeconds - 1) * 1_000;
+  }
+
   /** Whether it may evict keys that have a TTL. An unknown policy or limit counts as evicting. */
   boolean mayEvict() {
     return evictionPolicy.isEmpty() || !(unlimitedMemory || evictionPolicy.equals("noeviction"));

@@ -157,12 +157,15 @@ final class LockOperations {
       ResourceId resource, RequestId id, Duration leaseTime, boolean durable) {
     LockKeys keys = shard.keys.lock(resource);
     long millis = LeaseMillis.of(leaseTime);
-    return storeTime(
-        resource,
-        durable,
-        current ->
-            LockScripts.extendLeaseTime(
-                current.connection(), keys, current.identity(), id, millis));
+    CompletionStage<HoldAnswer> stored =
+        storeTime(
+            resource,
+            durable,
+            current ->
+                LockScripts.extendLeaseTime(
+                    current.connection(), keys, current.identity(), id, millis));
+    // An old primary does not know of the extension, and could grant the lock at the earlier end.
+    return durable ? stored.thenCompose(shard.grace::afterOldPrimaryStopped) : stored;
   }
 
   private CompletionStage<HoldAnswer> storeTime(

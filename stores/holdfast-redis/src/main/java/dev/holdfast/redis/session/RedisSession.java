@@ -11,6 +11,7 @@ import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.spi.ExtendableSession;
+import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -23,17 +24,22 @@ import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.store.support.ForwardingSessionListener;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.ReclaimingListener;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -53,12 +59,17 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
   private final ShardContext shard;
   private final Duration ttl;
   private final SessionEventDispatcher events;
+  private final ReclaimingListener holder;
   private final ReplicaConfirmation replicaConfirmation;
   private final AtomicReference<SessionState> state;
   private final SessionSubscription subscription;
   private final RenewalSlack renewalSlack;
   private final SessionRenewal renewal;
   private final PendingReleases pendingReleases = new PendingReleases();
+
+  /** The leases for which a reclaim was sent since the session was last attached. */
+  private final Set<RequestId> reclaiming = ConcurrentHashMap.newKeySet();
+
   private final LockOperations lockOperations;
   private final PermitOperations permitOperations;
   private final LatchOperations latchOperations;
@@ -68,11 +79,13 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
       ShardContext shard,
       Duration ttl,
       SessionEventDispatcher events,
+      ReclaimingListener holder,
       ReplicaConfirmation replicaConfirmation,
       SessionState opening) {
     this.shard = shard;
     this.ttl = ttl;
     this.events = events;
+    this.holder = holder;
     this.replicaConfirmation = replicaConfirmation;
     this.state = new AtomicReference<>(opening);
     this.subscription = new SessionSubscription(shard, this);
@@ -98,8 +111,36 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
     return events;
   }
 
+  public ReclaimingListener holder() {
+    return holder;
+  }
+
+  public Set<RequestId> reclaiming() {
+    return reclaiming;
+  }
+
   public PushMessages messages() {
     return new PushMessages(events, shard.keys);
+  }
+
+  /**
+   * For the messages of a channel. A grant that is delayed until a recovery has begun is dropped,
+   * because the new server would be told only of a waiter.
+   */
+  public PushMessages messages(String channel) {
+    SessionListener withoutLateGrants =
+        new ForwardingSessionListener(events) {
+          @Override
+          public void onGrant(RequestId id, ResourceId resource, Grant grant) {
+            events.forward(
+                listener -> {
+                  if (channel.endsWith(state().latestId())) {
+                    listener.onGrant(id, resource, grant);
+                  }
+                });
+          }
+        };
+    return new PushMessages(withoutLateGrants, shard.keys);
   }
 
   public PendingReleases pendingReleases() {
@@ -114,7 +155,7 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
     return replicaConfirmation;
   }
 
-  RenewalSlack renewalSlack() {
+  public RenewalSlack renewalSlack() {
     return renewalSlack;
   }
 
@@ -133,13 +174,16 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
   public Optional<HoldfastException> unavailable(String name) {
     Phase phase = state().phase();
     return phase == Phase.ATTACHED || phase == Phase.ENDED
-        ? Optional.empty()
+        ? shard.grace.failure(name)
         : Optional.of(shard.detachedError(name));
   }
 
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
-    return shard.outOfMemoryRetry.callWithRetry(this, () -> lockOperations.acquire(request));
+    Optional<HoldfastException> paused = shard.grace.failure(request.resource().name());
+    return paused.isPresent()
+        ? CompletableFuture.failedFuture(paused.get())
+        : shard.outOfMemoryRetry.callWithRetry(this, () -> lockOperations.acquire(request));
   }
 
   /** Requests several locks at once, without waiting. */
@@ -231,6 +275,8 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
     events.close();
     SessionState before = state.getAndUpdate(current -> current.withPhase(Phase.ENDED));
     shard.sessionsByChannel.remove(shard.keys.channel(before.id()));
+    // The client has ended its leases before it closes, even if the session was lost.
+    shard.grace.onSessionsEnded(before.allIds(), /* closed= */ before.phase() == Phase.ATTACHED);
     if (before.isEnded()) {
       return CompletableFuture.completedFuture(null);
     }
@@ -295,6 +341,10 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
       case STALE ->
           throw shard.errors.unavailable(
               "rejected a command from a replaced connection", lockName, null);
+      case GRACE -> {
+        shard.grace.awaitEnd(stateAtSend.connection());
+        throw shard.grace.pausedError(lockName);
+      }
       case EXHAUSTED -> throw shard.errors.sequenceExhausted(lockName);
     };
   }

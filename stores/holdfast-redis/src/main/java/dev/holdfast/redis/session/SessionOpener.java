@@ -4,6 +4,7 @@ import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.redis.script.SessionScripts;
+import dev.holdfast.redis.script.SessionScripts.ShardState;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
@@ -16,18 +17,23 @@ public final class SessionOpener {
    * Completes once the session is open. After a failure the session may exist anyway, so the id
    * must not be reused.
    */
-  public static CompletionStage<Void> open(
+  public static CompletionStage<ShardState> open(
       ShardContext shard, ShardConnection connection, String id, Duration ttl) {
-    return open(shard, connection, connection, id, ttl);
+    return open(shard, connection, connection, id, ttl, /* predecessor= */ "");
   }
 
-  /** Opens the session through one of the connection's runners. */
-  public static CompletionStage<Void> open(
+  /**
+   * Opens the session through one of the connection's runners.
+   *
+   * @param predecessor the session that it replaces after a restart or failover
+   */
+  public static CompletionStage<ShardState> open(
       ShardContext shard,
       ShardConnection connection,
       ScriptRunner runner,
       String id,
-      Duration ttl) {
+      Duration ttl,
+      String predecessor) {
     long sentNanos = shard.storeContext.time().nanos();
     return SessionScripts.open(
             runner,
@@ -35,8 +41,9 @@ public final class SessionOpener {
             connection.sessionIdentity(id),
             shard.highestSequence(),
             ttl.toMillis(),
-            shard.clientDescription())
-        .thenAccept(
+            shard.clientDescription(),
+            shard.crashDetector.checkFor(connection, ttl, predecessor))
+        .thenApply(
             reply -> {
               if (reply instanceof SessionScripts.Opened opened) {
                 shard.clockStepDetector.observe(
@@ -44,9 +51,12 @@ public final class SessionOpener {
                     opened.serverMillis(),
                     sentNanos,
                     shard.storeContext.time().nanos());
-                if (opened.sweepDue()) {
+                if (opened.state() == ShardState.SWEEP) {
                   shard.sweeper.start(connection);
+                } else if (opened.state() != ShardState.OPENED) {
+                  shard.grace.awaitEnd(connection);
                 }
+                return opened.state();
               } else if (reply instanceof SessionScripts.OtherLayout other) {
                 throw shard.errors.layoutMismatch(
                     shard.keys.layout(), other.version(), ShardKeys.LAYOUT_VERSION);

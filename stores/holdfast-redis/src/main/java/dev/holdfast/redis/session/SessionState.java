@@ -63,6 +63,11 @@ public record SessionState(
     return List.copyOf(ids);
   }
 
+  /** Returns the id that a recovery is moving the requests to, or else the session's own. */
+  String latestId() {
+    return recoveryIds.isEmpty() ? id : recoveryIds.get(recoveryIds.size() - 1);
+  }
+
   public SessionState withPhase(Phase next) {
     return new SessionState(next, id, connection, serverIdentity, recoveryIds);
   }

@@ -33,7 +33,7 @@ public final class SessionSubscription {
     return connection
         .subscriptions()
         .subscribeOrDefer(
-            shard.keys.channel(id), () -> reportMissedMessages(connection, id, beforeAttachNanos));
+            shard.keys.channel(id), () -> simulateReconnect(connection, id, beforeAttachNanos));
   }
 
   /**
@@ -55,12 +55,19 @@ public final class SessionSubscription {
     return answer;
   }
 
+  /** Makes the lock client resend its waiting requests, oldest first, without extending any. */
+  void retryRequests() {
+    SessionState current = session.state();
+    long longAgoNanos = shard.storeContext.time().nanos() - session.ttl().toNanos();
+    simulateReconnect(current.connection(), current.id(), longAgoNanos);
+  }
+
   /**
-   * Called when a deferred subscription succeeds. Messages may have been missed, so this simulates
-   * a reconnect, which makes the lock client resend all waiting requests. Skipped during a
-   * reattachment, which reports a reconnect itself.
+   * Makes the lock client resend all waiting requests, for example because messages were missed
+   * while a subscription was deferred. Skipped during a reattachment, which reports a reconnect
+   * itself.
    */
-  private void reportMissedMessages(ShardConnection connection, String id, long beforeAttachNanos) {
+  private void simulateReconnect(ShardConnection connection, String id, long beforeAttachNanos) {
     long renewedNanos = session.replicaConfirmation().validityStartNanos(beforeAttachNanos);
     session
         .events()

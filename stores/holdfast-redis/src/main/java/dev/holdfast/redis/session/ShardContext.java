@@ -5,8 +5,11 @@ import dev.holdfast.redis.admin.ShardAdmin;
 import dev.holdfast.redis.admin.ShardSweeper;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.grace.CrashDetector;
+import dev.holdfast.redis.grace.GracePeriod;
 import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
 import java.util.Map;
@@ -35,6 +38,8 @@ public final class ShardContext {
   final OutOfMemoryRetry outOfMemoryRetry;
   public final ClosedSessionCleanup closedSessionCleanup = new ClosedSessionCleanup();
   public final SessionIds sessionIds = new SessionIds();
+  public final CrashDetector crashDetector;
+  public final GracePeriod grace;
 
   /** Every session that has not ended, by the name of its channel. */
   public final Map<String, RedisSession> sessionsByChannel = new ConcurrentHashMap<>();
@@ -46,21 +51,26 @@ public final class ShardContext {
       ShardKeys keys,
       RedisErrors errors,
       StoreContext storeContext,
-      Duration timeout,
-      boolean requiresReplicas,
+      RedisOptions options,
       ClockStepDetector clockStepDetector,
       OutOfMemoryRetry outOfMemoryRetry,
       Supplier<CompletionStage<ShardConnection>> currentConnection) {
     this.keys = keys;
     this.errors = errors;
     this.storeContext = storeContext;
-    this.timeout = timeout;
-    this.requiresReplicas = requiresReplicas;
+    this.timeout = options.timeout();
+    this.requiresReplicas = options.minReplicas() > 0;
+    this.crashDetector = new CrashDetector(options, storeContext.time());
+    this.grace = new GracePeriod(keys, options, storeContext, errors, this::retryRequests);
     this.clockStepDetector = clockStepDetector;
     this.sweeper = new ShardSweeper(keys, errors, storeContext);
     this.admin = new ShardAdmin(keys, errors, storeContext, sweeper, currentConnection);
     this.outOfMemoryRetry = outOfMemoryRetry;
     this.currentConnection = currentConnection;
+  }
+
+  private void retryRequests() {
+    sessionsByChannel.values().forEach(session -> session.subscription().retryRequests());
   }
 
   /** Returns the highest grant sequence number that this client has seen in the shard. */
@@ -97,7 +107,7 @@ public final class ShardContext {
   }
 
   /** Returns the human-readable description of this client. */
-  String clientDescription() {
+  public String clientDescription() {
     return ClientDescriptionCodec.ofClient(
         storeContext.pid(), storeContext.host(), storeContext.clientName());
   }

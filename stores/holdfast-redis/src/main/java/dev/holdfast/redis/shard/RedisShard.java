@@ -22,6 +22,7 @@ import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.ReclaimingListener;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.List;
@@ -56,8 +57,7 @@ public final class RedisShard {
                 : new ShardKeys(options.prefix(), number),
             errors,
             context,
-            options.timeout(),
-            requiresReplicas,
+            options,
             new ClockStepDetector(),
             outOfMemoryRetry,
             this::connection);
@@ -77,6 +77,11 @@ public final class RedisShard {
   /** Completes when the shard is connected. */
   public CompletionStage<Void> connect() {
     return reconnector.connect();
+  }
+
+  /** Whether grants are paused, because holders are reclaiming their leases. */
+  public boolean isPaused() {
+    return shardContext.grace.isPaused();
   }
 
   public ShardAdmin admin() {
@@ -131,7 +136,13 @@ public final class RedisShard {
     var events =
         new SessionEventDispatcher(replicaConfirmation.withholdingUnconfirmedGrants(listener));
     RedisSession session =
-        new RedisSession(shardContext, ttl, events, replicaConfirmation, opening);
+        new RedisSession(
+            shardContext,
+            ttl,
+            events,
+            ReclaimingListener.of(listener),
+            replicaConfirmation,
+            opening);
     shardContext.sessionsByChannel.put(channel, session);
     return session
         .subscription()
@@ -145,6 +156,7 @@ public final class RedisShard {
               }
               shardContext.sessionsByChannel.remove(channel);
               connection.subscriptions().unsubscribe(channel);
+              shardContext.grace.onSessionsEnded(List.of(id), /* closed= */ false);
               throw new CompletionException(
                   failure == null
                       ? shardContext
@@ -164,6 +176,8 @@ public final class RedisShard {
 
     @Override
     public void onConnected(ShardConnection connection) {
+      shardContext.crashDetector.observe(connection);
+      shardContext.grace.onConnected(connection);
       for (RedisSession session : shardContext.sessionsByChannel.values()) {
         session
             .beginAttaching(connection)
@@ -174,6 +188,7 @@ public final class RedisShard {
 
     @Override
     public void onDisconnected(ShardConnection connection) {
+      shardContext.crashDetector.onDisconnected();
       shardContext
           .sessionsByChannel
           .values()
@@ -185,7 +200,7 @@ public final class RedisShard {
       shardContext.closedSessionCleanup.observe(message);
       RedisSession session = shardContext.sessionsByChannel.get(channel);
       if (session != null) {
-        session.messages().dispatch(message).ifPresent(shardContext::observeSequence);
+        session.messages(channel).dispatch(message).ifPresent(shardContext::observeSequence);
       }
     }
   }

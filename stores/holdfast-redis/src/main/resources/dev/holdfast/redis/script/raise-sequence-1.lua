@@ -16,9 +16,10 @@ Twice       Nothing more changes.
 local sessions = KEYS[1]
 local floor = tonumber(ARGV[1])
 
-local last = tonumber(redis.call('HGET', sessions, '#') or 0)
+local shard = {sessions = sessions, last = redis.call('HGET', sessions, '#')}
+local last = tonumber(shard.last or 0)
 if floor > last then
   redis.call('PERSIST', sessions)
-  redis.call('HSET', sessions, '#', string.format('%016.0f', floor))
+  writeCounter(shard, floor, readMark(shard))
 end
 return string.format('highest %.0f', math.max(floor, last, tonumber(serverClock())))

@@ -23,6 +23,7 @@ Returns 'granted SEQUENCE alone|others'       it holds all units; others: somebo
         'not-set'                             no permits are set, and it does not wait
         'more'                                the work limit was reached, call again
         'exhausted'                           no sequence is left below 2^53
+        'grace'                               holders are reclaiming their leases; nothing is changed
         'gone'                                the session has ended
         'stale'                               a newer connection has taken over
 
@@ -38,11 +39,11 @@ local session, epoch, request = ARGV[1], ARGV[2], ARGV[3]
 local about, units, patience, duration = ARGV[4], ARGV[5], ARGV[6], ARGV[7]
 
 units = units or 'all'
-local fields, clock = redis.call('HMGET', sessions, session, '#'), serverClock()
-local entry, last = fields[1], fields[2]
+local fields, clock = redis.call('HMGET', sessions, session, '#', '@'), serverClock()
+local entry, last, grace = fields[1], fields[2], fields[3]
 -- The usual case of tryAcquireExclusive, written out because each closure and table costs as much
 -- as a command.
-local usual = units == 'all' and not duration and (not last or last < clock)
+local usual = units == 'all' and not duration and not grace and (not last or last < clock)
   and entry and entry > clock and sessionEpoch(entry) == epoch
 local result = usual and redis.pcall('SET', record,
   encodeRecord(false, NO_BOUND, clock, request, session, about), 'NX')
@@ -51,7 +52,7 @@ if result and result.ok then
   return 'granted ' .. clock .. ' alone'
 end
 
-local shard = newShard(sessions, session, entry, last, clock)
+local shard = newShard(sessions, session, entry, last, grace, clock)
 local bound = leaseBound(shard, duration or '0')
 local reply = checkCaller(shard, epoch)
   or not usual and tryAcquire(shard, record, queue, waiters, holders, request, about, bound, units)

@@ -17,6 +17,7 @@ Returns 'all SEQUENCES'         every lock is granted
         'used PLACE SEQUENCES'  the lock at this place has a record of another kind: of the request
                                 itself, a dead holder, sharers or a queue; request-lock tells
         'exhausted'             no sequence is left below 2^53
+        'grace'                 holders are reclaiming their leases; nothing is changed
         'gone'                  the session has ended
         'stale'                 a newer connection has taken over
         SEQUENCES: those of the locks granted, in order and parted by commas; - for none
@@ -38,7 +39,7 @@ if rejected then
 end
 local first = nextSequence(shard)
 if not first or tonumber(first) > 9007199254740992 - #records then
-  return 'exhausted'
+  return shard.grace and 'grace' or 'exhausted'
 end
 local answer = 'all '
 local free = #records

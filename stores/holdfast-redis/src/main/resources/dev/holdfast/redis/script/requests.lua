@@ -65,7 +65,7 @@ end
 local function acquireUnheld(lock, request, about, units, patience, bound)
   local shard = lock.shard
   if not nextSequence(shard) then
-    return 'exhausted'
+    return shard.grace and 'grace' or 'exhausted'
   end
   local sharer, field = readRequest(lock, request)
   local queued = field and not sharer and redis.call('ZSCORE', lock.queue, request)

@@ -41,6 +41,8 @@ end
 if tonumber(state.round) ~= tonumber(round) or state.count > 0 then
   return 'other ' .. describeLatch(state)
 end
+-- A round is no grant, so it may begin in a grace period.
+shard.grace = nil
 local sequence = nextSequence(shard)
 if not sequence then
   return 'exhausted'
@@ -52,7 +54,7 @@ end
 state = {round = sequence, from = state.setter and state.from or sequence, count = tonumber(count),
   setter = request}
 writeLatch(latch, state)
-redis.call('HSET', sessions, '#', sequence)
+writeCounter(shard, sequence, readMark(shard))
 -- These exist only if the record of an earlier round was deleted by hand.
 redis.call('UNLINK', counted, awaiting)
 if state.count == 0 then

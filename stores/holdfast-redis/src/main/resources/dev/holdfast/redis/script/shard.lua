@@ -3,6 +3,7 @@
 --   sessions        the key of the table
 --   session, entry  the caller's session and its entry, if any
 --   last            the last sequence issued, if any
+--   grace           the pause after a crash, if any; see grace.lua
 --   clock, now      the server's time: microseconds as 16 digits, and milliseconds as a number
 --   deferred        in a batch: index changes that are written at its end
 --   examined        how many waiters and sharers the call has examined
@@ -13,14 +14,14 @@ local function serverClock()
 end
 
 -- All but the first parameter are optional.
-local function newShard(sessions, session, entry, last, clock)
+local function newShard(sessions, session, entry, last, grace, clock)
   clock = clock or serverClock()
-  return {sessions = sessions, session = session, entry = entry, last = last, clock = clock,
-    now = clock / 1000, examined = 0}
+  return {sessions = sessions, session = session, entry = entry, last = last, grace = grace,
+    clock = clock, now = clock / 1000, examined = 0}
 end
 
 local function readShard(sessions, session)
-  return newShard(sessions, session, unpack(redis.call('HMGET', sessions, session, '#')))
+  return newShard(sessions, session, unpack(redis.call('HMGET', sessions, session, '#', '@')))
 end
 
 -- Returns the reply for a caller that must not proceed, otherwise nil.
@@ -65,10 +66,13 @@ end
 
 -- The clock, or the last sequence plus one if that is greater; nil from 2^53, where Lua cannot
 -- count. The client's own high-water mark is not needed: open-session raised the counter to it, and
--- the counter is only lost together with the sessions.
+-- the counter is only lost together with the sessions. Also nil in a grace period, which stops every
+-- grant and handoff.
 local function nextSequence(shard)
   local last = shard.last
-  if not last or last < shard.clock then
+  if shard.grace then
+    return nil
+  elseif not last or last < shard.clock then
     return shard.clock
   end
   last = tonumber(last)

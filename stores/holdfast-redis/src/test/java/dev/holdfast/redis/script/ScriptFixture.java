@@ -129,6 +129,21 @@ final class ScriptFixture implements AutoCloseable {
     return this;
   }
 
+  /** Marks a crash of five seconds ago, after which nothing was granted. The counter is 100. */
+  ScriptFixture mark(long base) {
+    String mark = "9999999999999 %016d %d %d".formatted(100, base, nowMillis() - 5_000);
+    redis.command("HSET", KEYS.sessions(), "^", mark);
+    return sequenceCounter(100);
+  }
+
+  /** Stores a pause with its minimum and its limit, both counted from now. */
+  ScriptFixture pause(long minimumMillis, long limitMillis) {
+    long now = nowMillis();
+    String pause = "9999999999999 %d %d".formatted(now + minimumMillis, now + limitMillis);
+    redis.command("HSET", KEYS.sessions(), "@", pause);
+    return this;
+  }
+
   /** Stores an exclusive holder without a lease time. */
   ScriptFixture holder(String request, String session) {
     return holder(request, session, 0);

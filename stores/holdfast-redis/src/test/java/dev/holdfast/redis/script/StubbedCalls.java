@@ -13,6 +13,7 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.support.ReclaimingListener.HeldGrant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -58,7 +59,10 @@ record StubbedCalls(Script expected, String reply) implements ScriptRunner {
       case "hold-lock" -> LockScripts.holdAtLeast(this, KEYS, CALLER, ID, 1);
       case "rebase-lock" -> LockScripts.move(this, KEYS, CALLER, ID, List.of());
       case "change-permits" -> LockScripts.changePermits(this, KEYS, CALLER, CHANGE, 0);
-      case "open-session" -> SessionScripts.open(this, SHARD, CALLER, 0, 1, "");
+      case "open-session" -> SessionScripts.open(this, SHARD, CALLER, 0, 1, "", Optional.empty());
+      case "await-grace" -> SessionScripts.awaitGrace(this, SHARD, false, List.of());
+      case "reclaim-lock" ->
+          LockScripts.reclaim(this, KEYS, CALLER, new HeldGrant(REQUEST, 1, 1), "");
       case "extend-session" -> SessionScripts.renew(this, SHARD, CALLER, List.of());
       case "close-session" -> SessionScripts.close(this, SHARD, CALLER, "");
       case "acknowledge-revocation" ->

@@ -1,0 +1,62 @@
+--[[
+Reports the caller's ended sessions, and ends the grace period if it is due.
+
+KEYS[1] sessions      the shard's session table
+KEYS[2] descriptions  the client of each session
+Further ones          the roster, if the caller may access it
+
+ARGV[1] hurried       'true' to end a best-effort pause now
+Further ones          up to 100 sessions whose leases were reclaimed, or are known to be lost
+
+Returns 'over'                 locks are granted
+        'paused MILLISECONDS'  for so long at most. Then, each after a line feed, the descriptions
+                               of up to 10 awaited clients; an empty one stands for clients that the
+                               server has forgotten
+
+Complexity  O(n) with n reported sessions
+Called by   AwaitGrace
+Keeps       A guaranteed pause ends only at its limit, or after its minimum if nobody is awaited.
+            Out of memory: the first write is one that Redis still allows.
+Twice       Nothing more changes, unless the pause has become due.
+]]
+local sessions, descriptions = KEYS[1], KEYS[2]
+local hurried = ARGV[1]
+local roster, ended = unpack(KEYS, 3), {unpack(ARGV, 2)}
+
+if #ended > 0 then
+  redis.call('HDEL', sessions, unpack(ended))
+  redis.call('HDEL', descriptions, unpack(ended))
+  if roster then
+    redis.call('HDEL', roster, unpack(ended))
+  end
+end
+
+local shard = readShard(sessions, '')
+local from, ends = readPause(shard)
+if not from then
+  return 'over'
+end
+-- After the clock was set back, the pause must not last longer than a new one.
+local excess = from - math.ceil(shard.now) - OVERLAP_MILLIS
+if excess > 0 then
+  from, ends = from - excess, ends - excess
+  redis.call('PERSIST', sessions)
+  writePause(shard, from, ends)
+end
+
+local guaranteed, awaited = from < ends, {}
+local sample = guaranteed and roster and redis.call('HRANDFIELD', roster, 11, 'WITHVALUES') or {}
+for i = 1, #sample, 2 do
+  if sample[i] ~= '#' and #awaited < 10 then
+    awaited[#awaited + 1] = '\n' .. sample[i + 1]
+  end
+end
+local due = roster and #awaited == 0 and from or ends
+if shard.now < due and (guaranteed or hurried ~= 'true') then
+  return 'paused ' .. integer(math.ceil(due - shard.now)) .. table.concat(awaited)
+end
+redis.call('HDEL', sessions, '@')
+if guaranteed then
+  redis.call('HDEL', sessions, '^')
+end
+return 'over'
