@@ -7,6 +7,7 @@ import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.engine.activity.CycleQuery;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
@@ -22,6 +23,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code LockClient.diagnose}: runs the store's checks of its settings, then tests in
@@ -36,6 +38,9 @@ public final class Diagnosis {
   private static final int COMMAND_TIMEOUTS_PER_STEP = 30;
 
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(10);
+
+  private static final long PAUSE_NANOS_MAX = Duration.ofSeconds(4).toNanos();
+  private static final long RETRY_NANOS = Duration.ofMillis(500).toNanos();
 
   private static final StoreCheck HANDOFF = new StoreCheck("handoff", "");
 
@@ -122,12 +127,15 @@ public final class Diagnosis {
 
   private StoreFinding checkHandoffs() {
     try {
-      for (ResourceId scratch : scratchLocks()) {
-        try (HandoffProbe probe = new HandoffProbe(client, this, scratch)) {
-          probe.run();
-        }
-      }
+      probeAllShards();
     } catch (HoldfastException e) {
+      if (store.isMoving(e)) {
+        return HANDOFF.problem(
+            Status.WARNING,
+            "not tested: " + e.getMessage(),
+            "Acquisitions wait, or fail if they have little wait time.",
+            "Run this check again afterwards.");
+      }
       return HANDOFF.problem(
           Status.FAILED,
           String.valueOf(e.getMessage()),
@@ -143,6 +151,38 @@ public final class Diagnosis {
     return HANDOFF.ok(
         "acquired, renewed, released and passed to a waiter"
             + (store.shards() > 1 ? " in all " + store.shards() + " shards" : ""));
+  }
+
+  /** Retries the shards that pause their grants, long enough for a short pause to end. */
+  private void probeAllShards() throws HandoffProbe.GrantedTwiceException {
+    Collection<ResourceId> untested = scratchLocks();
+    HoldfastException paused = probe(untested);
+    long deadlineNanos = client.nanos() + PAUSE_NANOS_MAX;
+    while (paused != null) {
+      if (deadlineNanos - client.nanos() <= 0) {
+        throw paused;
+      }
+      Blocking.await(new CompletableFuture<>(), RETRY_NANOS, client.context().time());
+      paused = probe(untested);
+    }
+  }
+
+  /** Removes the locks that pass. Returns the failure of a shard that is paused, if any. */
+  private @Nullable HoldfastException probe(Collection<ResourceId> untested)
+      throws HandoffProbe.GrantedTwiceException {
+    HoldfastException paused = null;
+    for (ResourceId scratch : List.copyOf(untested)) {
+      try (HandoffProbe probe = new HandoffProbe(client, this, scratch)) {
+        probe.run();
+        untested.remove(scratch);
+      } catch (HoldfastException failure) {
+        if (!store.isMoving(failure)) {
+          throw failure;
+        }
+        paused = failure;
+      }
+    }
+    return paused;
   }
 
   /** One temporary lock per shard, found by trying random names. */

@@ -209,6 +209,72 @@ class DiagnosisTest {
   }
 
   @Test
+  @Tag("full")
+  void runningPause_isReportedWithWhomItAwaits() {
+    try (RedisServer server = RedisServer.start()) {
+      List<StoreFinding> first = diagnose(server.uri() + "?longestTtl=10m");
+      assertCheck(first, "persistence", Status.OK);
+      assertCheck(first, "reclaim", Status.OK);
+      assertCheck(first, "handoff", Status.WARNING);
+
+      assertThat(diagnose(server.uri()))
+          .filteredOn(it -> it.check().equals("grace"))
+          .singleElement()
+          .extracting(StoreFinding::detail)
+          .asString()
+          .matches("the pause ends in \\d+s at the latest, and awaits any client that .*");
+    }
+  }
+
+  @Test
+  void longestTtl_isSuggested_andMustCoverTheTtl() {
+    try (RedisServer server = RedisServer.start()) {
+      assertThat(diagnose(server.uri()))
+          .filteredOn(it -> it.check().equals("persistence"))
+          .singleElement()
+          .matches(it -> it.remedy().startsWith("Set longestTtl"));
+      assertCheck(diagnose(server.uri() + "?longestTtl=10s"), "reclaim", Status.FAILED);
+    }
+  }
+
+  /** The TTL is too long, so that no session opens and no pause is awaited. */
+  @Test
+  @Tag("slow")
+  void longestTtl_underSentinel_needsAPrimaryThatStopsWhenItIsCutOff() {
+    try (RedisSentinel group = RedisSentinel.builder().start()) {
+      String uri = group.uri() + "?longestTtl=10s";
+      assertCheck(diagnose(group.uri()), "failover");
+      assertCheck(diagnose(uri), "failover", Status.UNSAFE, Status.UNSAFE, Status.UNSAFE);
+      TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-to-write", "1");
+      for (String lag : List.of("0", "60")) {
+        TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-max-lag", lag);
+        assertCheck(diagnose(uri), "failover", Status.UNSAFE, Status.UNSAFE, Status.UNSAFE);
+      }
+      TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-max-lag", "1");
+      assertCheck(diagnose(uri), "failover", Status.OK, Status.UNSAFE, Status.UNSAFE);
+      assertCheck(diagnose(group.primary().uri() + "?longestTtl=10s"), "failover", Status.UNKNOWN);
+    }
+  }
+
+  @Test
+  @Tag("full")
+  void longestTtl_inACluster_needsAShortNodeTimeout() {
+    try (RedisCluster cluster = RedisCluster.builder().replicas(0).start()) {
+      List<String> timeouts = List.of("2000", "3000", "15000");
+      for (int i = 0; i < timeouts.size(); i++) {
+        TestClients.command(
+            cluster.servers().get(i), "CONFIG", "SET", "cluster-node-timeout", timeouts.get(i));
+      }
+      assertCheck(
+          diagnose(cluster.uri() + "?longestTtl=10s"),
+          "failover",
+          Status.OK,
+          Status.OK,
+          Status.UNSAFE);
+    }
+  }
+
+  @Test
   void redlock_checksEveryNode() {
     try (RedisServer a = startDurableServer();
         RedisServer b = RedisServer.builder().config("appendonly no").start();

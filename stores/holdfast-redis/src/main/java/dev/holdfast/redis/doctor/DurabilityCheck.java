@@ -3,6 +3,7 @@ package dev.holdfast.redis.doctor;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.DurationText;
@@ -18,7 +19,14 @@ final class DurabilityCheck {
   private static final String FAILOVER_RISK =
       "A failover can lose recent grants, which allows two holders until the first one notices.";
 
+  private static final String SET_LONGEST_TTL =
+      "Set longestTtl in every client, as docs/stores/redis-crashes.md describes";
+
   private DurabilityCheck() {}
+
+  private static boolean supportsLongestTtl(RedisOptions options) {
+    return options.topology() != Topology.INDEPENDENT && !options.redissonLayout();
+  }
 
   /**
    * Rates whether the server's persistence settings keep locks across a restart.
@@ -37,8 +45,12 @@ final class DurabilityCheck {
       return check.ok(
           "not needed: a restarted node has no vote for " + DurationText.of(quarantine));
     }
+    if (options.reclaim() == Reclaim.GUARANTEED) {
+      return check.ok("not needed for locks: holders reclaim them after a restart");
+    }
     String remedy =
-        "Use appendonly yes, appendfsync always and no-appendfsync-on-rewrite no, or "
+        (supportsLongestTtl(options) ? SET_LONGEST_TTL + ". Or use" : "Use")
+            + " appendonly yes, appendfsync always and no-appendfsync-on-rewrite no, or "
             + (options.isRedlock() && info.reportsIdentity()
                 ? "remove longestTtl=0s."
                 : "check fencing tokens at the resource.");
@@ -88,13 +100,18 @@ final class DurabilityCheck {
       return check.ok(detail + "; each grant waits for " + options.minReplicas());
     }
     if (!info.field("connected_slaves").equals("0")) {
+      if (options.reclaim() == Reclaim.GUARANTEED) {
+        return check.ok(detail + "; holders reclaim the grants that a failover loses");
+      }
       return check.problem(
           Status.WARNING,
           detail + "; grants do not wait for them",
           FAILOVER_RISK,
           (options.topology() == Topology.INDEPENDENT
                   ? "Avoid failovers"
-                  : "Add minReplicas=1 to the address")
+                  : supportsLongestTtl(options)
+                      ? SET_LONGEST_TTL
+                      : "Add minReplicas=1 to the address")
               + ", and check fencing tokens at the resource.");
     }
     return RedisDoctor.hasFailover(options)

@@ -10,9 +10,11 @@ import dev.holdfast.redis.driver.OneShotQueries;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.redis.server.ServerCheck;
 import dev.holdfast.redis.server.ServerInfo;
+import dev.holdfast.redis.topology.SentinelQuorumQuery;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Probes;
 import dev.holdfast.spi.StoreCheck;
@@ -21,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +32,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Runs the checks of the {@code holdfast doctor} command on every server of a store. Primaries are
@@ -69,8 +74,33 @@ public final class RedisDoctor {
   /** Checks the servers of a single, Sentinel or Cluster address. */
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
     return diagnose(
-        new Limits(ttl, options.timeout(), Duration.ZERO),
-        (shard, name) -> keys(shard).channel(name));
+            new Limits(ttl, options.timeout(), Duration.ZERO),
+            (shard, name) -> keys(shard).channel(name))
+        .thenCompose(
+            findings ->
+                findings.stream().allMatch(finding -> finding.status() == Status.FAILED)
+                    ? CompletableFuture.completedFuture(findings)
+                    : withGracePeriods(findings, ttl));
+  }
+
+  private CompletionStage<List<StoreFinding>> withGracePeriods(
+      List<StoreFinding> findings, Duration ttl) {
+    List<CompletionStage<List<StoreFinding>>> checks = new ArrayList<>();
+    checks.add(CompletableFuture.completedFuture(findings));
+    if (options.reclaim() == Reclaim.GUARANTEED) {
+      checks.add(
+          CompletableFuture.completedFuture(List.of(GraceCheck.ttl(ttl, options.longestTtl()))));
+    }
+    for (int i = 0; i < shards.size(); i++) {
+      ShardKeys keys = keys(i);
+      checks.add(
+          shards
+              .get(i)
+              .awaitConnection()
+              .thenCompose(connection -> GraceCheck.pause(connection, keys))
+              .exceptionally(unreachable -> List.of()));
+    }
+    return Probes.all(checks).thenApply(all -> all.stream().distinct().toList());
   }
 
   /**
@@ -148,12 +178,14 @@ public final class RedisDoctor {
                   .thenCompose(
                       done -> new MessageProbe(node, channel, options).run(context.scheduler()))
                   .thenAccept(findings::add)
-                  .thenCompose(done -> fsyncSettings(node.server()))
+                  .thenCompose(done -> settings(node.server(), "*appendfsync*"))
                   .thenAccept(
                       config ->
                           findings.add(
                               DurabilityCheck.persistence(
                                   server, info, config, options, limits.quarantine())))
+                  .thenCompose(done -> checkOverlap(node.server(), info))
+                  .thenAccept(findings::addAll)
                   .thenCompose(done -> checkReplicas(info))
                   .thenAccept(findings::addAll);
             })
@@ -178,10 +210,56 @@ public final class RedisDoctor {
   }
 
   /** Uses a separate connection, because a proxy may respond to CONFIG by disconnecting. */
-  private CompletionStage<Map<String, String>> fsyncSettings(Endpoint server) {
+  private CompletionStage<Map<String, String>> settings(Endpoint server, String pattern) {
     return queries
-        .query(server, Dialer.Role.DATA, commands -> commands.configGet("*appendfsync*"))
+        .query(server, Dialer.Role.DATA, commands -> commands.configGet(pattern))
         .exceptionally(failure -> Map.of());
+  }
+
+  /** Checks the replicas too, because each may be the primary that is cut off next. */
+  private CompletionStage<List<StoreFinding>> checkOverlap(Endpoint primary, ServerInfo info) {
+    if (options.reclaim() != Reclaim.GUARANTEED) {
+      return CompletableFuture.completedFuture(List.of());
+    }
+    if (!hasFailover(options)) {
+      return CompletableFuture.completedFuture(
+          info.replicas() > 0 ? List.of(GraceCheck.unknownOverlap(primary.toString())) : List.of());
+    }
+    boolean cluster = options.topology() == Topology.CLUSTER;
+    CompletionStage<OptionalLong> detection =
+        cluster ? CompletableFuture.completedFuture(OptionalLong.empty()) : detectionMillis();
+    List<CompletionStage<List<StoreFinding>>> checks = new ArrayList<>();
+    for (Endpoint server :
+        Stream.concat(Stream.of(primary), info.replicaAddresses().stream()).toList()) {
+      String name = server.toString();
+      checks.add(
+          settings(server, cluster ? "cluster-node-timeout" : "min-replicas-*")
+              .thenCombine(
+                  detection,
+                  (config, millis) ->
+                      List.of(
+                          cluster
+                              ? GraceCheck.clusterOverlap(name, config)
+                              : GraceCheck.sentinelOverlap(
+                                  name, config, info.replicas(), millis))));
+    }
+    return Probes.all(checks);
+  }
+
+  /** Returns how soon the first of the sentinels that respond considers the primary down. */
+  private CompletionStage<OptionalLong> detectionMillis() {
+    SentinelQuorumQuery sentinels = new SentinelQuorumQuery(queries, errors, options);
+    return options.endpoints().stream()
+        .map(
+            sentinel ->
+                sentinels
+                    .describePrimary(sentinel)
+                    .exceptionally(failure -> Map.of())
+                    .thenApply(fields -> GraceCheck.number(fields, "down-after-milliseconds")))
+        .reduce(
+            (one, other) ->
+                one.thenCombine(other, (a, b) -> LongStream.concat(a.stream(), b.stream()).min()))
+        .orElseThrow();
   }
 
   private StoreFinding checkEviction(Endpoint server, ServerInfo info) {

@@ -161,14 +161,26 @@ public final class SentinelQuorumQuery {
         .thenApply(fields -> Objects.requireNonNullElse(fields, List.of()));
   }
 
+  /** Completes with what a sentinel knows about the primary, such as its failover settings. */
+  public CompletionStage<Map<String, String>> describePrimary(Endpoint sentinel) {
+    return queries
+        .query(sentinel, Dialer.Role.SENTINEL, commands -> sendSentinelCommand(commands, "MASTER"))
+        .thenApply(SentinelQuorumQuery::toFields);
+  }
+
+  private static Map<String, String> toFields(List<String> pairs) {
+    Map<String, String> fields = new HashMap<>();
+    for (int i = 0; i + 1 < pairs.size(); i += 2) {
+      fields.put(pairs.get(i), pairs.get(i + 1));
+    }
+    return fields;
+  }
+
   private Optional<SentinelReply> parseReply(List<String> address, List<String> details) {
     if (address.size() < 2) {
       return Optional.empty();
     }
-    Map<String, String> fields = new HashMap<>();
-    for (int i = 0; i + 1 < details.size(); i += 2) {
-      fields.put(details.get(i), details.get(i + 1));
-    }
+    Map<String, String> fields = toFields(details);
     Endpoint primary = new Endpoint(address.get(0), Integer.parseInt(address.get(1)));
     long epoch = Long.parseLong(fields.getOrDefault("config-epoch", "0"));
     if (!fields.getOrDefault("flags", "").contains("failover_in_progress")) {

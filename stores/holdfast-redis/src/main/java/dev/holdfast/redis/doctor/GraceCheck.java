@@ -1,0 +1,126 @@
+package dev.holdfast.redis.doctor;
+
+import dev.holdfast.StoreFinding;
+import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.grace.GracePeriod;
+import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.script.SessionScripts;
+import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.StoreCheck;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+
+/** Reports a running grace period, and rates the settings that {@code longestTtl} relies on. */
+final class GraceCheck {
+
+  /** Below this, a session may have too little validity left by the end of a failover. */
+  private static final Duration TTL_MIN = Duration.ofSeconds(15);
+
+  private static final long LAG_ABOVE_DETECTION_MAX_MILLIS = 2_000;
+  private static final long NODE_TIMEOUT_MAX_MILLIS = 6_000;
+  private static final String OVERLAP_RISK =
+      "A primary that is cut off can grant locks for longer than its successor waits, which allows two holders.";
+
+  private GraceCheck() {}
+
+  /** Has a finding only during a pause. Other checks report a failure of this call. */
+  static CompletionStage<List<StoreFinding>> pause(ShardConnection connection, ShardKeys keys) {
+    StoreCheck check = new StoreCheck("grace", connection.serverName());
+    return SessionScripts.awaitGrace(connection, keys, /* hurried= */ false, List.of())
+        .thenApply(
+            pause ->
+                pause.stream()
+                    .map(
+                        running ->
+                            check.problem(
+                                Status.WARNING,
+                                GracePeriod.describe(running),
+                                "No lock is granted while holders reclaim their leases after a start or failover.",
+                                "Wait; the pause ends by itself."))
+                    .toList())
+        .exceptionally(failure -> List.of());
+  }
+
+  static StoreFinding ttl(Duration ttl, Duration longestTtl) {
+    StoreCheck check = new StoreCheck("reclaim", "");
+    String detail = "ttl=" + DurationText.of(ttl) + ", longestTtl=" + DurationText.of(longestTtl);
+    if (ttl.compareTo(longestTtl) > 0) {
+      return check.problem(
+          Status.FAILED,
+          detail,
+          "This client cannot acquire locks.",
+          "In every client, set longestTtl to the longest TTL that any client uses.");
+    }
+    return ttl.compareTo(TTL_MIN) < 0
+        ? check.problem(
+            Status.WARNING,
+            detail,
+            "A holder that reaches a new server with 3s or less of its TTL left loses its leases.",
+            "Use a TTL of at least " + DurationText.of(TTL_MIN) + ".")
+        : check.ok(detail + "; every other client needs the same longestTtl");
+  }
+
+  /**
+   * Rates how soon a server under Sentinel stops writing when it is cut off as the primary.
+   *
+   * @param config its settings; empty if it forbids CONFIG GET
+   * @param detectionMillis the lowest {@code down-after-milliseconds} of the sentinels
+   */
+  static StoreFinding sentinelOverlap(
+      String server, Map<String, String> config, int replicas, OptionalLong detectionMillis) {
+    StoreCheck check = new StoreCheck("failover", server);
+    int neededReplicas = Math.max(1, (replicas + 1) / 2);
+    String remedy =
+        "Set min-replicas-to-write to at least %s, and min-replicas-max-lag to at most the sentinels' down-after-milliseconds plus %ss."
+            .formatted(neededReplicas, LAG_ABOVE_DETECTION_MAX_MILLIS / 1_000);
+    OptionalLong toWrite = number(config, "min-replicas-to-write");
+    OptionalLong lag = number(config, "min-replicas-max-lag");
+    if (toWrite.isEmpty() || lag.isEmpty() || detectionMillis.isEmpty()) {
+      return check.problem(
+          Status.UNKNOWN, "CONFIG GET or SENTINEL MASTER is not available", OVERLAP_RISK, remedy);
+    }
+    String detail =
+        "min-replicas-to-write %s, min-replicas-max-lag %s, down-after-milliseconds %s"
+            .formatted(toWrite.getAsLong(), lag.getAsLong(), detectionMillis.getAsLong());
+    // A lag of 0 switches the rule off.
+    return toWrite.getAsLong() >= neededReplicas
+            && lag.getAsLong() > 0
+            && lag.getAsLong() * 1_000
+                <= detectionMillis.getAsLong() + LAG_ABOVE_DETECTION_MAX_MILLIS
+        ? check.ok(detail)
+        : check.problem(Status.UNSAFE, detail, OVERLAP_RISK, remedy);
+  }
+
+  /** Like {@link #sentinelOverlap}, for a node of a Cluster. */
+  static StoreFinding clusterOverlap(String server, Map<String, String> config) {
+    StoreCheck check = new StoreCheck("failover", server);
+    String remedy = "Set cluster-node-timeout to at most " + NODE_TIMEOUT_MAX_MILLIS + ".";
+    OptionalLong timeout = number(config, "cluster-node-timeout");
+    if (timeout.isEmpty()) {
+      return check.problem(Status.UNKNOWN, "CONFIG GET is not available", OVERLAP_RISK, remedy);
+    }
+    String detail = "cluster-node-timeout " + timeout.getAsLong();
+    return timeout.getAsLong() <= NODE_TIMEOUT_MAX_MILLIS
+        ? check.ok(detail)
+        : check.problem(Status.UNSAFE, detail, OVERLAP_RISK, remedy);
+  }
+
+  /** For a single address with replicas, which something that the client cannot see promotes. */
+  static StoreFinding unknownOverlap(String server) {
+    return new StoreCheck("failover", server)
+        .problem(
+            Status.UNKNOWN,
+            "it has replicas, and the address does not say how they are promoted",
+            OVERLAP_RISK,
+            "Check that a failover stops the old primary at most 3s after clients can reach the new one.");
+  }
+
+  static OptionalLong number(Map<String, String> fields, String name) {
+    String text = fields.getOrDefault(name, "");
+    return text.matches("\\d{1,15}") ? OptionalLong.of(Long.parseLong(text)) : OptionalLong.empty();
+  }
+}
