@@ -107,6 +107,23 @@ class StoreRequestTest {
   }
 
   @Test
+  void grantThatArrivesAfterARecoveryHasListedItsRequest_isRequestedAgain() {
+    store.manual = true;
+    AcquireSpec spec =
+        AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false);
+    Waiter waiter = Waiter.withCallback(spec, () -> {});
+    queue.addWaiter(waiter);
+    assertThat(store.listener.known()).singleElement().matches(known -> !known.held());
+
+    store.inFlight.complete(GRANT);
+    assertThat(waiter.isWaiting()).isTrue();
+    assertThat(store.calls).containsExactly("request", "request");
+
+    store.inFlight.complete(GRANT);
+    assertThat(waiter.state()).isEqualTo(Waiter.State.GRANTED);
+  }
+
+  @Test
   void renewalCountedFromBeforeSystemSuspend_doesNotRevalidateSession() {
     store.renewalLag = Duration.ofMillis(50);
     EngineLease lease = acquire();

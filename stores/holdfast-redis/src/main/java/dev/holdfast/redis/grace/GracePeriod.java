@@ -189,7 +189,8 @@ public final class GracePeriod {
     }
   }
 
-  private List<String> endedSessions() {
+  /** Returns the client's last sessions in this shard that have ended, the latest first. */
+  public List<String> endedSessions() {
     return Objects.requireNonNull(endedSessions.get());
   }
 

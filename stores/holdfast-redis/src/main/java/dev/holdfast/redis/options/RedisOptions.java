@@ -76,7 +76,6 @@ public final class RedisOptions extends StoreOptions {
   private static final List<String> SUPPORTED =
       List.of(
           "ttl",
-          "longestTtl",
           "timeout",
           "connectTimeout",
           "prefix",
@@ -91,7 +90,8 @@ public final class RedisOptions extends StoreOptions {
           "minReplicas",
           "minReplicasTimeout",
           "eviction",
-          "layout");
+          "layout",
+          LONGEST_TTL);
   private static final List<String> SENTINEL_ONLY = List.of("sentinelUser", "sentinelPassword");
   private static final Duration REPLICAS_TIMEOUT = Duration.ofSeconds(1);
   private static final int PORT = 6379;

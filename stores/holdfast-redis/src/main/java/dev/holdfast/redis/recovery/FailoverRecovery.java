@@ -31,6 +31,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Restores a client's held and waiting requests after a failover or server restart.
@@ -49,6 +50,7 @@ final class FailoverRecovery {
 
   private static final Logger LOGGER = System.getLogger(FailoverRecovery.class.getName());
   private static final int CHUNK_SIZE = 500;
+  private static final int EARLIER_SESSIONS = 10;
 
   private final ShardContext shard;
   private final ShardConnection connection;
@@ -85,6 +87,10 @@ final class FailoverRecovery {
    */
   CompletionStage<Set<RequestId>> moveToNewSession(List<String> oldIds, String newId) {
     SessionIdentity caller = connection.sessionIdentity(newId);
+    // The server may also lack the moves of earlier recoveries.
+    List<String> sourceIds =
+        Stream.concat(oldIds.stream(), shard.grace.endedSessions().stream().limit(EARLIER_SESSIONS))
+            .toList();
     List<Known> releasedEarlier = events.releasing();
     return SessionOpener.open(shard, connection, runner, newId, ttl, oldIds.get(oldIds.size() - 1))
         .thenCompose(
@@ -99,8 +105,8 @@ final class FailoverRecovery {
             })
         .thenCompose(
             requests ->
-                inChunks(requests, 0, request -> moveRequest(caller, oldIds, request))
-                    .thenCompose(moved -> completeReleases(caller, oldIds, requests)))
+                inChunks(requests, 0, request -> moveRequest(caller, sourceIds, request))
+                    .thenCompose(moved -> completeReleases(caller, sourceIds, requests)))
         .thenCompose(moved -> closeOldSessions(oldIds, newId))
         .thenApply(closed -> Set.copyOf(lostGrants));
   }

@@ -67,6 +67,36 @@ class RedisOptionsTest {
     assertThat(parse(uri).endpoints()).containsExactly(new Endpoint(host, port));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "redis://h, BEST_EFFORT",
+    "redis://h?longestTtl=0s, OFF",
+    "redis://h?minReplicas=1, OFF",
+    "redis://h?layout=redisson, OFF",
+    "redis://h?layout=redisson&longestTtl=0s, OFF",
+    "redis-sentinel://h/m, OFF",
+    "redis-cluster://h, OFF",
+    "redis://h?longestTtl=30s&minReplicas=1, GUARANTEED",
+    "redis-sentinel://h/m?longestTtl=1m&ttl=60s, GUARANTEED",
+    "redis-cluster://h?longestTtl=30s, GUARANTEED",
+  })
+  void reclaiming_dependsOnTheAddress(String uri, RedisOptions.Reclaim expected) {
+    assertThat(parse(uri).reclaim()).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "longestTtl=10s&ttl=11s, The TTL 11s exceeds longestTtl=10s",
+    "longestTtl=30s&layout=redisson, cannot be combined",
+    "longestTtl=2h, longestTtl",
+    "longestTtl=soon, longestTtl",
+  })
+  void unusableLongestTtl_isRejected(String options, String message) {
+    assertThatThrownBy(() -> parse("redis://h?" + options))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining(message);
+  }
+
   @Test
   void sentinelAddress_hasSentinelsAndMasterName() {
     RedisOptions options =

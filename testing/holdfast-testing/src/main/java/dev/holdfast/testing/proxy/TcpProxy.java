@@ -33,7 +33,7 @@ public final class TcpProxy implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
   private final String serverHost;
-  private final int serverPort;
+  private volatile int serverPort;
   private final ProxyState state;
   private final Acceptor acceptor;
   private final Set<ProxyConnection> connections = ConcurrentHashMap.newKeySet();
@@ -101,6 +101,11 @@ public final class TcpProxy implements AutoCloseable {
       abort(server);
       return false;
     }
+  }
+
+  /** Leads new connections to another port, as when an address moves to another server. */
+  public void redirect(int port) {
+    serverPort = port;
   }
 
   private static void abort(Socket socket) {

@@ -1,0 +1,163 @@
+package dev.holdfast.redis;
+
+import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofSeconds;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisServerOptions;
+import dev.holdfast.testing.server.RedisVersion;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** With {@code longestTtl}, a restart of a single server never allows two holders. */
+@Tag("full")
+@Timeout(120)
+@ParameterizedClass
+@MethodSource(RedisVersion.BY_DEPTH)
+class GuaranteedRestartTest {
+
+  private static final String OPTIONS = "?ttl=10s&longestTtl=10s";
+
+  @Parameter RedisVersion version;
+  @AutoClose RestartFixture redis;
+
+  private RedisServerOptions.Builder server() {
+    return RedisServer.builder().version(version.assumeAvailable());
+  }
+
+  @Test
+  void fullServer_thatANewProcessReachesFirst_letsHoldersReclaim() throws Exception {
+    RedisServer server = server().user("holdfast", RefusalTest.minimalAcl()).start();
+    redis = new RestartFixture(server, "holdfast:s3cret@", OPTIONS);
+    List<Lease> leases = redis.hold("n", 40);
+    redis.disconnect();
+    server.restartWithoutData();
+    redis.command("CONFIG", "SET", "maxmemory", "1");
+    LockClient rival = redis.rival();
+    var unused = rival.lock("n0").acquireAsync();
+    await().until(redis::isPaused);
+    redis.reconnect();
+    redis.command("CONFIG", "SET", "maxmemory", "0");
+
+    assertThatThrownBy(() -> rival.lock("free").tryLock())
+        .isInstanceOf(StoreUnavailableException.class)
+        .hasMessageContaining("at the latest, and awaits any client that the server forgot");
+    rival.lock("free").lock();
+    redis.assertKept(leases, rival);
+  }
+
+  @Test
+  void holderThatCannotReconnect_isReplacedOnlyAfterItsLeasesHaveEnded() throws Exception {
+    redis = new RestartFixture(server().start(), OPTIONS);
+    List<Lease> leases = redis.hold("n", 40);
+    redis.disconnect();
+    redis.server.restartWithoutData();
+
+    LockClient rival = redis.rival();
+    for (Lease old : leases) {
+      try (Lease next = rival.lock(old.name()).acquire(WAIT_TIMEOUT)) {
+        assertThat(old.isHeld()).isFalse();
+        assertThat(next.fencingToken()).isGreaterThan(old.fencingToken());
+      }
+    }
+  }
+
+  @Test
+  void holderWithThreeSecondsLeft_givesUp() throws Exception {
+    redis = new RestartFixture(server().start(), "?ttl=3s&longestTtl=3s");
+    List<Lease> leases = redis.hold("n", 1);
+    try (WarningCapture log = WarningCapture.of("dev.holdfast")) {
+      redis.server.restartWithData();
+
+      redis.assertLost(leases);
+      assertThat(log.warnings()).anyMatch(line -> line.contains("3s or less of its TTL left"));
+    }
+  }
+
+  @Test
+  void withMinReplicas_holderKeepsItsLocks() throws Exception {
+    RedisServer primary = server().config("repl-diskless-sync-delay 0").start();
+    redis = new RestartFixture(primary, "?ttl=20s&longestTtl=20s&minReplicas=1");
+    try (RedisServer replica = server().replicaOf(primary).start()) {
+      primary.awaitReplicas(1);
+      List<Lease> leases = redis.hold("n", 40);
+      redis.restartEmpty();
+
+      LockClient rival = redis.rival();
+      TestClients.assertCanLock(rival);
+      redis.assertKept(leases, rival);
+    }
+  }
+
+  @Test
+  void serverThatHidesItsHistory_andATtlAboveTheLongest_areRefused() throws Exception {
+    redis = new RestartFixture(server().start(), "?longestTtl=10s");
+    assertThatThrownBy(() -> redis.holder.lock("n").tryLock())
+        .isInstanceOf(StoreRefusedException.class)
+        .hasMessageContaining("The TTL 30s exceeds longestTtl=10s");
+    try (RewritingProxy proxy = RewritingProxy.hiding(redis.server, "master_replid")) {
+      assertThatThrownBy(() -> LockClient.connect("redis://" + proxy.address() + OPTIONS))
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining("longestTtl needs run_id, master_replid");
+    }
+  }
+
+  /** A changed replication id on a promoted server looks like a failover with nothing lost. */
+  private void simulateFailover() {
+    redis.disconnect();
+    redis.command("REPLICAOF", "127.0.0.1", "" + redis.proxy.port());
+    redis.command("REPLICAOF", "NO", "ONE");
+  }
+
+  @Test
+  void failover_namesTheAwaitedClient_andEndsWhenItReturnsWithoutASession() throws Exception {
+    redis = new RestartFixture(server().start(), "?ttl=4s&longestTtl=20s");
+    Lease lease = redis.hold("n", 1).get(0);
+    simulateFailover();
+    try (WarningCapture log = WarningCapture.of("dev.holdfast")) {
+      CompletableFuture<Lease> next = redis.rival().lock("n0").acquireAsync();
+      await().until(() -> !lease.isHeld());
+      assertThat(log.warnings()).anyMatch(line -> line.contains("awaits holder (pid "));
+      assertThat(next).isNotDone();
+      redis.proxy.restore();
+
+      next.get(30, SECONDS).close();
+      assertThat(redis.command("HKEYS", "{hf:0}:g")).as("reported").isEqualTo(List.of("#"));
+    }
+  }
+
+  @Test
+  void extensionOfALeaseTime_countsOnlyOnceAnOldPrimaryHasStopped() throws Exception {
+    redis = new RestartFixture(server().start(), OPTIONS);
+    TestClients.assertCanLock(redis.holder);
+    DistributedLock lock = redis.holder.lock("n");
+    lock.lock(30, SECONDS);
+    simulateFailover();
+    redis.reconnect();
+    long pauseEndMillis =
+        Long.parseLong(redis.command("HGET", "{hf:0}:s", "@").toString().substring(14, 27));
+
+    lock.lock(300, SECONDS);
+
+    assertThat(System.currentTimeMillis()).isGreaterThanOrEqualTo(pauseEndMillis - 1);
+    assertThat(lock.currentLease().orElseThrow().remaining()).isGreaterThan(ofSeconds(1));
+    assertThat(redis.rival().lock("n").tryAcquire(ZERO)).isEmpty();
+  }
+}

@@ -1,0 +1,363 @@
+package dev.holdfast.redis;
+
+import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.DistributedSemaphore;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LossReason;
+import dev.holdfast.Permits;
+import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.RawRedis;
+import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.RedisServerOptions;
+import dev.holdfast.testing.server.RedisVersion;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Without any option, holders keep their locks when a single server restarts and loses data. */
+@Tag("slow")
+@ParameterizedClass
+@MethodSource(RedisVersion.BY_DEPTH)
+class RestartTest {
+
+  @Parameter RedisVersion version;
+  @AutoClose RestartFixture redis;
+
+  private RedisServerOptions.Builder server() {
+    return RedisServer.builder().version(version.assumeAvailable());
+  }
+
+  private List<Lease> startAndHold(String options) throws InterruptedException {
+    redis = new RestartFixture(server().start(), options);
+    return redis.hold("n", 40);
+  }
+
+  @Test
+  void emptyRestart_holderKeepsItsLocksAndTokens_andANewClientWaits() throws Exception {
+    List<Lease> leases = startAndHold("");
+    assertThat(redis.isPaused()).isFalse();
+    try (WarningCapture log = WarningCapture.of("dev.holdfast")) {
+      redis.restartEmpty();
+      LockClient rival = redis.rival();
+
+      try (Lease free = rival.lock("free").leaseTime(ofSeconds(3)).acquire(ZERO)) {
+        assertThat(free.remaining()).as("the pause used no lease time").isGreaterThan(ofSeconds(2));
+        assertThat(free.fencingToken()).isGreaterThan(leases.get(39).fencingToken());
+      }
+      redis.assertKept(leases, rival);
+      await().untilAsserted(() -> assertThat(redis.reclaimed).hasSize(40));
+      assertThat(log.warnings()).filteredOn(line -> line.contains("was reclaimed")).hasSize(40);
+      assertThat(log.warnings()).anyMatch(line -> line.contains("the pause ends in"));
+      CompletableFuture<Lease> next = rival.lock("n0").acquireAsync();
+      leases.forEach(Lease::close);
+      next.get(30, SECONDS).close();
+    }
+  }
+
+  @Test
+  @Tag("full")
+  void everyKindOfLease_isReclaimed() throws Exception {
+    redis = new RestartFixture(server().start(), "");
+    LockClient holder = redis.holder;
+    DistributedLock cached = holder.lock("cached").cached(ofMinutes(1));
+    cached.acquire().close();
+    DistributedLock extended = holder.lock("extended");
+    extended.lock(20, SECONDS);
+    extended.lock(600, SECONDS);
+    var downgraded = holder.readWriteLock("downgraded");
+    downgraded.writeLock().lock();
+    downgraded.readLock().lock();
+    downgraded.writeLock().unlock();
+    Lease multi = holder.multiLock(holder.lock("a"), holder.lock("b")).acquire();
+    Lease minimum = holder.lock("minimum").atLeast(ofMinutes(5)).acquire();
+    List<Lease> leases =
+        new ArrayList<>(
+            List.of(
+                cached.acquire(),
+                extended.currentLease().orElseThrow(),
+                holder.fairLock("fair").note("nightly").acquire(),
+                holder.readWriteLock("read").readLock().acquire()));
+    leases.addAll(multi.members());
+
+    redis.restartEmpty();
+
+    LockClient rival = redis.rival();
+    for (Lease lease : leases) {
+      assertThat(rival.lock(lease.name()).tryAcquire(ZERO)).as(lease.name()).isEmpty();
+      assertThat(lease.isHeld()).isTrue();
+    }
+    assertThat(rival.lock("downgraded").tryLock()).isFalse();
+    rival.readWriteLock("downgraded").readLock().acquire(ZERO).close();
+    assertThat(rival.lock("fair").inspect().holders().get(0).party().note()).isEqualTo("nightly");
+    long bound =
+        Long.parseLong(redis.command("GET", "{hf:0}:l:extended").toString().substring(2, 15));
+    assertThat(bound - System.currentTimeMillis()).isBetween(550_000L, 601_000L);
+    minimum.close();
+    assertThat(rival.lock("minimum").tryLock()).isFalse();
+  }
+
+  @Test
+  @Tag("full")
+  void raisedTokens_underTheDocumentedAcl_surviveTwoRestarts() throws Exception {
+    RedisServer server = server().user("holdfast", RefusalTest.minimalAcl()).start();
+    redis = new RestartFixture(server, "holdfast:s3cret@", "");
+    redis.holder.raiseTokens(redis.holder.highestToken() + (1L << 45));
+    List<Lease> leases = redis.hold("n", 40);
+
+    redis.restartEmpty();
+    redis.restartEmpty();
+
+    LockClient rival = redis.rival();
+    redis.assertKept(leases, rival);
+    assertThat(rival.lock("free").acquire(ZERO).fencingToken())
+        .isGreaterThan(leases.get(39).fencingToken());
+  }
+
+  @Test
+  @Tag("full")
+  void aclWithoutTheRosterKey_andAShortTimeout_stillEndThePauseInTime() throws Exception {
+    String keys = "~{hf:0}:[siv] ~{hf:0}:[lqwh]:*";
+    String acl = RefusalTest.minimalAcl().replace("~{hf:*}:*", keys);
+    redis =
+        new RestartFixture(
+            server().user("holdfast", acl).start(), "holdfast:s3cret@", "?timeout=500ms");
+    List<Lease> leases = redis.hold("n", 1);
+
+    redis.restartEmpty();
+
+    assertThat(redis.holder.lock("free").tryLock()).isTrue();
+    redis.assertKept(leases, redis.rival());
+  }
+
+  @Test
+  @Tag("full")
+  void fullServer_letsHoldersReclaim() throws Exception {
+    List<Lease> leases = startAndHold("");
+    redis.disconnect();
+    redis.server.restartWithoutData();
+    redis.command("CONFIG", "SET", "maxmemory", "1");
+    redis.reconnect();
+    await().until(() -> !redis.isPaused());
+
+    redis.command("CONFIG", "SET", "maxmemory", "0");
+    redis.assertKept(leases, redis.rival());
+  }
+
+  @Test
+  @Tag("full")
+  void newProcessThatAcquiresAnyLockFirst_endsAllLeases() throws Exception {
+    List<Lease> leases = startAndHold("");
+    redis.disconnect();
+    redis.server.restartWithoutData();
+    redis.rival().lock("other").acquire(ZERO).close();
+    redis.reconnect();
+
+    redis.assertLost(leases);
+    assertThat(redis.isPaused()).isFalse();
+  }
+
+  @Test
+  @Tag("full")
+  void switchedOff_leasesAreLost_withoutAPause() throws Exception {
+    List<Lease> leases = startAndHold("?longestTtl=0s");
+    redis.restartEmpty();
+
+    redis.assertLost(leases);
+    assertThat(redis.isPaused()).isFalse();
+  }
+
+  @Test
+  @Tag("full")
+  void staleSnapshot_lostGrantsAndPermitsAreReclaimed_andLostReleasesRepeated() throws Exception {
+    List<Lease> leases = startAndHold("");
+    DistributedSemaphore semaphore = redis.holder.semaphore("permits");
+    semaphore.trySetPermits(3);
+    redis.saveSnapshot();
+    leases.remove(0).close();
+    leases.addAll(redis.hold("late", 20));
+    Permits permits = semaphore.acquire(2);
+
+    redis.disconnect();
+    redis.server.kill();
+    redis.server.restartWithData();
+    redis.reconnect();
+
+    LockClient rival = redis.rival();
+    redis.assertKept(leases, rival);
+    assertThat(redis.reclaimed).hasSize(21);
+    assertThat(permits.isHeld()).isTrue();
+    assertThat(rival.semaphore("permits").availablePermits()).isEqualTo(1);
+    rival.lock("n0").acquire(ZERO).close();
+
+    // The same snapshot again, which lacks the recovery as well.
+    redis.disconnect();
+    redis.server.kill();
+    redis.server.restartWithData();
+    redis.reconnect();
+    redis.assertKept(leases, rival);
+  }
+
+  @Test
+  @Tag("full")
+  void freshSnapshot_thatHidesTheLossFromAnIdleRival_endsOnlyTheLostLeases() throws Exception {
+    List<Lease> saved = startAndHold("");
+    LockClient rival = redis.rival();
+    TestClients.assertCanLock(rival);
+    redis.saveSnapshot();
+    List<Lease> late = redis.hold("late", 20);
+
+    redis.disconnect();
+    redis.server.kill();
+    redis.server.restartWithData();
+    TestClients.assertCanLock(rival);
+    redis.reconnect();
+
+    redis.assertLost(late);
+    redis.assertKept(saved, rival);
+  }
+
+  @ParameterizedTest
+  @Tag("full")
+  @ValueSource(booleans = {true, false})
+  void intactData_causesNoPause(boolean appendOnly) throws Exception {
+    RedisServerOptions.Builder options = server().config("appendfsync always");
+    redis =
+        new RestartFixture(options.config("appendonly " + (appendOnly ? "yes" : "no")).start(), "");
+    List<Lease> leases = redis.hold("n", 40);
+    redis.saveSnapshot();
+
+    redis.disconnect();
+    if (appendOnly) {
+      redis.server.kill();
+    }
+    redis.server.restartWithData();
+    redis.reconnect();
+
+    assertThat(redis.command("HMGET", "{hf:0}:s", "@", "^")).asString().isEqualTo("[null, null]");
+    redis.assertKept(leases, redis.rival());
+    assertThat(redis.reclaimed).isEmpty();
+  }
+
+  @Test
+  @Tag("full")
+  void switchToAServerThatRanBesideTheOldOne_endsAllLeases() throws Exception {
+    try (RedisServer other = server().start();
+        RawRedis raw = other.raw()) {
+      List<Lease> leases = startAndHold("");
+      await().until(() -> Long.parseLong(raw.info("server").get("uptime_in_seconds")) >= 4);
+      redis.disconnect();
+      redis.server.kill();
+      redis.proxy.redirect(other.port());
+      redis.reconnect();
+
+      redis.assertLost(leases);
+    }
+  }
+
+  @Test
+  @Tag("full")
+  void forcedReleaseThatTheHolderMissed_isCorrectedByItsSuccessor() throws Exception {
+    Lease first = startAndHold("").get(0);
+    try (TcpProxy rivalProxy = TcpProxy.to(redis.server.host(), redis.server.port())) {
+      LockClient rival = redis.connect("redis://127.0.0.1:" + rivalProxy.port(), "rival");
+      redis.disconnect();
+      assertThat(rival.lock("n0").forceUnlock()).isTrue();
+      Lease second = rival.lock("n0").acquire(WAIT_TIMEOUT);
+      rivalProxy.refuse();
+      rivalProxy.cut();
+      redis.server.restartWithoutData();
+      redis.reconnect();
+      rivalProxy.restore();
+
+      await().until(() -> !first.isHeld());
+      assertThat(first.lossReason()).contains(LossReason.REVOKED_BY_FORCE);
+      redis.assertKept(List.of(second), redis.rival());
+    }
+  }
+
+  @Test
+  @Tag("full")
+  void releaseDuringTheOutage_succeeds_andLatchesWorkDuringThePause() throws Exception {
+    Lease lease = startAndHold("?timeout=10s").get(0);
+    redis.disconnect();
+    CompletableFuture<Void> released = lease.closeAsync();
+    redis.server.restartWithoutData();
+    redis.reconnect();
+
+    released.get(30, SECONDS);
+    var latch = redis.holder.countDownLatch("latch");
+    assertThat(latch.trySetCount(1)).isTrue();
+    latch.countDown();
+    assertThat(latch.await(ZERO)).isTrue();
+    assertThat(redis.isPaused()).isTrue();
+  }
+
+  @Test
+  @Tag("full")
+  @Timeout(300)
+  void tenRestartsUnderContention_causeNoOverlap_andTokensRise() throws Exception {
+    redis = new RestartFixture(server().start(), "");
+    AtomicBoolean stop = new AtomicBoolean();
+    AtomicInteger working = new AtomicInteger();
+    AtomicInteger overlaps = new AtomicInteger();
+    List<Long> tokens = new CopyOnWriteArrayList<>();
+    ExecutorService threads = Executors.newCachedThreadPool();
+    List<Future<?>> workers = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      DistributedLock lock = redis.rival().lock("n");
+      workers.add(
+          threads.submit(
+              () -> {
+                while (!stop.get()) {
+                  try (Lease lease = lock.acquire(ofMinutes(2))) {
+                    overlaps.addAndGet(working.getAndIncrement());
+                    tokens.add(lease.fencingToken());
+                    // Work that outlasts a restart, and never checks its lease.
+                    Thread.sleep(500);
+                    working.decrementAndGet();
+                  }
+                }
+                return null;
+              }));
+    }
+    try {
+      for (int restart = 0; restart < 10; restart++) {
+        int before = tokens.size();
+        await().atMost(WAIT_TIMEOUT).until(() -> tokens.size() > before + 2);
+        redis.server.restartWithoutData();
+      }
+      stop.set(true);
+      for (Future<?> worker : workers) {
+        worker.get(60, SECONDS);
+      }
+    } finally {
+      threads.shutdownNow();
+    }
+    assertThat(overlaps).hasValue(0);
+    assertThat(tokens).isSorted().doesNotHaveDuplicates();
+  }
+}
