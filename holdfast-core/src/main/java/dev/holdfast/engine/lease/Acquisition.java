@@ -32,12 +32,14 @@ public abstract class Acquisition {
   /**
    * The phases of an attempt, each with its own deadline. WAITING lasts for the caller's wait time.
    * The other two make up the grace period: during SENDING the request may still be sent, and
-   * during RESPONDING only its response is awaited.
+   * during RESPONDING only its response is awaited. PAUSED follows if the store is about to end a
+   * pause of its grants, so that a planned failover fails no acquisition.
    */
   private enum Phase {
     WAITING,
     SENDING,
-    RESPONDING
+    RESPONDING,
+    PAUSED
   }
 
   final LeaseServices client;
@@ -88,7 +90,16 @@ public abstract class Acquisition {
         phase = Phase.RESPONDING;
         deadlineNanos += client.graceNanos() - client.sendWindowNanos();
       }
-      case RESPONDING -> queue.failUnanswered(waiter());
+      case RESPONDING -> {
+        long pauseNanos = queue.remainingPauseNanos();
+        if (pauseNanos > 0) {
+          phase = Phase.PAUSED;
+          deadlineNanos = client.nanos() + pauseNanos;
+        } else {
+          queue.failUnanswered(waiter());
+        }
+      }
+      case PAUSED -> queue.failUnanswered(waiter());
     }
   }
 

@@ -245,6 +245,11 @@ public final class LocalQueue {
     transition(effects -> lockState().stateFor(waiter.spec()).fail(waiter, effects));
   }
 
+  /** How much longer the store's pause after a crash should last; 0 if there is none. */
+  public long remainingPauseNanos() {
+    return read(() -> outage().remainingPauseNanos(client.nanos()));
+  }
+
   /** Fails a timed-out waiter whose request has not been sent yet. */
   public void failIfBacklogged(Waiter waiter) {
     transition(effects -> lockState().stateFor(waiter.spec()).failIfBacklogged(waiter, effects));

@@ -1,5 +1,6 @@
 package dev.holdfast.engine.session;
 
+import dev.holdfast.store.support.GrantsPausedException;
 import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreUnavailableException;
@@ -85,6 +86,13 @@ public final class OutageTracker {
               cause.getMessage());
     }
     return () -> {};
+  }
+
+  /** How much longer retrying is worthwhile, if the store has paused its grants; otherwise 0. */
+  public long remainingPauseNanos(long nowNanos) {
+    return GrantsPausedException.causing(lastFailure)
+        .map(paused -> Math.max(0, paused.retryUntilNanos() - nowNanos))
+        .orElse(0L);
   }
 
   /** Whether the outage has lasted so long that waits without a timeout should fail. */

@@ -8,7 +8,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.ConnectionManager;
 import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.redis.error.RedisErrors;
-import dev.holdfast.redis.grace.GracePeriod;
+import dev.holdfast.store.support.GrantsPausedException;
 import dev.holdfast.redis.layout.ShardCharset;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
@@ -149,7 +149,7 @@ final class RedisStore implements LockStore {
   /** Whether a call failed only because its Cluster slot is migrating, or grants are paused. */
   @Override
   public boolean isMoving(HoldfastException failure) {
-    return RedisErrors.isSlotMigrating(failure) || GracePeriod.isCauseOf(failure);
+    return RedisErrors.isSlotMigrating(failure) || GrantsPausedException.causing(failure).isPresent();
   }
 
   @Override

@@ -2,7 +2,6 @@ package dev.holdfast.redis;
 
 import static dev.holdfast.redis.TestClients.WAIT_TIMEOUT;
 import static java.time.Duration.ZERO;
-import static java.time.Duration.ofSeconds;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -144,20 +143,30 @@ class GuaranteedRestartTest {
   }
 
   @Test
-  void extensionOfALeaseTime_countsOnlyOnceAnOldPrimaryHasStopped() throws Exception {
-    redis = new RestartFixture(server().start(), OPTIONS);
-    TestClients.assertCanLock(redis.holder);
-    DistributedLock lock = redis.holder.lock("n");
-    lock.lock(30, SECONDS);
+  void leaseTime_isExtendedOnlyIfItOutlastsAnOldPrimary() throws Exception {
+    redis = new RestartFixture(server().start(), OPTIONS + "&timeout=500ms");
+    DistributedLock longLock = redis.holder.lock("long");
+    DistributedLock shortLock = redis.holder.lock("short");
+    longLock.lock(30, SECONDS);
+    shortLock.lock(3, SECONDS);
     simulateFailover();
     redis.reconnect();
-    long pauseEndMillis =
-        Long.parseLong(redis.command("HGET", "{hf:0}:s", "@").toString().substring(14, 27));
 
-    lock.lock(300, SECONDS);
+    assertThatThrownBy(() -> shortLock.lock(300, SECONDS))
+        .isInstanceOf(StoreUnavailableException.class)
+        .hasMessageContaining("3s or less left");
+    longLock.lock(300, SECONDS);
+    assertThat(longLock.getHoldCount()).isEqualTo(2);
+  }
 
-    assertThat(System.currentTimeMillis()).isGreaterThanOrEqualTo(pauseEndMillis - 1);
-    assertThat(lock.currentLease().orElseThrow().remaining()).isGreaterThan(ofSeconds(1));
-    assertThat(redis.rival().lock("n").tryAcquire(ZERO)).isEmpty();
+  @Test
+  void acquisitionWithoutWaitTime_outlastsAnOrdinaryPause_whateverItsTimeout() throws Exception {
+    redis = new RestartFixture(server().start(), OPTIONS + "&timeout=500ms");
+    TestClients.assertCanLock(redis.holder);
+    simulateFailover();
+    redis.reconnect();
+
+    assertThat(redis.isPaused()).isTrue();
+    redis.holder.lock("n").acquire(ZERO).close();
   }
 }

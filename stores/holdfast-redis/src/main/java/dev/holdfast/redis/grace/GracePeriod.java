@@ -1,8 +1,8 @@
 package dev.holdfast.redis.grace;
 
+import dev.holdfast.store.support.GrantsPausedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView.Party;
-import dev.holdfast.redis.connection.RenewalSlack;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.ClientDescriptionCodec;
@@ -19,8 +19,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -35,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class GracePeriod {
 
   /** How long an old primary may outlive its successor's first client, as in grace.lua. */
-  public static final Duration OVERLAP = Duration.ofSeconds(3);
+  private static final Duration OVERLAP = Duration.ofSeconds(3);
 
   private static final Logger LOGGER = System.getLogger(GracePeriod.class.getName());
   private static final long POLL_NANOS = Duration.ofMillis(200).toNanos();
@@ -48,40 +46,34 @@ public final class GracePeriod {
   private final RedisOptions options;
   private final StoreContext context;
   private final RedisErrors errors;
-  private final Runnable onEnd;
+  private final Sessions sessions;
   private final AtomicReference<List<String>> endedSessions = new AtomicReference<>(List.of());
   private final AtomicReference<@Nullable Wait> current = new AtomicReference<>();
 
   // Written by the thread that completes a connection attempt.
   private volatile @Nullable ShardConnection latestConnection;
 
-  /** Marks the failures of a pause. */
-  private static final class PausedException extends Exception {
-    private static final long serialVersionUID = 1L;
+  /** The client's live sessions in the shard. */
+  public interface Sessions {
 
-    PausedException() {
-      super("a grace period is running", null, false, false);
-    }
+    /** Whether none of them still has to recover on this connection. */
+    boolean areAttachedTo(ShardConnection connection);
+
+    /** Called whenever locks are granted again. */
+    void retryRequests();
   }
 
-  /** Creates an instance that runs {@code onEnd} whenever locks are granted again. */
   public GracePeriod(
       ShardKeys keys,
       RedisOptions options,
       StoreContext context,
       RedisErrors errors,
-      Runnable onEnd) {
+      Sessions sessions) {
     this.keys = keys;
     this.options = options;
     this.context = context;
     this.errors = errors;
-    this.onEnd = onEnd;
-  }
-
-  /** Whether a call failed only because grants are paused. */
-  public static boolean isCauseOf(HoldfastException failure) {
-    return Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
-        .anyMatch(PausedException.class::isInstance);
+    this.sessions = sessions;
   }
 
   /** Says when a pause ends and whom it awaits. */
@@ -121,11 +113,11 @@ public final class GracePeriod {
 
   public HoldfastException pausedError(String name) {
     Wait wait = running();
-    return wait == null
-        ? errors.unavailable(PAUSED, name, new PausedException())
-        : errors
-            .forServer(wait.connection.server())
-            .unavailable(PAUSED + wait.status, name, new PausedException());
+    if (wait == null) {
+      return errors.unavailable(PAUSED, name, new GrantsPausedException(context.time().nanos()));
+    }
+    var cause = new GrantsPausedException(wait.startNanos + OVERLAP.plusSeconds(1).toNanos());
+    return errors.forServer(wait.connection.server()).unavailable(PAUSED + wait.status, name, cause);
   }
 
   /** Starts waiting, because the server has reported a pause on this connection. Idempotent. */
@@ -139,22 +131,9 @@ public final class GracePeriod {
     }
   }
 
-  /** Whether an old primary must have stopped before it could expire a session. */
-  public boolean outlastsOldPrimary(RenewalSlack renewals, Duration ttl) {
-    return options.reclaim() != Reclaim.GUARANTEED
-        || renewals.remaining(ttl).minus(ttl.dividedBy(100)).compareTo(OVERLAP) > 0;
-  }
-
-  /** Completes with a result once no old primary can grant locks any more. */
-  public <T> CompletionStage<T> afterOldPrimaryStopped(T result) {
-    Wait wait = running();
-    long delayNanos = wait == null ? 0 : OVERLAP.toNanos() - wait.elapsedNanos();
-    if (delayNanos <= 0 || options.reclaim() != Reclaim.GUARANTEED) {
-      return CompletableFuture.completedFuture(result);
-    }
-    CompletableFuture<T> delayed = new CompletableFuture<>();
-    var unused = context.scheduler().schedule(() -> delayed.complete(result), delayNanos);
-    return delayed;
+  /** Whether an old primary must have stopped before it could expire what has so long to live. */
+  public boolean outlastsOldPrimary(Duration remaining) {
+    return options.reclaim() != Reclaim.GUARANTEED || remaining.compareTo(OVERLAP) > 0;
   }
 
   /** Reports the ended sessions, because a client without a session would never do so. */
@@ -169,7 +148,7 @@ public final class GracePeriod {
    * Remembers sessions whose leases have all moved on or visibly ended. Any later server may still
    * await them, because closing them may not have been replicated.
    *
-   * @param closed whether the current server is told anyway, unless they are on its roster
+   * @param closed whether they were closed in the normal way, without a reconnect
    */
   public void onSessionsEnded(List<String> ids, boolean closed) {
     endedSessions.updateAndGet(
@@ -184,9 +163,15 @@ public final class GracePeriod {
   /** A failure only makes the pause last until its limit. */
   private void report() {
     ShardConnection connection = latestConnection;
-    if (connection != null && !endedSessions().isEmpty()) {
-      var unused = SessionScripts.awaitGrace(connection, keys, false, endedSessions());
+    List<String> ended = connection == null ? List.of() : reportable(connection);
+    if (connection != null && !ended.isEmpty()) {
+      var unused = SessionScripts.awaitGrace(connection, keys, /* hurried= */ false, ended);
     }
+  }
+
+  /** A server that lacks the last recovery still has a live session's leases under an ended id. */
+  private List<String> reportable(ShardConnection connection) {
+    return sessions.areAttachedTo(connection) ? endedSessions() : List.of();
   }
 
   /** Returns the client's last sessions in this shard that have ended, the latest first. */
@@ -212,7 +197,7 @@ public final class GracePeriod {
     void poll() {
       // An acquisition without wait time is retried for little more than two timeouts.
       boolean hurried = elapsedNanos() >= options.timeout().toNanos() * 3 / 2;
-      SessionScripts.awaitGrace(connection, keys, hurried, endedSessions())
+      SessionScripts.awaitGrace(connection, keys, hurried, reportable(connection))
           .thenApply(pause -> pause.map(GracePeriod::describe))
           .exceptionally(
               failure ->
@@ -243,7 +228,7 @@ public final class GracePeriod {
           Duration waited = Duration.ofMillis(elapsedNanos() / 1_000_000);
           log(Level.INFO, "grants locks again, after a pause of " + DurationText.of(waited));
         }
-        onEnd.run();
+        sessions.retryRequests();
       }
     }
 

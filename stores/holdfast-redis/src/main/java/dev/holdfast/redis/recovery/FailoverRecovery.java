@@ -1,5 +1,6 @@
 package dev.holdfast.redis.recovery;
 
+import java.util.Optional;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.script.LockScripts;
@@ -17,7 +18,6 @@ import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.ShrinkAnswer;
-import dev.holdfast.store.support.ReclaimingListener;
 import dev.holdfast.store.support.ReclaimingListener.HeldGrant;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.lang.System.Logger;
@@ -58,8 +58,7 @@ final class FailoverRecovery {
   private final SessionEventDispatcher events;
   private final Duration ttl;
   private final PendingReleases pendingReleases;
-  private final ReclaimingListener holder;
-  private final Set<RequestId> reclaiming;
+  private final RedisSession session;
   private final Set<RequestId> lostGrants = ConcurrentHashMap.newKeySet();
 
   /** Cleared by the reply that opens the new session, before any request moves. */
@@ -72,8 +71,7 @@ final class FailoverRecovery {
     this.events = session.events();
     this.ttl = session.ttl();
     this.pendingReleases = session.pendingReleases();
-    this.holder = session.holder();
-    this.reclaiming = session.reclaiming();
+    this.session = session;
     this.mayReclaim =
         shard.crashDetector.mayReclaim(connection, ttl, session.state().serverIdentity());
   }
@@ -104,9 +102,10 @@ final class FailoverRecovery {
               return events.trackedRequestsInOrder();
             })
         .thenCompose(
-            requests ->
-                inChunks(requests, 0, request -> moveRequest(caller, sourceIds, request))
-                    .thenCompose(moved -> completeReleases(caller, sourceIds, requests)))
+            requests -> {
+              session.endingSoon().retainAll(idsOf(requests));
+              return inChunks(requests, 0, request -> moveRequest(caller, sourceIds, request))
+                    .thenCompose(moved -> completeReleases(caller, sourceIds, requests));})
         .thenCompose(moved -> closeOldSessions(oldIds, newId))
         .thenApply(closed -> Set.copyOf(lostGrants));
   }
@@ -181,14 +180,19 @@ final class FailoverRecovery {
   /** A grant that survived may still lack an extension of its lease time. */
   private CompletionStage<MovedRequest> reclaimIfLost(
       SessionIdentity caller, Known request, MovedRequest moved) {
-    HeldGrant grant = mayReclaim && request.held() ? holder.heldGrant(request.id()) : null;
+    HeldGrant grant = mayReclaim && request.held() ? session.holder().heldGrant(request.id()) : null;
     boolean lost = moved.heldUnits() == 0;
     if (grant == null || (!lost && grant.request().leaseTime().isEmpty())) {
       return CompletableFuture.completedFuture(moved);
     }
     if (lost) {
       // Before the call, so that a reclaim is reported even if its reply is lost.
-      reclaiming.add(request.id());
+      session.reclaiming().add(request.id());
+    }
+    // The remaining lease time includes a margin for clock drift in the other direction.
+    Optional<Duration> certain = grant.request().leaseTime().map(time -> time.minus(time.dividedBy(50)));
+    if (certain.isPresent() && !shard.grace.outlastsOldPrimary(certain.get())) {
+      session.endingSoon().add(request.id());
     }
     return reclaim(caller, grant)
         .thenApply(stored -> lost && stored ? new MovedRequest(true, grant.units()) : moved);

@@ -42,15 +42,15 @@ public final class SessionReattachment {
   public void start(SessionState attaching) {
     if (attaching.serverIdentity().equals(attaching.connection().serverIdentity())) {
       resumeOnSameServer(attaching);
-    } else if (shard.grace.outlastsOldPrimary(session.renewalSlack(), session.ttl())) {
+    } else if (shard.grace.outlastsOldPrimary(session.renewalSlack().remainingOnServer(session.ttl()))) {
       recoverAfterFailover(attaching);
     } else {
+      // Its leases stay valid until the client ends the session, which then reports it.
       LOGGER.log(
           Level.WARNING,
-          "Session {0} is given up: it reached a new server with 3s or less of its TTL left, so the"
-              + " old one could still grant its locks. A longer TTL survives more failovers.",
+          "Session {0} will expire: it reached a new server with 3s or less of its TTL left, so the"
+              + " old one could grant its locks. A longer TTL survives longer outages.",
           attaching.id());
-      session.markExpired(attaching);
     }
   }
 
@@ -144,11 +144,12 @@ public final class SessionReattachment {
     events.execute(
         () -> {
           if (transition.getAsBoolean()) {
+            session.renewalSlack().onReattached(renewedNanos);
             events.deliverNow(
                 listener -> listener.onAttached(renewedNanos, serverChanged, lostGrants));
             reportReclaimed(lostGrants);
             // Last, because the report can end the grace period: losses must be visible by then.
-            shard.grace.onSessionsEnded(replacedIds, /* closed= */ true);
+            shard.grace.onSessionsEnded(replacedIds, /* closed= */ false);
           } else {
             ifSuperseded.run();
           }

@@ -157,15 +157,20 @@ final class LockOperations {
       ResourceId resource, RequestId id, Duration leaseTime, boolean durable) {
     LockKeys keys = shard.keys.lock(resource);
     long millis = LeaseMillis.of(leaseTime);
-    CompletionStage<HoldAnswer> stored =
-        storeTime(
-            resource,
-            durable,
-            current ->
-                LockScripts.extendLeaseTime(
-                    current.connection(), keys, current.identity(), id, millis));
-    // An old primary does not know of the extension, and could grant the lock at the earlier end.
-    return durable ? stored.thenCompose(shard.grace::afterOldPrimaryStopped) : stored;
+    if (durable && session.endingSoon().contains(id)) {
+      return CompletableFuture.failedFuture(
+          shard.errors.unavailable(
+              "can't extend a lease time that had 3s or less left at a restart or failover, because"
+                  + " the old server could still grant the lock when it ends",
+              resource.name(),
+              null));
+    }
+    return storeTime(
+        resource,
+        durable,
+        current ->
+            LockScripts.extendLeaseTime(
+                current.connection(), keys, current.identity(), id, millis));
   }
 
   private CompletionStage<HoldAnswer> storeTime(

@@ -70,6 +70,9 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
   /** The leases for which a reclaim was sent since the session was last attached. */
   private final Set<RequestId> reclaiming = ConcurrentHashMap.newKeySet();
 
+  /** The leases that, at the last recovery, could end on an old primary while that still runs. */
+  private final Set<RequestId> endingSoon = ConcurrentHashMap.newKeySet();
+
   private final LockOperations lockOperations;
   private final PermitOperations permitOperations;
   private final LatchOperations latchOperations;
@@ -117,6 +120,10 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
 
   public Set<RequestId> reclaiming() {
     return reclaiming;
+  }
+
+  public Set<RequestId> endingSoon() {
+    return endingSoon;
   }
 
   public PushMessages messages() {

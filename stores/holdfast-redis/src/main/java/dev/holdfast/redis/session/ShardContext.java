@@ -1,5 +1,6 @@
 package dev.holdfast.redis.session;
 
+import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.admin.ShardAdmin;
 import dev.holdfast.redis.admin.ShardSweeper;
@@ -61,7 +62,7 @@ public final class ShardContext {
     this.timeout = options.timeout();
     this.requiresReplicas = options.minReplicas() > 0;
     this.crashDetector = new CrashDetector(options, storeContext.time());
-    this.grace = new GracePeriod(keys, options, storeContext, errors, this::retryRequests);
+    this.grace = new GracePeriod(keys, options, storeContext, errors, new LiveSessions());
     this.clockStepDetector = clockStepDetector;
     this.sweeper = new ShardSweeper(keys, errors, storeContext);
     this.admin = new ShardAdmin(keys, errors, storeContext, sweeper, currentConnection);
@@ -69,8 +70,19 @@ public final class ShardContext {
     this.currentConnection = currentConnection;
   }
 
-  private void retryRequests() {
-    sessionsByChannel.values().forEach(session -> session.subscription().retryRequests());
+  private final class LiveSessions implements GracePeriod.Sessions {
+    @Override
+    public boolean areAttachedTo(ShardConnection connection) {
+      return sessionsByChannel.values().stream()
+          .map(RedisSession::state)
+          .filter(state -> state.phase() != Phase.OPENING && !state.isEnded())
+          .allMatch(state -> state.phase() == Phase.ATTACHED && state.connection() == connection);
+    }
+
+    @Override
+    public void retryRequests() {
+      sessionsByChannel.values().forEach(session -> session.subscription().retryRequests());
+    }
   }
 
   /** Returns the highest grant sequence number that this client has seen in the shard. */
