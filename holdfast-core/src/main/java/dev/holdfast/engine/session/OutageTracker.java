@@ -1,11 +1,11 @@
 package dev.holdfast.engine.session;
 
-import dev.holdfast.store.support.GrantsPausedException;
 import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.support.GrantsPausedException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.TimeUnit;

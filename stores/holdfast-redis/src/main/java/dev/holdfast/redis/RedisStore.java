@@ -8,7 +8,6 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.ConnectionManager;
 import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.redis.error.RedisErrors;
-import dev.holdfast.store.support.GrantsPausedException;
 import dev.holdfast.redis.layout.ShardCharset;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
@@ -28,6 +27,7 @@ import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.GrantsPausedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -149,7 +149,8 @@ final class RedisStore implements LockStore {
   /** Whether a call failed only because its Cluster slot is migrating, or grants are paused. */
   @Override
   public boolean isMoving(HoldfastException failure) {
-    return RedisErrors.isSlotMigrating(failure) || GrantsPausedException.causing(failure).isPresent();
+    return RedisErrors.isSlotMigrating(failure)
+        || GrantsPausedException.causing(failure).isPresent();
   }
 
   @Override

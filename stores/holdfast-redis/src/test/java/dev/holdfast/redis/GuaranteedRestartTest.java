@@ -58,7 +58,7 @@ class GuaranteedRestartTest {
     assertThatThrownBy(() -> rival.lock("free").tryLock())
         .isInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("at the latest, and awaits any client that the server forgot");
-    rival.lock("free").lock();
+    TestClients.assertCanLock(rival);
     redis.assertKept(leases, rival);
   }
 
@@ -135,7 +135,11 @@ class GuaranteedRestartTest {
       await().until(() -> !lease.isHeld());
       assertThat(log.warnings()).anyMatch(line -> line.contains("awaits holder (pid "));
       assertThat(next).isNotDone();
+      redis.command("CONFIG", "SET", "min-replicas-to-write", "1");
+      long refusedBefore = redis.proxy.requests("EVALSHA");
       redis.proxy.restore();
+      await().until(() -> redis.proxy.requests("EVALSHA") > refusedBefore + 1);
+      redis.command("CONFIG", "SET", "min-replicas-to-write", "0");
 
       next.get(30, SECONDS).close();
       assertThat(redis.command("HKEYS", "{hf:0}:g")).as("reported").isEqualTo(List.of("#"));
@@ -147,15 +151,15 @@ class GuaranteedRestartTest {
     redis = new RestartFixture(server().start(), OPTIONS + "&timeout=500ms");
     DistributedLock longLock = redis.holder.lock("long");
     DistributedLock shortLock = redis.holder.lock("short");
-    longLock.lock(30, SECONDS);
-    shortLock.lock(3, SECONDS);
+    assertThat(longLock.tryLock(30, 30, SECONDS)).isTrue();
+    assertThat(shortLock.tryLock(30, 3, SECONDS)).isTrue();
     simulateFailover();
     redis.reconnect();
 
-    assertThatThrownBy(() -> shortLock.lock(300, SECONDS))
+    assertThatThrownBy(() -> shortLock.tryLock(0, 300, SECONDS))
         .isInstanceOf(StoreUnavailableException.class)
         .hasMessageContaining("3s or less left");
-    longLock.lock(300, SECONDS);
+    assertThat(longLock.tryLock(30, 300, SECONDS)).isTrue();
     assertThat(longLock.getHoldCount()).isEqualTo(2);
   }
 

@@ -86,11 +86,11 @@ class RestartTest {
     DistributedLock cached = holder.lock("cached").cached(ofMinutes(1));
     cached.acquire().close();
     DistributedLock extended = holder.lock("extended");
-    extended.lock(20, SECONDS);
-    extended.lock(600, SECONDS);
+    assertThat(extended.tryLock(30, 20, SECONDS)).isTrue();
+    assertThat(extended.tryLock(30, 600, SECONDS)).isTrue();
     var downgraded = holder.readWriteLock("downgraded");
-    downgraded.writeLock().lock();
-    downgraded.readLock().lock();
+    assertThat(downgraded.writeLock().tryLock()).isTrue();
+    assertThat(downgraded.readLock().tryLock()).isTrue();
     downgraded.writeLock().unlock();
     Lease multi = holder.multiLock(holder.lock("a"), holder.lock("b")).acquire();
     Lease minimum = holder.lock("minimum").atLeast(ofMinutes(5)).acquire();
@@ -139,7 +139,7 @@ class RestartTest {
 
   @Test
   @Tag("full")
-  void aclWithoutTheRosterKey_andAShortTimeout_stillEndThePauseInTime() throws Exception {
+  void aclWithoutTheRosterKey_andAShortTimeout_failNoAcquisition() throws Exception {
     String keys = "~{hf:0}:[siv] ~{hf:0}:[lqwh]:*";
     String acl = RefusalTest.minimalAcl().replace("~{hf:*}:*", keys);
     redis =
@@ -149,7 +149,10 @@ class RestartTest {
 
     redis.restartEmpty();
 
-    assertThat(redis.holder.lock("free").tryLock()).isTrue();
+    LockClient holder = redis.holder;
+    CompletableFuture<Lease> free = holder.lock("free").acquireAsync(ZERO);
+    holder.multiLock(holder.lock("a"), holder.lock("b")).acquire(ZERO).close();
+    free.get(30, SECONDS).close();
     redis.assertKept(leases, redis.rival());
   }
 

@@ -1,6 +1,5 @@
 package dev.holdfast.redis.grace;
 
-import dev.holdfast.store.support.GrantsPausedException;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView.Party;
 import dev.holdfast.redis.connection.ShardConnection;
@@ -13,12 +12,14 @@ import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.script.SessionScripts.Pause;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.GrantsPausedException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -48,6 +49,7 @@ public final class GracePeriod {
   private final RedisErrors errors;
   private final Sessions sessions;
   private final AtomicReference<List<String>> endedSessions = new AtomicReference<>(List.of());
+  private final AtomicBoolean retryScheduled = new AtomicBoolean();
   private final AtomicReference<@Nullable Wait> current = new AtomicReference<>();
 
   // Written by the thread that completes a connection attempt.
@@ -117,7 +119,9 @@ public final class GracePeriod {
       return errors.unavailable(PAUSED, name, new GrantsPausedException(context.time().nanos()));
     }
     var cause = new GrantsPausedException(wait.startNanos + OVERLAP.plusSeconds(1).toNanos());
-    return errors.forServer(wait.connection.server()).unavailable(PAUSED + wait.status, name, cause);
+    return errors
+        .forServer(wait.connection.server())
+        .unavailable(PAUSED + wait.status, name, cause);
   }
 
   /** Starts waiting, because the server has reported a pause on this connection. Idempotent. */
@@ -160,13 +164,27 @@ public final class GracePeriod {
     }
   }
 
-  /** A failure only makes the pause last until its limit. */
   private void report() {
     ShardConnection connection = latestConnection;
     List<String> ended = connection == null ? List.of() : reportable(connection);
-    if (connection != null && !ended.isEmpty()) {
-      var unused = SessionScripts.awaitGrace(connection, keys, /* hurried= */ false, ended);
+    if (connection == null || ended.isEmpty()) {
+      return;
     }
+    SessionScripts.awaitGrace(connection, keys, ended)
+        .whenComplete(
+            (pause, failure) -> {
+              // A new primary may refuse writes until it has a replica.
+              if (failure != null
+                  && RedisErrors.serverError(failure).filter(RedisErrors::isTemporary).isPresent()
+                  && retryScheduled.compareAndSet(false, true)) {
+                var unused = context.scheduler().schedule(this::retryReport, POLL_NANOS);
+              }
+            });
+  }
+
+  private void retryReport() {
+    retryScheduled.set(false);
+    report();
   }
 
   /** A server that lacks the last recovery still has a live session's leases under an ended id. */
@@ -195,9 +213,7 @@ public final class GracePeriod {
     }
 
     void poll() {
-      // An acquisition without wait time is retried for little more than two timeouts.
-      boolean hurried = elapsedNanos() >= options.timeout().toNanos() * 3 / 2;
-      SessionScripts.awaitGrace(connection, keys, hurried, reportable(connection))
+      SessionScripts.awaitGrace(connection, keys, reportable(connection))
           .thenApply(pause -> pause.map(GracePeriod::describe))
           .exceptionally(
               failure ->

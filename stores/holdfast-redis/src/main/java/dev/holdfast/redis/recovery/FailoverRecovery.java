@@ -1,7 +1,7 @@
 package dev.holdfast.redis.recovery;
 
-import java.util.Optional;
 import dev.holdfast.redis.connection.ShardConnection;
+import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.script.LockScripts;
 import dev.holdfast.redis.script.LockScripts.MovedRequest;
@@ -25,6 +25,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -64,6 +65,8 @@ final class FailoverRecovery {
   /** Cleared by the reply that opens the new session, before any request moves. */
   private volatile boolean mayReclaim;
 
+  private volatile boolean opened;
+
   FailoverRecovery(ShardContext shard, ShardConnection connection, RedisSession session) {
     this.shard = shard;
     this.connection = connection;
@@ -93,6 +96,7 @@ final class FailoverRecovery {
     return SessionOpener.open(shard, connection, runner, newId, ttl, oldIds.get(oldIds.size() - 1))
         .thenCompose(
             found -> {
+              opened = true;
               if (found != ShardState.UNTOUCHED && found != ShardState.MARKED) {
                 mayReclaim = false;
               } else if (mayReclaim && found == ShardState.UNTOUCHED) {
@@ -105,9 +109,15 @@ final class FailoverRecovery {
             requests -> {
               session.endingSoon().retainAll(idsOf(requests));
               return inChunks(requests, 0, request -> moveRequest(caller, sourceIds, request))
-                    .thenCompose(moved -> completeReleases(caller, sourceIds, requests));})
+                  .thenCompose(moved -> completeReleases(caller, sourceIds, requests));
+            })
         .thenCompose(moved -> closeOldSessions(oldIds, newId))
         .thenApply(closed -> Set.copyOf(lostGrants));
+  }
+
+  /** Whether the failure shows that the new session does not exist. */
+  boolean wasRefused(Throwable failure) {
+    return !opened && RedisErrors.serverError(failure).isPresent();
   }
 
   private CompletionStage<Void> closeOldSessions(List<String> oldIds, String newId) {
@@ -180,7 +190,8 @@ final class FailoverRecovery {
   /** A grant that survived may still lack an extension of its lease time. */
   private CompletionStage<MovedRequest> reclaimIfLost(
       SessionIdentity caller, Known request, MovedRequest moved) {
-    HeldGrant grant = mayReclaim && request.held() ? session.holder().heldGrant(request.id()) : null;
+    HeldGrant grant =
+        mayReclaim && request.held() ? session.holder().heldGrant(request.id()) : null;
     boolean lost = moved.heldUnits() == 0;
     if (grant == null || (!lost && grant.request().leaseTime().isEmpty())) {
       return CompletableFuture.completedFuture(moved);
@@ -190,7 +201,8 @@ final class FailoverRecovery {
       session.reclaiming().add(request.id());
     }
     // The remaining lease time includes a margin for clock drift in the other direction.
-    Optional<Duration> certain = grant.request().leaseTime().map(time -> time.minus(time.dividedBy(50)));
+    Optional<Duration> certain =
+        grant.request().leaseTime().map(time -> time.minus(time.dividedBy(50)));
     if (certain.isPresent() && !shard.grace.outlastsOldPrimary(certain.get())) {
       session.endingSoon().add(request.id());
     }

@@ -42,7 +42,8 @@ public final class SessionReattachment {
   public void start(SessionState attaching) {
     if (attaching.serverIdentity().equals(attaching.connection().serverIdentity())) {
       resumeOnSameServer(attaching);
-    } else if (shard.grace.outlastsOldPrimary(session.renewalSlack().remainingOnServer(session.ttl()))) {
+    } else if (shard.grace.outlastsOldPrimary(
+        session.renewalSlack().remainingOnServer(session.ttl()))) {
       recoverAfterFailover(attaching);
     } else {
       // Its leases stay valid until the client ends the session, which then reports it.
@@ -112,7 +113,11 @@ public final class SessionReattachment {
               if (failure != null) {
                 shard.sessionsByChannel.remove(newChannel);
                 attaching.connection().subscriptions().unsubscribe(newChannel);
-                retryLater(recovering, failure);
+                // Unused ids would crowd out those that a grace period awaits.
+                boolean forgotten =
+                    recovery.wasRefused(failure)
+                        && session.compareAndSetState(recovering, attaching);
+                retryLater(forgotten ? attaching : recovering, failure);
                 return;
               }
               completeAttach(

@@ -134,12 +134,10 @@ public final class SessionScripts {
   /**
    * Reports ended sessions, and ends the grace period if it is due. Completes with the pause, if
    * one is still running.
-   *
-   * @param hurried whether to end a best-effort pause now
    */
   public static CompletionStage<Optional<Pause>> awaitGrace(
-      ScriptRunner runner, ShardKeys keys, boolean hurried, List<String> endedSessions) {
-    Object[] arguments = Stream.concat(Stream.of(hurried), endedSessions.stream()).toArray();
+      ScriptRunner runner, ShardKeys keys, List<String> endedSessions) {
+    Object[] arguments = endedSessions.toArray();
     Function<String[], CompletionStage<Optional<Pause>>> call =
         names ->
             ScriptReply.run(

@@ -1,6 +1,5 @@
 package dev.holdfast.redis.session;
 
-import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.redis.admin.ShardAdmin;
 import dev.holdfast.redis.admin.ShardSweeper;
@@ -11,6 +10,7 @@ import dev.holdfast.redis.grace.GracePeriod;
 import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
 import java.util.Map;

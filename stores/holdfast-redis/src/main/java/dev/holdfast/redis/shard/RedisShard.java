@@ -156,7 +156,10 @@ public final class RedisShard {
               }
               shardContext.sessionsByChannel.remove(channel);
               connection.subscriptions().unsubscribe(channel);
-              shardContext.grace.onSessionsEnded(List.of(id), /* closed= */ false);
+              if (failure == null || RedisErrors.serverError(failure).isEmpty()) {
+                // The session may exist.
+                shardContext.grace.onSessionsEnded(List.of(id), /* closed= */ false);
+              }
               throw new CompletionException(
                   failure == null
                       ? shardContext

@@ -5,8 +5,7 @@ KEYS[1] sessions      the shard's session table
 KEYS[2] descriptions  the client of each session
 Further ones          the roster, if the caller may access it
 
-ARGV[1] hurried       'true' to end a best-effort pause now
-Further ones          up to 100 sessions whose leases were reclaimed, or are known to be lost
+Arguments             up to 100 sessions whose leases were reclaimed, or are known to be lost
 
 Returns 'over'                 locks are granted
         'paused MILLISECONDS'  for so long at most. Then, each after a line feed, the descriptions
@@ -20,8 +19,7 @@ Keeps       A guaranteed pause ends only at its limit, or after its minimum if n
 Twice       Nothing more changes, unless the pause has become due.
 ]]
 local sessions, descriptions = KEYS[1], KEYS[2]
-local hurried = ARGV[1]
-local roster, ended = unpack(KEYS, 3), {unpack(ARGV, 2)}
+local roster, ended = unpack(KEYS, 3), ARGV
 
 if #ended > 0 then
   redis.call('HDEL', sessions, unpack(ended))
@@ -52,7 +50,7 @@ for i = 1, #sample, 2 do
   end
 end
 local due = roster and #awaited == 0 and from or ends
-if shard.now < due and (guaranteed or hurried ~= 'true') then
+if shard.now < due then
   return 'paused ' .. integer(math.ceil(due - shard.now)) .. table.concat(awaited)
 end
 redis.call('HDEL', sessions, '@')

@@ -181,9 +181,10 @@ local function announceHandoff(lock, plan, caller)
   for session, message in pairs(plan.refused) do
     notify(shard, session, message)
   end
-  -- Nobody releases a minimum hold, so waiters poll now to learn when it expires.
+  -- Nobody releases a minimum hold, so waiters poll now to learn when it expires. Likewise, a
+  -- waiter may not know of a grace period.
   local first = exclusive or plan.shared[1]
-  if first and plan.contended and string.find(first.request, '^hold:') then
+  if plan.contended and (shard.grace or first and string.find(first.request, '^hold:')) then
     for _, request in ipairs(redis.call('ZRANGE', lock.queue, 0, 99)) do
       local waiter = decodeWaiter(redis.call('HGET', lock.waiters, request))
       shard.examined = shard.examined + 1

@@ -86,7 +86,7 @@ redis.call('HSET', descriptions, session, description)
 if not stored then
   redis.call('SET', layout, version)
 end
-if mark then
+if mark and (shard.grace or predecessor and predecessor ~= '') then
   return (mark.base == 0 and 'untouched ' or 'marked ') .. integer(now)
 elseif shard.grace then
   return 'paused ' .. integer(now)

@@ -101,9 +101,15 @@ for _, rival in ipairs(rivals) do
   local entry = liveSession(shard, rival.session)
   if entry and lastRenewal(entry) >= mark.since then
     local _, notes = decodeRevocations(redis.call('HGET', sessions, '!' .. rival.session))
-    redis.call('HSET', sessions, '!' .. rival.session,
-      timestamp(math.ceil(shard.now) + 86400000) .. notes .. '\n' .. rival.request .. notice)
+    if #notes <= 50000 then
+      redis.call('HSET', sessions, '!' .. rival.session,
+        timestamp(math.ceil(shard.now) + 86400000) .. notes .. '\n' .. rival.request .. notice)
+    end
     notify(shard, rival.session, 'revoke ' .. rival.request .. notice)
+  elseif units ~= 'all' and tonumber(rival.sequence) <= mark.base then
+    -- The writer may have downgraded, and must then be able to reclaim its read lock.
+    mark.base = rival.sequence - 1
+    writeCounter(shard, shard.last, mark)
   end
 end
 if #rivals >= SHARERS_MAX then

@@ -106,7 +106,8 @@ end
 
 local function releaseRequest(lock, request)
   local found = lock.named and lock.named.request == request
-  local holder = not found and lock.holder
+  -- In a grace period, a lease that looks expired may have an extension to restore.
+  local holder = not found and (lock.holder or lock.shard.grace and lock.named)
   if not found then
     local sharer = readRequest(lock, request)
     if sharer then

@@ -8,7 +8,7 @@ KEYS[4] waiters    details of the waiters and sharers
 KEYS[5] holders    the sharers by expiry
 
 Returns 'removed'  nobody holds or waits; its keys and its index entry are deleted
-        'kept'     it is in use, and is due again in a minute
+        'kept'     it is in use, and is due again in a minute; or a grace period is running
         'more'     many dead requests were removed, and it stays due
 
 Complexity  O(log n) with n waiters and sharers, for each of 100 of them at most
@@ -19,7 +19,11 @@ Twice       Another sample of the requests is checked.
 ]]
 local sessions, record, queue, waiters, holders = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 
-local shard = newShard(sessions)
+local shard = readShard(sessions, '')
+-- A lease that looks expired may have an extension to restore.
+if shard.grace then
+  return 'kept'
+end
 local lock = loadLock(shard, record, queue, waiters, holders, redis.call('GET', record))
 local sample = redis.call('HRANDFIELD', waiters, 100, 'WITHVALUES')
 local complete, live, dead, used, freed = #sample < 200, lock.holder, {}, 0, 0

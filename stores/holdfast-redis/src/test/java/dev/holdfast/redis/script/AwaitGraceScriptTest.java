@@ -3,15 +3,12 @@ package dev.holdfast.redis.script;
 import static dev.holdfast.redis.script.ScriptFixture.KEYS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class AwaitGraceScriptTest extends ScriptTestBase {
 
-  private String await(boolean hurried, String... ended) {
-    String[] arguments =
-        Stream.concat(Stream.of("" + hurried), Stream.of(ended)).toArray(String[]::new);
-    return run(Script.AWAIT_GRACE, KEYS.withRoster(KEYS.sessionsAndDescriptions()), arguments);
+  private String await(String... ended) {
+    return run(Script.AWAIT_GRACE, KEYS.withRoster(KEYS.sessionsAndDescriptions()), ended);
   }
 
   private void awaiting(String session, String description) {
@@ -26,42 +23,42 @@ class AwaitGraceScriptTest extends ScriptTestBase {
   void awaitedClient_isNamed_untilItsSessionIsReported() {
     fixture.session("a").mark(0).pause(-1, 30_000);
     awaiting("a", "1 host billing");
-    String reply = callExpectingNoChange(() -> await(true, "other"));
+    String reply = callExpectingNoChange(() -> await("other"));
     assertThat(reply).matches("paused \\d+\n1 host billing");
     assertThat(millisOf(reply)).isBetween(20_000L, 30_000L);
     fixture.outOfMemory();
-    assertThat(await(false, "a")).isEqualTo("over");
+    assertThat(await("a")).isEqualTo("over");
     assertThat(fixture.snapshot().get("{hf:0}:s")).isEqualTo("[#=0000000000000100]");
   }
 
   @Test
   void emptyRoster_stillWaitsForTheMinimum() {
     fixture.pause(3_000, 33_000);
-    assertThat(millisOf(await(true))).isBetween(1L, 3_000L);
+    assertThat(millisOf(await())).isBetween(1L, 3_000L);
   }
 
   @Test
   void forgottenClients_areAwaitedUntilTheLimit() {
     awaiting("*", "");
     fixture.pause(-1, 30_000);
-    assertThat(await(false)).matches("paused \\d+\n");
+    assertThat(await()).matches("paused \\d+\n");
     fixture.pause(-30_000, -1);
-    assertThat(await(false)).isEqualTo("over");
+    assertThat(await()).isEqualTo("over");
   }
 
   @Test
   void callerWithoutTheRoster_waitsUntilTheLimit() {
     fixture.pause(-1, 30_000);
-    assertThat(run(Script.AWAIT_GRACE, KEYS.sessionsAndDescriptions(), "true"))
-        .startsWith("paused");
+    assertThat(run(Script.AWAIT_GRACE, KEYS.sessionsAndDescriptions())).startsWith("paused");
   }
 
   @Test
-  void bestEffortPause_canBeHurried_andLeavesTheMark() {
+  void bestEffortPause_ignoresTheRoster_andLeavesTheMark() {
     awaiting("stale", "1 host billing");
     fixture.mark(0).pause(3_000, 3_000);
-    assertThat(await(false)).matches("paused \\d+");
-    assertThat(await(true)).isEqualTo("over");
+    assertThat(await()).matches("paused \\d+");
+    fixture.pause(-1, -1);
+    assertThat(await()).isEqualTo("over");
     assertThat(fixture.snapshot().get("{hf:0}:s")).contains("^=").doesNotContain("@=");
   }
 
@@ -69,6 +66,6 @@ class AwaitGraceScriptTest extends ScriptTestBase {
   void clockThatWasSetBack_doesNotProlongThePause() {
     awaiting("*", "");
     fixture.pause(3_600_000, 3_630_000).outOfMemory();
-    assertThat(millisOf(await(false))).isBetween(30_000L, 33_001L);
+    assertThat(millisOf(await())).isBetween(30_000L, 33_001L);
   }
 }

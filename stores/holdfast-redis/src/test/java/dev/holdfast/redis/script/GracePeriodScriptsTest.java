@@ -3,6 +3,7 @@ package dev.holdfast.redis.script;
 import static dev.holdfast.redis.script.ScriptFixture.KEYS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.server.RawRedis;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -144,10 +145,22 @@ class GracePeriodScriptsTest extends ScriptTestBase {
   }
 
   @Test
+  void duringAPause_aLeaseThatLooksExpired_outlastsCancellationsAndTheSweep() {
+    fixture.session("s").holder("r", "s", fixture.nowMillis() - 1).waiter("r1", "s").pause(-1, -1);
+    String[] keys = fixture.lockKeys().forRequests();
+    run(Script.RELEASE_LOCK, keys, "s", "3", "r1");
+    assertThat(run(Script.SWEEP_LOCK, keys)).isEqualTo("kept");
+    assertThat(fixture.currentHolder()).isEqualTo("r s");
+  }
+
+  @Test
   void duringAPause_aReleaseHandsNothingOff_andWaitersKeepTheirPlaces() {
     fixture.session("s").holder("r", "s").fairWaiter("r1", "s").fairWaiter("r2", "s").pause(-1, -1);
-    assertThat(run(Script.RELEASE_LOCK, fixture.lockKeys().forRequests(), "s", "3", "r"))
-        .isEqualTo("released free");
+    try (RawRedis subscriber = fixture.subscribe("s")) {
+      assertThat(run(Script.RELEASE_LOCK, fixture.lockKeys().forRequests(), "s", "3", "r"))
+          .isEqualTo("released free");
+      assertThat(nextMessage(subscriber)).isEqualTo("refused r1");
+    }
     assertThat(fixture.queued()).containsExactly("r1", "r2");
     fixture.redis().command("HDEL", KEYS.sessions(), "@");
     assertThat(request("r2", "all")).startsWith("queued 1 ");

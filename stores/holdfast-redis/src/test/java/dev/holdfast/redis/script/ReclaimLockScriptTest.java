@@ -92,6 +92,16 @@ class ReclaimLockScriptTest extends ScriptTestBase {
   }
 
   @Test
+  void writerThatGaveWayToAReader_canReclaimItsDowngradedLease() {
+    fixture.mark(7).holder("r0", "old");
+    assertThat(reclaim("1", 8)).isEqualTo("stored");
+    String[] keys = fixture.lockKeys().forRequests();
+    String[] downgraded = {"recovered", "3", "r0", "t\tn", "1", "%016d".formatted(7), "0", ""};
+    assertThat(run(Script.RECLAIM_LOCK, keys, downgraded)).isEqualTo("stored");
+    assertThat(fixture.sharedHolders()).isEqualTo(Map.of("r0", 1, "r", 1));
+  }
+
+  @Test
   void earlierReaders_giveWayToAWriter_withinTheWorkLimit() {
     for (int i = 0; i < 1_001; i++) {
       fixture.sharedHolder("r" + i, "old", 1);
