@@ -108,6 +108,7 @@ class StoreRequestTest {
 
   @Test
   void grantThatArrivesAfterARecoveryHasListedItsRequest_isRequestedAgain() {
+    sessionManager.session().join();
     store.manual = true;
     AcquireSpec spec =
         AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, false);
