@@ -11,6 +11,7 @@
 #   ensure_etcd     makes sure that `etcd` and `etcdctl` are there, 3.4 or newer
 #   ensure_promtool  makes sure that Prometheus' `promtool` is there
 #   ensure_shellcheck  makes sure that `shellcheck` is there
+#   ensure_luacheck  makes sure that `luacheck` is there
 #   ensure_npm      makes sure that `node` and `npm` are there
 #   ensure_publishing_tools  makes sure that `gpg` and `curl` are there
 #   ensure_all      several of the above with one installation: ensure_all jdk maven redis
@@ -151,6 +152,10 @@ ensure_promtool() {
 
 ensure_shellcheck() {
   command -v shellcheck >/dev/null 2>&1 || _install shellcheck shellcheck shellcheck
+}
+
+ensure_luacheck() {
+  command -v luacheck >/dev/null 2>&1 || _install luacheck luacheck lua-check
 }
 
 ensure_npm() {
