@@ -80,6 +80,7 @@ public final class LockMetrics {
       for (boolean lost : new boolean[] {false, true}) {
         var unused = holdTimer(kind, NO_GROUP, lost);
       }
+      var unused = reclaimCounter(kind, NO_GROUP);
     }
     for (boolean flag : new boolean[] {false, true}) {
       var unusedHandoffs = handoffCounter(flag);
@@ -211,6 +212,14 @@ public final class LockMetrics {
         .register(registry);
   }
 
+  private Counter reclaimCounter(LockKind kind, String group) {
+    return Counter.builder("holdfast.lock.reclaims")
+        .description("Leases that were kept after the store lost them in a restart or failover")
+        .tags(storeTags)
+        .tags("kind", tagValue(kind), "lock", group)
+        .register(registry);
+  }
+
   private Counter handoffCounter(boolean local) {
     return Counter.builder("holdfast.lock.handoffs")
         .description("Releases, by local handoff or to the store")
@@ -253,8 +262,9 @@ public final class LockMetrics {
       String group = group(name);
       acquireTimer(kind, group, outcome).record(waited);
       if (!group.equals(NO_GROUP)) {
-        // Registered at zero, so that the group's first loss shows as an increase.
-        var unused = holdTimer(kind, group, true);
+        // Registered at zero, so that the group's first loss or reclaim shows as an increase.
+        var unusedLosses = holdTimer(kind, group, true);
+        var unusedReclaims = reclaimCounter(kind, group);
       }
     }
 
@@ -268,6 +278,11 @@ public final class LockMetrics {
     public void onLost(
         LockKind kind, String name, long fencingToken, Duration held, LossReason reason) {
       holdTimer(kind, group(name), true).record(held);
+    }
+
+    @Override
+    public void onReclaimed(LockKind kind, String name) {
+      reclaimCounter(kind, group(name)).increment();
     }
 
     @Override

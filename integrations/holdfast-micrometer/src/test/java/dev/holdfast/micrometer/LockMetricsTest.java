@@ -6,14 +6,18 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.server.RedisServer;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the meter values for every outcome of a request or lease. */
@@ -76,6 +80,7 @@ class LockMetricsTest {
   void meters_existFromTheStart_withConsistentTagKeys() {
     try (LockClient client = client("start", name -> "all")) {
       assertThat(acquireTimer("error", "none").count()).isZero();
+      assertThat(reclaims(LockMetrics.NO_GROUP)).isZero();
       assertThat(registry.get("holdfast.session.losses").tag("reason", "store-said").counter())
           .isNotNull();
       registry.getMeters().stream()
@@ -87,6 +92,32 @@ class LockMetricsTest {
                       .hasSize(1));
       assertThat(client.status().held()).isEmpty();
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void leasesKeptThroughARestartOfRedis_areCountedAsReclaims() throws Exception {
+    try (RedisServer redis = RedisServer.start();
+        LockClient client = LockClient.connect(redis.uri())) {
+      new LockMetrics(registry, "redis", name -> name.split(":", -1)[0]).watch(client);
+      try (Lease first = client.lock("order:1").acquire(TIMEOUT);
+          Lease second = client.lock("order:2").acquire(TIMEOUT);
+          Lease third = client.lock("job:1").acquire(TIMEOUT)) {
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(reclaims("job")).isZero());
+
+        redis.restartWithoutData();
+
+        await().atMost(TIMEOUT).until(() -> reclaims("order") == 2 && reclaims("job") == 1);
+        assertThat(List.of(first, second, third)).allMatch(Lease::isHeld);
+        assertThat(reclaims(LockMetrics.NO_GROUP)).isZero();
+      }
+    }
+  }
+
+  private double reclaims(String group) {
+    Counter counter =
+        registry.find("holdfast.lock.reclaims").tags("kind", "lock", "lock", group).counter();
+    return counter == null ? Double.NaN : counter.count();
   }
 
   private static Set<String> tagKeys(Meter meter) {
