@@ -1,18 +1,21 @@
 package dev.holdfast.spring.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Credentials;
 import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
+import dev.holdfast.spring.boot.LockClientCustomizer;
 import dev.holdfast.spring.boot.LockHealth;
 import dev.holdfast.testing.server.RedisServer;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** Tests eviction, layout and credential settings when the locks use the application's Redis. */
+/** Tests the Redis settings and credentials when the locks use the application's Redis. */
 class ApplicationRedisTest {
 
   private static ApplicationContextRunner runner(RedisServer redis) {
@@ -64,6 +67,81 @@ class ApplicationRedisTest {
                 }
               });
     }
+  }
+
+  @Test
+  void longestTtlProperty_pausesGrantsOnANewServer() {
+    try (RedisServer redis = RedisServer.start();
+        var raw = redis.raw()) {
+      runner(redis)
+          .withPropertyValues("holdfast.redis.longest-ttl=1h")
+          .run(
+              context -> {
+                var lease = context.getBean(LockClient.class).lock("n").acquireAsync();
+
+                await().until(() -> raw.command("HGET", "{hf:0}:s", "@") != null);
+                String[] pause = raw.command("HGET", "{hf:0}:s", "@").toString().split(" ", -1);
+                assertThat(Duration.ofMillis(Long.parseLong(pause[2]) - Long.parseLong(pause[1])))
+                    .hasHours(1);
+                assertThat(lease).isNotDone();
+                lease.cancel(false);
+              });
+    }
+  }
+
+  @Test
+  void longestTtlProperty_overridesTheAddress() {
+    try (RedisServer redis = RedisServer.start();
+        var raw = redis.raw()) {
+      runner(redis)
+          .withPropertyValues(
+              "holdfast.redis.longest-ttl=0", "holdfast.url=" + redis.uri() + "?longestTtl=1h")
+          .run(
+              context -> {
+                try (var lease = context.getBean(LockClient.class).lock("n").acquire()) {
+                  assertThat(raw.command("TYPE", "{hf:0}:g")).isEqualTo("none");
+                }
+              });
+    }
+  }
+
+  @Test
+  void sessionTtlAboveLongestTtl_failsStartup_whereverEitherIsSet() {
+    try (RedisServer redis = RedisServer.start()) {
+      ApplicationContextRunner limited =
+          runner(redis)
+              .withPropertyValues("holdfast.redis.longest-ttl=10s", "holdfast.fail-fast=false");
+      assertFails(limited, "The session TTL of 30s exceeds holdfast.redis.longest-ttl=10s.");
+      assertFails(limited.withPropertyValues("holdfast.session.ttl=11s"), "TTL of 11s exceeds");
+      assertFails(
+          limited.withBean(
+              LockClientCustomizer.class, () -> it -> it.sessionTtl(Duration.ofSeconds(12))),
+          "TTL of 12s exceeds");
+      assertFails(
+          runner(redis).withPropertyValues("holdfast.url=" + redis.uri() + "?longestTtl=10s"),
+          "The session TTL of 30s exceeds longestTtl=10s.");
+      limited
+          .withPropertyValues("holdfast.session.ttl=10s")
+          .run(context -> assertThat(context).hasNotFailed());
+    }
+  }
+
+  @Test
+  void invalidLongestTtl_failsStartup() {
+    try (RedisServer redis = RedisServer.start()) {
+      assertFails(
+          runner(redis).withPropertyValues("holdfast.redis.longest-ttl=-1s"),
+          "holdfast.redis.longest-ttl is negative");
+      assertFails(
+          runner(redis)
+              .withPropertyValues(
+                  "holdfast.redis.longest-ttl=30s", "holdfast.redis.layout=redisson"),
+          "longestTtl cannot be combined with layout=redisson");
+    }
+  }
+
+  private static void assertFails(ApplicationContextRunner runner, String message) {
+    runner.run(context -> assertThat(context).getFailure().hasStackTraceContaining(message));
   }
 
   @Test

@@ -45,6 +45,7 @@ import org.springframework.core.env.Environment;
   HoldfastBacklogProperties.class,
   HoldfastLeakProperties.class,
   HoldfastMoveProperties.class,
+  HoldfastReclaimProperties.class,
   HoldfastJdbcProperties.class,
   HoldfastJdbcStoreProperties.class,
   HoldfastFencingProperties.class,
@@ -180,6 +181,7 @@ public class HoldfastAutoConfiguration {
         HoldfastLeakProperties leak,
         HoldfastReleaseProperties release,
         HoldfastMoveProperties move,
+        HoldfastReclaimProperties reclaim,
         StoreChoice choice,
         ObjectProvider<SqlStore> sql,
         ObjectProvider<CredentialsSupplier> credentials,
@@ -187,7 +189,11 @@ public class HoldfastAutoConfiguration {
         ObjectProvider<LockListener> listeners,
         ObjectProvider<LockClientCustomizer> customizers,
         Environment environment) {
-      Store store = choice.get();
+      Duration longestTtl = reclaim.longestTtl();
+      Store store =
+          LongestTtl.applyTo(
+              choice.get(),
+              longestTtl == null ? null : requireNonNegative("redis.longest-ttl", longestTtl));
       Store previous = choice.previous(move);
       if (choice.defaultsToLocalhost(store)) {
         StoreReport.defaultedToLocalhost(store);
@@ -225,6 +231,7 @@ public class HoldfastAutoConfiguration {
                   ? connect.apply(!properties.failFast())
                   : connectForMove(connect, properties.failFast());
         }
+        LongestTtl.check(client, store, longestTtl != null);
         StoreReport.connected(client, withLayout, origin, release, properties.keyPrefix());
         if (previous != null) {
           StoreReport.moving(previous);

@@ -33,6 +33,7 @@ final class PropertyNames {
           "session.ttl",
           "redis.layout",
           "redis.eviction",
+          "redis.longest-ttl",
           "redis.min-replicas",
           "redis.min-replicas-timeout",
           "jdbc.initialize-schema",

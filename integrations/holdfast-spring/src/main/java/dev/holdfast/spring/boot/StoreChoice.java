@@ -23,7 +23,7 @@ import org.springframework.core.env.Environment;
 final class StoreChoice {
 
   private static final String SQL_SCHEMES = "jdbc|postgres(ql)?|mariadb|mysql";
-  private static final String REDIS_ONLY_ADVICE = "Remove it; it applies only to Redis.";
+  static final String REDIS_ONLY_ADVICE = "Remove it; it applies only to Redis.";
   private static final String DRIVER_TLS_ADVICE =
       "Remove it, and use the JDBC driver's TLS options.";
 
@@ -54,6 +54,11 @@ final class StoreChoice {
 
     boolean isSql() {
       return parse(url).scheme().matches(SQL_SCHEMES);
+    }
+
+    /** Whether this is any store on Redis, including plain locks and Redlock. */
+    boolean isRedis() {
+      return parse(url).scheme().matches("(redis|redlock).*");
     }
 
     /** Whether this is a Redis, Sentinel or Cluster store, which can use Redisson's layout. */
@@ -88,11 +93,10 @@ final class StoreChoice {
 
     /** Returns the address. For Redis, a non-null argument replaces its eviction option. */
     String urlWithEviction(HoldfastProperties.@Nullable Eviction eviction) {
-      StoreAddress address = parse(url);
-      if (eviction == null || !address.scheme().matches("(redis|redlock).*")) {
+      if (eviction == null || !isRedis()) {
         return url;
       }
-      return address
+      return parse(url)
           .with(Map.of("eviction", eviction.name().toLowerCase(Locale.ROOT)))
           .withSecrets();
     }
@@ -267,7 +271,7 @@ final class StoreChoice {
     return Store.APPLICATION_DATABASE;
   }
 
-  private static void rejectIf(boolean isSet, String property, String other, String action) {
+  static void rejectIf(boolean isSet, String property, String other, String action) {
     if (isSet) {
       throw new HoldfastConfigurationException(
           property + " cannot be combined with " + other + ".", action);

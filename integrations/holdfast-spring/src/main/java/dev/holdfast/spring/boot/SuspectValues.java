@@ -24,6 +24,7 @@ final class SuspectValues {
           "holdfast.fencing.idle-timeout",
           "holdfast.jdbc.timeout",
           "holdfast.jdbc.connect-timeout",
+          "holdfast.redis.longest-ttl",
           "holdfast.redis.min-replicas-timeout");
 
   /** Read by {@code @ConditionalOnProperty}, for which everything but "false" is true. */

@@ -237,6 +237,13 @@ class PropertiesTest {
   }
 
   @Test
+  void longestTtl_isIgnoredInMemory_becauseTestsSubstituteItForRedis() {
+    TestContexts.runner()
+        .withPropertyValues("holdfast.redis.longest-ttl=10s")
+        .run(context -> assertThat(TestContexts.client(context).store()).startsWith("memory:"));
+  }
+
+  @Test
   void minReplicas_requireRedis() {
     RUNNER
         .withPropertyValues(

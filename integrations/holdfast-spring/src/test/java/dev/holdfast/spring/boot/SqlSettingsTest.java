@@ -25,6 +25,7 @@ class SqlSettingsTest {
     "holdfast.password, secret",
     "holdfast.ssl.bundle, mine",
     "holdfast.redis.layout, redisson",
+    "holdfast.redis.longest-ttl, 30s",
     "holdfast.redis.min-replicas, 1"
   })
   void conflictWithTheStoreProperty_isNamed(String property, String value) {

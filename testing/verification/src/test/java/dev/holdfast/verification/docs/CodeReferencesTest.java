@@ -134,6 +134,7 @@ class CodeReferencesTest {
     "HoldfastLeakProperties, holdfast.",
     "HoldfastMoveProperties, holdfast.",
     "HoldfastReleaseProperties, holdfast.",
+    "HoldfastReclaimProperties, holdfast.redis.",
     "HoldfastFencingProperties, holdfast.fencing.",
     "HoldfastJdbcProperties, holdfast.jdbc.",
     "HoldfastJdbcStoreProperties, holdfast.jdbc."
