@@ -51,7 +51,7 @@ import picocli.CommandLine.Spec;
       "   64  invalid command line",
       "   69  the store is unreachable or refused the request",
       "   70  internal error, or the demo did not finish",
-      "   80  with Holdfast, an update was lost or is missing",
+      "   80  with Holdfast, an update was lost or is missing, or a lock was not kept",
       "",
       "Examples:",
       "  holdfast demo pause",

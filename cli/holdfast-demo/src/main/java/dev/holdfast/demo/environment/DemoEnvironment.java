@@ -1,5 +1,7 @@
 package dev.holdfast.demo.environment;
 
+import dev.holdfast.LockClient;
+import dev.holdfast.LockView;
 import dev.holdfast.demo.event.Event;
 import dev.holdfast.demo.event.EventLog;
 import dev.holdfast.demo.event.EventType;
@@ -16,6 +18,7 @@ import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class DemoEnvironment implements AutoCloseable {
 
   private static final int SECRET_BYTES = 16;
+  private static final Duration GRACE_TIMEOUT = Duration.ofSeconds(60);
 
   private final EnvironmentOptions options;
   private final EventLog log;
@@ -121,6 +125,35 @@ public final class DemoEnvironment implements AutoCloseable {
         variant().isNaive()
             ? HolderPoller.naive(lane, log, uri, lockName)
             : HolderPoller.holdfast(lane, log, uri, lockName));
+  }
+
+  /**
+   * Ends the grace period of a new server early. The server cannot tell its first start from a
+   * restart, so it waits for the {@code longestTtl} of its first client. No lock can be held yet,
+   * which makes the shortest one safe.
+   */
+  public void skipFirstGracePeriod(RedisNode node) throws InterruptedException {
+    var unused = awaitGrants(node.uri() + "?ttl=500ms&longestTtl=500ms");
+  }
+
+  /** Waits until a server grants locks again, and records whom it then has as the lock's holder. */
+  public void awaitEndOfGracePeriod(String lane, RedisNode node) throws InterruptedException {
+    String holders =
+        awaitGrants(node.uri() + variant().urlOptions()).stream()
+            .map(
+                it ->
+                    "; %s holds this one, token %s"
+                        .formatted(it.party().client(), it.fencingToken()))
+            .collect(Collectors.joining());
+    recordNote(lane, "grants locks again" + holders);
+  }
+
+  /** Waits until another lock is granted, and returns the holders of the demo's lock. */
+  private List<LockView.Holder> awaitGrants(String uri) throws InterruptedException {
+    try (LockClient probe = LockClient.builder(uri).clientName("probe").connect()) {
+      probe.lock(lockName + ":probe").acquire(GRACE_TIMEOUT).close();
+      return probe.lock(lockName).inspect().holders();
+    }
   }
 
   /** Starts a worker. */

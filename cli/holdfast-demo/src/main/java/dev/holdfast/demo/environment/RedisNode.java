@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** A temporary redis-server on a free loopback port. */
 public final class RedisNode {
@@ -19,6 +21,7 @@ public final class RedisNode {
   private static final String HOST = "127.0.0.1";
   private static final long POLL_MILLIS = 10;
   private static final int POLLS_MAX = 1_500;
+  private static final Pattern REPLICATION_OFFSET = Pattern.compile("master_repl_offset:(\\d+)");
 
   private final ChildProcesses children;
   private final Path folder;
@@ -111,6 +114,20 @@ public final class RedisNode {
   /** Waits until this replica has synchronized with its primary. */
   public void awaitSync() throws InterruptedException {
     await("follow its primary", () -> info("replication").contains("master_link_status:up"));
+  }
+
+  /** Waits until this replica has all that its primary has written so far. */
+  public void awaitWritesOf(RedisNode primary) throws InterruptedException {
+    long written = primary.replicationOffset();
+    await("catch up with its primary", () -> replicationOffset() >= written);
+  }
+
+  private long replicationOffset() {
+    Matcher offset = REPLICATION_OFFSET.matcher(info("replication"));
+    if (!offset.find()) {
+      throw new DemoFailedException("the server on port " + port + " does not answer");
+    }
+    return Long.parseLong(offset.group(1));
   }
 
   /** Waits until the server reports the given number of connected replicas. */

@@ -6,6 +6,11 @@ public enum Variant {
   NAIVE("the naive way", "SET NX PX, DEL, no renewal, no token", ""),
   /** Holdfast with its defaults. */
   HOLDFAST("with Holdfast", "renewal, loss notification, fencing tokens", ""),
+  /** Holdfast, with holders that reclaim their locks after a failover. */
+  HOLDFAST_LONGEST_TTL(
+      "with Holdfast and longestTtl",
+      "grants pause while holders reclaim their locks",
+      "?longestTtl=30s"),
   /** Holdfast, with each grant confirmed by a replica. */
   HOLDFAST_MIN_REPLICAS(
       "with Holdfast and minReplicas",

@@ -71,6 +71,12 @@ public final class WorkerProcess {
     }
   }
 
+  /** Makes the worker open its session, and waits until it has. */
+  public void openSession() throws InterruptedException {
+    send("open");
+    await(EventType.SESSION_OPENED);
+  }
+
   /** Makes the worker increment the counter under the lock, working for the given time. */
   public void increment(long workMillis) {
     send("round " + workMillis);

@@ -18,6 +18,10 @@ public enum EventType {
   WRITE_REJECTED,
   /** A worker was notified that its lease is lost. */
   LOST,
+  /** A worker was notified that it has reclaimed a lease that the store had lost. */
+  RECLAIMED,
+  /** A worker has opened its session. */
+  SESSION_OPENED,
   /** A worker is about to release the lock. */
   RELEASING,
   /** A restarted worker has deleted a lock that it assumes to be its own. */

@@ -15,6 +15,7 @@ record Mark(Kind kind, double time, String label) {
     STALE_WRITE('D'),
     WRITE_REJECTED('R'),
     LOST('L'),
+    RECLAIMED('K'),
     NOT_GRANTED('N'),
     DELETED_AFTER_RESTART('C'),
     KILLED('X'),

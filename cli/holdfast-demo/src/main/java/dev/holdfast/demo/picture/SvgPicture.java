@@ -162,7 +162,7 @@ public final class SvgPicture {
       case NOT_GRANTED -> "not-granted";
       case DELETED_AFTER_RESTART -> "cleared";
       case KILLED -> "killed";
-      case PROMOTED -> "promoted";
+      case PROMOTED, RECLAIMED -> "promoted";
     };
   }
 

@@ -36,6 +36,7 @@ public final class TextPicture {
         "  Workers: . waiting   = believes that it holds the lock   z paused   X killed",
         "           W write   D write that causes a lost update   R write rejected",
         "           L lease lost   N lock not granted   C deletes the lock on restart",
+        "           K keeps the lock by reclaiming it",
         "  Servers: A, B, C holder recorded in the store   a restarted A is the holder",
         "           X killed   P promoted to primary",
         "  Overlap: ! two workers believe that they hold the lock");

@@ -89,7 +89,8 @@ public final class TimelineBuilder {
           storeHolder = closeBar(bars, storeHolder, now);
           marks.add(mark(event, now));
         }
-        case WROTE, NOT_GRANTED, DELETED_AFTER_RESTART, PROMOTED -> marks.add(mark(event, now));
+        case WROTE, RECLAIMED, NOT_GRANTED, DELETED_AFTER_RESTART, PROMOTED ->
+            marks.add(mark(event, now));
         default -> {
           // Printed in the event log, but not drawn.
         }
@@ -131,6 +132,7 @@ public final class TimelineBuilder {
       }
       case WRITE_REJECTED -> new Mark(Mark.Kind.WRITE_REJECTED, now, "refused");
       case LOST -> new Mark(Mark.Kind.LOST, now, "lease lost");
+      case RECLAIMED -> new Mark(Mark.Kind.RECLAIMED, now, "reclaims");
       case NOT_GRANTED -> new Mark(Mark.Kind.NOT_GRANTED, now, "not granted");
       case DELETED_AFTER_RESTART -> new Mark(Mark.Kind.DELETED_AFTER_RESTART, now, "DEL");
       case PROMOTED -> new Mark(Mark.Kind.PROMOTED, now, "takes over");

@@ -54,6 +54,7 @@ final class EventPrinter {
       case WRITE_REJECTED ->
           "is refused by the database, which has accepted token " + event.detail();
       case LOST -> "is notified that its lease is lost";
+      case RECLAIMED -> "reclaims its lease, which the new primary did not have";
       case RELEASING -> naive ? "releases the lock: DEL" : "releases the lock";
       case DELETED_AFTER_RESTART -> "cleans up after the crash: DEL";
       case STARTED -> "is restarted";
@@ -64,7 +65,7 @@ final class EventPrinter {
       case HOLDER_CHANGED ->
           event.detail().isEmpty() ? "nobody holds it" : event.detail() + " holds it";
       case NOTE -> event.detail();
-      case READY, DONE -> "";
+      case READY, SESSION_OPENED, DONE -> "";
     };
   }
 

@@ -81,7 +81,7 @@ final class FailureDemo implements Demo {
     AtomicLong start = new AtomicLong();
     try (DemoEnvironment env =
         DemoEnvironment.open(
-            new EnvironmentOptions(variant, store, guarded, scenario.ttl()), log)) {
+            new EnvironmentOptions(variant, store, guarded, scenario.ttl(variant)), log)) {
       scenario.run(
           env,
           () -> {
@@ -99,11 +99,14 @@ final class FailureDemo implements Demo {
     boolean passed =
         history.lostUpdates() == 0
             && history.tokensAreMonotonic()
-            && history.writes().size() == log.count(EventType.DONE);
+            && history.writes().size() == log.count(EventType.DONE)
+            && scenario.passed(variant, events);
     return new TimelineBuilder(events, startMicros, history::isStaleWrite)
         .build(
             capitalize(variant.title()) + " (" + variant.description() + ")",
-            verdict(history, log.count(EventType.WRITE_REJECTED), log.count(EventType.NOT_GRANTED)),
+            scenario.outcome(events).map(outcome -> outcome + "; ").orElse("")
+                + verdict(
+                    history, log.count(EventType.WRITE_REJECTED), log.count(EventType.NOT_GRANTED)),
             passed,
             scenario.lanes());
   }

@@ -2,9 +2,11 @@ package dev.holdfast.demo.scenario;
 
 import dev.holdfast.demo.environment.DemoEnvironment;
 import dev.holdfast.demo.environment.Variant;
+import dev.holdfast.demo.event.Event;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** The steps of a failure demo. They run once for each lock implementation (variant). */
 interface FailureScenario {
@@ -17,6 +19,21 @@ interface FailureScenario {
 
   /** How long a lock lasts without renewal. */
   Duration ttl();
+
+  /** The TTL for one variant. */
+  default Duration ttl(Variant variant) {
+    return ttl();
+  }
+
+  /** What became of the lock, as the start of the verdict; empty if only the writes matter. */
+  default Optional<String> outcome(List<Event> events) {
+    return Optional.empty();
+  }
+
+  /** Whether the events meet what the variant promises besides correct writes. */
+  default boolean passed(Variant variant, List<Event> events) {
+    return true;
+  }
 
   /** The variants in running order, the naive one first. */
   default List<Variant> variants() {

@@ -3,6 +3,9 @@ package dev.holdfast.demo.worker;
 /** A worker's lock: either the naive one or Holdfast's. Not thread-safe. */
 interface DemoLock extends AutoCloseable {
 
+  /** Opens the session that the first acquisition would open, if this lock has sessions. */
+  default void openSession() throws InterruptedException {}
+
   /** Blocks until the lock is acquired. */
   void acquire() throws InterruptedException;
 

@@ -3,6 +3,8 @@ package dev.holdfast.demo.worker;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockKind;
+import dev.holdfast.LockListener;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.StoreRefusedException;
@@ -30,6 +32,13 @@ final class HoldfastDemoLock implements DemoLock {
         LockClient.builder(options.store())
             .clientName(options.name())
             .sessionTtl(Duration.ofMillis(options.ttlMillis()))
+            .listener(
+                new LockListener() {
+                  @Override
+                  public void onReclaimed(LockKind kind, String name) {
+                    reporter.report(EventType.RECLAIMED);
+                  }
+                })
             .connect());
   }
 
@@ -42,6 +51,11 @@ final class HoldfastDemoLock implements DemoLock {
   /** Creates a lock for another thread that shares this client. */
   HoldfastDemoLock forAnotherThread() {
     return new HoldfastDemoLock(options, reporter, client);
+  }
+
+  @Override
+  public void openSession() throws InterruptedException {
+    client.lock(options.lock()).acquire(ACQUIRE_TIMEOUT).close();
   }
 
   @Override

@@ -15,6 +15,7 @@ import java.sql.SQLException;
  *
  * <pre>
  *   clear               deletes the existing lock (naive lock only)
+ *   open                opens the session (Holdfast only)
  *   round MILLIS        acquires, reads, works for MILLIS, writes, releases; retries until written
  *   round MILLIS wait   the same, but waits for "go" between checking the lock and writing
  * </pre>
@@ -58,6 +59,9 @@ public final class WorkerMain {
       String[] args = line.split(" ", -1);
       if (args[0].equals("clear")) {
         lock.cleanUpAfterRestart();
+      } else if (args[0].equals("open")) {
+        lock.openSession();
+        reporter.report(EventType.SESSION_OPENED);
       } else {
         waitForGo = args.length > 2;
         incrementUntilWritten(Long.parseLong(args[1]));
