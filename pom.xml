@@ -725,7 +725,7 @@
       <id>not-selected</id>
       <activation>
         <property>
-          <name>holdfast.selection</name>
+          <name>module.selection</name>
         </property>
         <file>
           <missing>${basedir}/target/selected</missing>
