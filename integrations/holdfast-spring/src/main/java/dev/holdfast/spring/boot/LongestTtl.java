@@ -44,7 +44,12 @@ final class LongestTtl {
    * @throws HoldfastConfigurationException if the TTL is too long
    */
   static void check(LockClient client, Store store, boolean fromProperty) {
-    String option = store.isRedis() ? StoreChoice.parse(store.url()).options().get(OPTION) : null;
+    // Plain locks and Redlock have always started with such an address, which suffices for queries.
+    boolean checked =
+        store.isRedis()
+            && (fromProperty
+                || !StoreChoice.parse(store.url()).scheme().matches("redlock.*|.*-plain"));
+    String option = checked ? StoreChoice.parse(store.url()).options().get(OPTION) : null;
     Duration longestTtl = option == null ? Duration.ZERO : DurationText.parse(OPTION, option);
     if (!longestTtl.isZero() && client.sessionTtl().compareTo(longestTtl) > 0) {
       client.close();

@@ -53,7 +53,7 @@ class MixedRestartTest implements UsesReleases {
     }
   }
 
-  private void assertLostAfterUseBy(Version old, Lease lease) throws InterruptedException {
+  private void assertLostAfterUseBy(Version old, Lease lease) throws Exception {
     try (LockClient older = old.connect(server.uri());
         Lease between = older.lock("n").acquire(ZERO)) {
       assertThat(between.fencingToken()).isGreaterThan(lease.fencingToken());
