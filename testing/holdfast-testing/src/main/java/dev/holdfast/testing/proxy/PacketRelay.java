@@ -44,12 +44,19 @@ final class PacketRelay {
   private long lastPushDueNanos = lastDueNanos;
   private long transmissionEndNanos = lastDueNanos;
 
-  PacketRelay(Direction direction, ProxyState state, BooleanSupplier ignoreBlackHole) {
+  PacketRelay(
+      Direction direction,
+      ProxyState state,
+      ClientOpening client,
+      BooleanSupplier ignoreBlackHole) {
     this.direction = direction;
     this.conditions = state.conditions();
     this.traffic = state.traffic();
     this.queue =
-        new PacketQueue(() -> ignoreBlackHole.getAsBoolean() || conditions.isOpen(direction));
+        new PacketQueue(
+            () ->
+                ignoreBlackHole.getAsBoolean()
+                    || (conditions.isOpen(direction) && !state.isBlackHoled(client)));
   }
 
   /**

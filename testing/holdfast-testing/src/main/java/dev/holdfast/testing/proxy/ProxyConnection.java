@@ -29,6 +29,7 @@ final class ProxyConnection {
   private final Socket server;
   private final ProxyState state;
   private final ReplyCorrelator replies = new ReplyCorrelator();
+  private final ClientOpening opening = new ClientOpening();
 
   // These wrap the socket streams, and are created before any thread starts. The connection may be
   // cut while its threads are starting, and a closed socket no longer provides streams.
@@ -71,8 +72,8 @@ final class ProxyConnection {
     this.fromServer = replySource(server.getInputStream());
     this.serverSink = new RequestSink(this, state, replies, new SocketWriter(server));
     this.clientSink = new ReplySink(this, state, replies, new SocketWriter(client));
-    this.toServer = new PacketRelay(Direction.TO_SERVER, state, () -> cut);
-    this.toClient = new PacketRelay(Direction.TO_CLIENT, state, () -> cut);
+    this.toServer = new PacketRelay(Direction.TO_SERVER, state, opening, () -> cut);
+    this.toClient = new PacketRelay(Direction.TO_CLIENT, state, opening, () -> cut);
     this.threads =
         Stream.of(
                 thread("requests-in", this::readClient),
@@ -123,6 +124,9 @@ final class ProxyConnection {
    */
   private @Nullable Packet nextRequest() throws IOException {
     Packet packet = fromClient.next();
+    if (packet != null) {
+      opening.append(packet.bytes());
+    }
     return client.isClosed() ? null : packet;
   }
 

@@ -1,6 +1,8 @@
 package dev.holdfast.testing.proxy;
 
 import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
@@ -14,6 +16,7 @@ final class ProxyState {
   private final ArmedTraps traps = new ArmedTraps();
   private final TrafficCounters traffic = new TrafficCounters();
   private final AtomicReference<@Nullable IOException> firstError = new AtomicReference<>();
+  private final Set<String> blackHoledClients = ConcurrentHashMap.newKeySet();
   private volatile UnaryOperator<byte[]> replyRewriter = UnaryOperator.identity();
   private volatile UnaryOperator<byte[]> chunkRewriter = UnaryOperator.identity();
   private volatile BiConsumer<Direction, byte[]> chunkObserver = (direction, chunk) -> {};
@@ -50,6 +53,18 @@ final class ProxyState {
 
   NetworkConditions conditions() {
     return conditions;
+  }
+
+  void blackHoleClients(String marker) {
+    blackHoledClients.add(marker);
+  }
+
+  void healClients() {
+    blackHoledClients.clear();
+  }
+
+  boolean isBlackHoled(ClientOpening client) {
+    return !blackHoledClients.isEmpty() && blackHoledClients.stream().anyMatch(client::contains);
   }
 
   ArmedTraps traps() {

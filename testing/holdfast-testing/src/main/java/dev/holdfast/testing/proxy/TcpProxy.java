@@ -209,8 +209,19 @@ public final class TcpProxy implements AutoCloseable {
     state.conditions().setOpen(direction, false);
   }
 
+  /**
+   * Silently holds back all traffic of some clients, in both directions. As in a partition, neither
+   * side learns that the other has closed the connection.
+   *
+   * @param marker ASCII text within the first 256 bytes that such a client sends on a connection
+   */
+  public void blackHoleClients(String marker) {
+    state.blackHoleClients(marker);
+  }
+
   /** Ends black holes and delivers the data that they held back. */
   public void heal() {
+    state.healClients();
     for (Direction direction : Direction.values()) {
       state.conditions().setOpen(direction, true);
     }

@@ -3,7 +3,9 @@ package dev.holdfast.testing.server;
 import dev.holdfast.testing.process.Polling;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -15,10 +17,15 @@ public final class RedisCluster implements AutoCloseable {
   private static final String HOSTNAME = "localhost";
   private static final int PRIMARIES = 3;
   private static final int SLOTS = 16_384;
+  private static final int BUS_PORT_OFFSET = 10_000;
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
 
   private final Builder builder;
   private final List<RedisServer> servers = new ArrayList<>();
+
+  // By the server's own port; empty unless the cluster is proxied.
+  private final Map<Integer, ProxiedPort> dataPorts = new HashMap<>();
+  private final Map<Integer, ProxiedPort> busPorts = new HashMap<>();
 
   private RedisCluster(Builder builder) {
     this.builder = builder;
@@ -29,6 +36,7 @@ public final class RedisCluster implements AutoCloseable {
 
     private Consumer<RedisServerOptions.Builder> servers = server -> {};
     private boolean announceHostnames;
+    private boolean proxied;
     private Duration nodeTimeout = Duration.ofSeconds(5);
     private int replicas = 1;
 
@@ -65,6 +73,15 @@ public final class RedisCluster implements AutoCloseable {
     /** Sets the number of replicas per primary. Default: 1. */
     public Builder replicas(int perPrimary) {
       this.replicas = perPrimary;
+      return this;
+    }
+
+    /**
+     * Makes peers and clients reach every server through proxies, which enables {@link
+     * RedisCluster#stallReplication} and {@link RedisCluster#isolate}. Not for TLS.
+     */
+    public Builder proxied() {
+      this.proxied = true;
       return this;
     }
 
@@ -122,8 +139,34 @@ public final class RedisCluster implements AutoCloseable {
           .config("cluster-announce-hostname " + HOSTNAME)
           .config("cluster-preferred-endpoint-type hostname");
     }
+    if (builder.proxied) {
+      announceProxies(server);
+    }
     builder.servers.accept(server);
     return server;
+  }
+
+  private void announceProxies(RedisServerOptions.Builder server) {
+    ProxiedPort data = ProxiedPort.free();
+    dataPorts.put(data.port(), data);
+    ProxiedPort bus = ProxiedPort.of(data.port() + BUS_PORT_OFFSET);
+    busPorts.put(data.port(), bus);
+    server
+        .port(data.port())
+        .config("cluster-announce-port " + data.proxy().port())
+        .config("cluster-announce-bus-port " + bus.proxy().port());
+  }
+
+  private int announcedPort(RedisServer server) {
+    return builder.proxied ? proxied(dataPorts, server).proxy().port() : server.port();
+  }
+
+  private static ProxiedPort proxied(Map<Integer, ProxiedPort> ports, RedisServer server) {
+    ProxiedPort port = ports.get(server.port());
+    if (port == null) {
+      throw new IllegalStateException("The cluster was started without proxied()");
+    }
+    return port;
   }
 
   private static void addSlots(RedisServer server, int index) {
@@ -135,8 +178,14 @@ public final class RedisCluster implements AutoCloseable {
     run(server, "CLUSTER", "SET-CONFIG-EPOCH", Integer.toString(index + 1));
   }
 
-  private static void meet(RedisServer one, RedisServer other) {
-    run(one, "CLUSTER", "MEET", other.host(), Integer.toString(other.port()));
+  private void meet(RedisServer one, RedisServer other) {
+    String port = Integer.toString(announcedPort(other));
+    if (builder.proxied) {
+      String busPort = Integer.toString(proxied(busPorts, other).proxy().port());
+      run(one, "CLUSTER", "MEET", other.host(), port, busPort);
+    } else {
+      run(one, "CLUSTER", "MEET", other.host(), port);
+    }
   }
 
   private boolean knowsAllNodes(RedisServer server) {
@@ -235,7 +284,7 @@ public final class RedisCluster implements AutoCloseable {
 
   /** The running replicas of a primary. */
   public List<RedisServer> replicasOf(RedisServer primary) {
-    String port = Integer.toString(primary.port());
+    String port = Integer.toString(announcedPort(primary));
     return servers.stream()
         .filter(server -> server != primary && server.isAlive())
         .filter(
@@ -263,9 +312,25 @@ public final class RedisCluster implements AutoCloseable {
     return new SlotMigration(this, key, from, to);
   }
 
+  /** Silently stops the replication from a primary to one of its replicas. */
+  public void stallReplication(RedisServer primary, RedisServer replica) {
+    proxied(dataPorts, primary).stallReplica(replica);
+  }
+
+  /** Silently cuts a primary off from all other servers. Clients still reach it. */
+  public void isolate(RedisServer primary) {
+    // Every message on the bus begins with the id of its sender.
+    String id = id(primary);
+    servers.forEach(server -> stallReplication(primary, server));
+    proxied(busPorts, primary).proxy().blackHole();
+    busPorts.values().forEach(bus -> bus.proxy().blackHoleClients(id));
+  }
+
   /** Kills all servers. */
   @Override
   public void close() {
     servers.forEach(RedisServer::close);
+    dataPorts.values().forEach(ProxiedPort::close);
+    busPorts.values().forEach(ProxiedPort::close);
   }
 }

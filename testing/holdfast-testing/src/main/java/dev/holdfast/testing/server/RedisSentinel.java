@@ -26,6 +26,7 @@ public final class RedisSentinel implements AutoCloseable {
   private final Builder builder;
   private final List<RedisServer> servers = new ArrayList<>();
   private final List<RedisServer> sentinels = new ArrayList<>();
+  private @Nullable ProxiedPort firstPrimaryPort;
 
   private RedisSentinel(Builder builder) {
     this.builder = builder;
@@ -37,6 +38,7 @@ public final class RedisSentinel implements AutoCloseable {
     private Consumer<RedisServerOptions.Builder> servers = server -> {};
     private @Nullable String sentinelPassword;
     private boolean announceHostnames;
+    private boolean proxied;
     private Duration downAfter = Duration.ofSeconds(1);
 
     private Builder() {}
@@ -75,6 +77,16 @@ public final class RedisSentinel implements AutoCloseable {
     }
 
     /**
+     * Makes replicas, sentinels and clients reach the first primary through a proxy, which enables
+     * {@link RedisSentinel#stallReplication} and {@link RedisSentinel#isolateFirstPrimary}. Not for
+     * TLS.
+     */
+    public Builder proxied() {
+      this.proxied = true;
+      return this;
+    }
+
+    /**
      * Starts all processes, and waits until the sentinels have discovered each other and the
      * replicas.
      */
@@ -95,10 +107,20 @@ public final class RedisSentinel implements AutoCloseable {
   }
 
   private void startServers() {
-    RedisServer primary = serverOptions().start();
+    RedisServerOptions.Builder first = serverOptions();
+    if (builder.proxied) {
+      firstPrimaryPort = ProxiedPort.free();
+      first
+          .port(firstPrimaryPort.port())
+          .config("replica-announce-port " + firstPrimaryPort.proxy().port());
+    }
+    RedisServer primary = first.start();
     servers.add(primary);
     for (int i = 0; i < REPLICAS; i++) {
-      servers.add(serverOptions().replicaOf(primary).start());
+      servers.add(
+          serverOptions()
+              .config("replicaof " + primary.host() + " " + announcedPort(primary))
+              .start());
     }
     for (int i = 0; i < SENTINELS; i++) {
       sentinels.add(sentinelOptions(primary).start());
@@ -142,7 +164,7 @@ public final class RedisSentinel implements AutoCloseable {
     sentinel
         .config(
             "sentinel monitor %s %s %d %d"
-                .formatted(MASTER, host(primary), primary.port(), SENTINELS / 2 + 1))
+                .formatted(MASTER, host(primary), announcedPort(primary), SENTINELS / 2 + 1))
         .config("sentinel down-after-milliseconds " + MASTER + " " + builder.downAfter.toMillis())
         .config("sentinel failover-timeout " + MASTER + " 2000")
         .config("sentinel parallel-syncs " + MASTER + " " + REPLICAS);
@@ -155,6 +177,12 @@ public final class RedisSentinel implements AutoCloseable {
           .config("sentinel sentinel-pass " + builder.sentinelPassword);
     }
     return sentinel;
+  }
+
+  private int announcedPort(RedisServer server) {
+    return firstPrimaryPort != null && firstPrimaryPort.port() == server.port()
+        ? firstPrimaryPort.proxy().port()
+        : server.port();
   }
 
   private String host(RedisServer server) {
@@ -236,7 +264,10 @@ public final class RedisSentinel implements AutoCloseable {
           (List<?>)
               Optional.ofNullable(raw.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", MASTER)).get();
       int port = Integer.parseInt(address.get(1).toString());
-      return servers.stream().filter(server -> server.port() == port).findFirst().orElseThrow();
+      return servers.stream()
+          .filter(server -> announcedPort(server) == port)
+          .findFirst()
+          .orElseThrow();
     }
   }
 
@@ -287,10 +318,32 @@ public final class RedisSentinel implements AutoCloseable {
     return primary();
   }
 
+  /** Silently stops the replication from the first primary to a replica. */
+  public void stallReplication(RedisServer replica) {
+    proxiedPort().stallReplica(replica);
+  }
+
+  /** Silently cuts the first primary off from replicas and sentinels. Clients still reach it. */
+  public void isolateFirstPrimary() {
+    servers.stream().skip(1).forEach(this::stallReplication);
+    // A sentinel begins by naming its connection.
+    proxiedPort().proxy().blackHoleClients("sentinel-");
+  }
+
+  private ProxiedPort proxiedPort() {
+    if (firstPrimaryPort == null) {
+      throw new IllegalStateException("The group was started without proxied()");
+    }
+    return firstPrimaryPort;
+  }
+
   /** Kills all sentinels and servers. */
   @Override
   public void close() {
     sentinels.forEach(RedisServer::close);
     servers.forEach(RedisServer::close);
+    if (firstPrimaryPort != null) {
+      firstPrimaryPort.close();
+    }
   }
 }

@@ -34,7 +34,7 @@ public final class RedisServer implements AutoCloseable {
     this.options = options;
     this.folder = RedisFolder.create();
     this.clock = options.steppableClock ? new SteppableClock(folder.path()) : null;
-    this.port = Ports.free();
+    this.port = options.port == null ? Ports.free() : options.port;
     this.process = launch();
   }
 
@@ -82,7 +82,9 @@ public final class RedisServer implements AutoCloseable {
    */
   private void awaitFirstStart() throws IOException {
     for (int attempt = 1; !awaitReady(); attempt++) {
-      if (attempt == BIND_ATTEMPTS_MAX || !process.logTail().contains("Address already in use")) {
+      if (attempt == BIND_ATTEMPTS_MAX
+          || options.port != null
+          || !process.logTail().contains("Address already in use")) {
         throw new IllegalStateException("The server did not start:\n" + process.logTail());
       }
       port = Ports.free();

@@ -19,6 +19,7 @@ public final class RedisServerOptions {
   final boolean sentinel;
   final boolean steppableClock;
   final List<String> configLines;
+  final @Nullable Integer port;
 
   private RedisServerOptions(Builder builder) {
     this.executable = builder.executable();
@@ -29,6 +30,7 @@ public final class RedisServerOptions {
     this.sentinel = builder.sentinel;
     this.steppableClock = builder.steppableClock;
     this.configLines = List.copyOf(builder.configLines);
+    this.port = builder.port;
   }
 
   /** Configures and starts a server. */
@@ -43,6 +45,7 @@ public final class RedisServerOptions {
     private boolean sentinel;
     private boolean steppableClock;
     private final List<String> configLines = new ArrayList<>();
+    private @Nullable Integer port;
 
     Builder() {}
 
@@ -108,6 +111,12 @@ public final class RedisServerOptions {
      */
     public Builder steppableClock() {
       steppableClock = true;
+      return this;
+    }
+
+    /** Uses a port that the caller took from {@link Ports#free}. */
+    Builder port(int port) {
+      this.port = port;
       return this;
     }
 

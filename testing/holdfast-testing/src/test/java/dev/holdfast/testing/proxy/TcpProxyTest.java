@@ -152,6 +152,30 @@ class TcpProxyTest {
   }
 
   @Test
+  void blackHoleClients_holdsBackOnlyThoseThatBeganWithTheMarker() throws IOException {
+    try (RawRedis marked = connect();
+        RawRedis other = connect()) {
+      marked.command("CLIENT", "SETNAME", "marked");
+      other.command("ECHO", "x".repeat(256) + "marked");
+
+      proxy.blackHoleClients("marked");
+
+      marked.send("SET", "k", "v");
+      assertThat(marked.awaitPush(SHORT)).isEmpty();
+      assertThat(other.command("GET", "k")).isNull();
+      try (RawRedis late = connect()) {
+        late.send("ECHO", "marked");
+        assertThat(late.awaitPush(SHORT)).isEmpty();
+
+        proxy.heal();
+
+        assertThat(late.receive()).isEqualTo("marked");
+        assertThat(marked.receive()).isEqualTo("OK");
+      }
+    }
+  }
+
+  @Test
   void blackHole_towardsClient_requestExecutesWithoutReply() throws IOException {
     try (RawRedis redis = connect()) {
       proxy.blackHole(Direction.TO_CLIENT);
