@@ -1,0 +1,124 @@
+package dev.holdfast.redis.crash;
+
+import static dev.holdfast.redis.crash.Deployment.TAG;
+import static dev.holdfast.redis.crash.Deployment.WAIT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.LockKind;
+import dev.holdfast.LockListener;
+import dev.holdfast.LossReason;
+import dev.holdfast.StoreRefusedException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
+
+/** The clients of a deployment, all with {@code longestTtl}, and what they report. */
+final class Fleet implements AutoCloseable {
+
+  private final Deployment deployment;
+  private final String options;
+  private final List<LockClient> clients = new ArrayList<>();
+  private final Queue<String> reclaimed = new ConcurrentLinkedQueue<>();
+  private final Queue<String> lost = new ConcurrentLinkedQueue<>();
+
+  private Fleet(Deployment deployment, String options) {
+    this.deployment = deployment;
+    this.options = options;
+  }
+
+  /**
+   * Returns once the deployment grants locks.
+   *
+   * @param ttl every client's TTL and {@code longestTtl}
+   * @param moreOptions empty, or options that each begin with {@code &}
+   */
+  static Fleet of(Deployment deployment, Duration ttl, String moreOptions)
+      throws InterruptedException {
+    deployment.awaitReplication();
+    // A new server pauses for as long as its first client asks, so a short TTL saves time.
+    try (LockClient first = LockClient.connect(deployment.uri() + "?ttl=2s&longestTtl=2s")) {
+      first.lock(TAG + "first").acquire(WAIT).close();
+    }
+    long seconds = ttl.toSeconds();
+    return new Fleet(deployment, "?ttl=" + seconds + "s&longestTtl=" + seconds + "s" + moreOptions);
+  }
+
+  LockClient connect(String name) {
+    return open(name, deployment.uri() + options);
+  }
+
+  LockClient connect(String name, SentinelRoute route) {
+    return open(name, route.uri() + options);
+  }
+
+  LockClient connect(String name, Duration timeout) {
+    return open(name, deployment.uri() + options + "&timeout=" + timeout.toSeconds() + "s");
+  }
+
+  private LockClient open(String name, String uri) {
+    LockClient client = LockClient.builder(uri).clientName(name).connect();
+    clients.add(client);
+    client.addListener(
+        new LockListener() {
+          @Override
+          public void onReclaimed(LockKind kind, String lock) {
+            reclaimed.add(lock);
+          }
+
+          @Override
+          public void onLost(
+              LockKind kind, String lock, long token, Duration held, LossReason reason) {
+            lost.add(lock);
+          }
+        });
+    return client;
+  }
+
+  /** The name of every lease that a client has reclaimed. */
+  List<String> reclaimed() {
+    return List.copyOf(reclaimed);
+  }
+
+  /** The name of every lease that a client has lost. */
+  List<String> lost() {
+    return List.copyOf(lost);
+  }
+
+  static List<String> names(String prefix, int count) {
+    return IntStream.range(0, count).mapToObj(i -> TAG + prefix + i).toList();
+  }
+
+  private static List<CompletableFuture<Lease>> requestAll(LockClient client, List<String> names) {
+    return names.stream().map(name -> client.lock(name).acquireAsync(WAIT)).toList();
+  }
+
+  static List<Lease> acquireAll(LockClient client, List<String> names) {
+    return requestAll(client, names).stream().map(CompletableFuture::join).toList();
+  }
+
+  static void assertAllRefused(LockClient client, List<String> names) {
+    assertThat(requestAll(client, names))
+        .allSatisfy(
+            request ->
+                assertThat(request)
+                    .failsWithin(WAIT)
+                    .withThrowableOfType(ExecutionException.class)
+                    .withCauseInstanceOf(StoreRefusedException.class));
+  }
+
+  static void releaseAll(List<Lease> leases) {
+    leases.stream().map(Lease::closeAsync).toList().forEach(CompletableFuture::join);
+  }
+
+  @Override
+  public void close() {
+    clients.forEach(LockClient::close);
+  }
+}
