@@ -272,7 +272,7 @@ class HandoverTest {
   @Test
   void pendingReleaseOfAGrantThatWasLost_staysUnknown() throws Exception {
     try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
-        LockClient client = LockClient.connect(server.uri())) {
+        LockClient client = LockClient.connect(server.uri() + "?longestTtl=0s")) {
       Lease held = client.lock("n").acquire(WAIT);
       server.kill();
       var release = held.closeAsync();

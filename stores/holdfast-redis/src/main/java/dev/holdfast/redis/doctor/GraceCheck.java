@@ -20,7 +20,7 @@ final class GraceCheck {
   /** Below this, a session may have too little validity left by the end of a failover. */
   private static final Duration TTL_MIN = Duration.ofSeconds(15);
 
-  private static final long LAG_ABOVE_DETECTION_MAX_MILLIS = 2_000;
+  private static final long LAG_ABOVE_DETECTION_MAX_MILLIS = 1_000;
   private static final long NODE_TIMEOUT_MAX_MILLIS = 6_000;
   private static final String OVERLAP_RISK =
       "A primary that is cut off can grant locks for longer than its successor waits, which allows two holders.";

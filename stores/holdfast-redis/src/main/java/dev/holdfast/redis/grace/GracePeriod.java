@@ -40,6 +40,10 @@ public final class GracePeriod {
   private static final long POLL_NANOS = Duration.ofMillis(200).toNanos();
   private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
   private static final int ENDED_SESSIONS_MAX = 100;
+
+  /** Sent to each awaited session. To earlier releases, it names a request that does not exist. */
+  private static final String AWAITED = "refused grace";
+
   private static final String PAUSED =
       "grants no locks while holders reclaim their leases after a start or failover";
 
@@ -138,6 +142,14 @@ public final class GracePeriod {
   /** Whether an old primary must have stopped before it could expire what has so long to live. */
   public boolean outlastsOldPrimary(Duration remaining) {
     return options.reclaim() != Reclaim.GUARANTEED || remaining.compareTo(OVERLAP) > 0;
+  }
+
+  /** A call on a former primary's connection makes the client look for the new one. */
+  public void onMessage(String message) {
+    ShardConnection connection = latestConnection;
+    if (connection != null && message.equals(AWAITED)) {
+      awaitEnd(connection);
+    }
   }
 
   /** Reports the ended sessions, because a client without a session would never do so. */

@@ -201,6 +201,7 @@ public final class RedisShard {
     @Override
     public void onMessage(String channel, String message) {
       shardContext.closedSessionCleanup.observe(message);
+      shardContext.grace.onMessage(message);
       RedisSession session = shardContext.sessionsByChannel.get(channel);
       if (session != null) {
         session.messages(channel).dispatch(message).ifPresent(shardContext::observeSequence);

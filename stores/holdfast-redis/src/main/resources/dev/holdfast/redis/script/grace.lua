@@ -89,6 +89,8 @@ local function beginGuaranteedPause(shard, descriptions, roster, history, longes
     redis.call('HSET', roster, id, redis.call('HGET', descriptions, id))
     -- Protects its records from the sweep, but does not count as a renewal from now on.
     redis.call('HSET', shard.sessions, id, encodeSession(now - 1 + ttl, ttl, sessionEpoch(entry)))
+    -- In a Cluster on Redis 6.2, an idle client would notice the move only when it renews.
+    notify(shard, id, 'refused grace')
   end
   -- A young process may have lost sessions, unless it has since copied a primary's.
   if now - (start + 2000) < longest + OVERLAP_MILLIS + 1000 and newest < start + 4000 then

@@ -29,12 +29,6 @@ class PlannedPauseTest {
 
   private static final Duration TTL = Duration.ofSeconds(30);
 
-  /**
-   * An attempt without a wait time lasts for two timeouts. The default barely covers a sentinel's
-   * failover and the pause, and Redis 6.2 tells an idle holder of a moved slot only when it renews.
-   */
-  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(10);
-
   @Test
   void sentinelFailover_failsNoCall_andLosesNoLease() throws Exception {
     try (SentinelDeployment deployment = Topology.startSentinel()) {
@@ -79,7 +73,7 @@ class PlannedPauseTest {
       Rival rival = new Rival(fleet.connect("rival"), leases);
       DistributedLock one = fleet.connect("one").lock(TAG + "contended");
       DistributedLock other = fleet.connect("other").lock(TAG + "contended");
-      DistributedLock free = fleet.connect("impatient", LONG_TIMEOUT).lock(TAG + "uncontended");
+      DistributedLock free = fleet.connect("impatient").lock(TAG + "uncontended");
       try (Worker first = new Worker(() -> Optional.of(one.acquire(WAIT)));
           Worker second = new Worker(() -> Optional.of(other.acquire(WAIT)));
           Worker impatient = new Worker(() -> free.tryAcquire(Duration.ZERO))) {
