@@ -22,6 +22,7 @@ import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.moving.MovingStore;
+import dev.holdfast.store.support.TtlLimit;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -65,6 +66,9 @@ public final class ClientFactory {
     boolean connected = false;
     try {
       EngineContext context = createContext(stores, address, options, closeActions);
+      if (context.store() instanceof TtlLimit limit) {
+        limit.checkTtl(ttl);
+      }
       connectStore(context, options, !release.lockCache().isZero());
       LockClient client =
           new HoldfastClient(new ClientComponents(context, options, release, ttl, closeActions));

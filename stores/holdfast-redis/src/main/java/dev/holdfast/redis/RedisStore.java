@@ -28,6 +28,7 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.GrantsPausedException;
+import dev.holdfast.store.support.TtlLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Locks are stored in Holdfast's own key layout. With {@code layout=redisson}, they also use the
  * hashes of the Redisson library, so that clients of both libraries exclude each other.
  */
-final class RedisStore implements LockStore {
+final class RedisStore implements LockStore, TtlLimit {
 
   /**
    * Version 0.1 clients may set this TTL on a lock's record (the key that stores its holder). This
@@ -228,10 +229,16 @@ final class RedisStore implements LockStore {
   }
 
   @Override
+  public void checkTtl(Duration ttl) {
+    options.checkTtl(ttl);
+  }
+
+  @Override
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
+    // A client that wraps this store, as in a move, has not checked yet.
     try {
-      options.checkTtl(ttl);
+      checkTtl(ttl);
     } catch (IllegalArgumentException tooLong) {
       return CompletableFuture.failedFuture(
           new StoreRefusedException(String.valueOf(tooLong.getMessage()), "", address(), tooLong));

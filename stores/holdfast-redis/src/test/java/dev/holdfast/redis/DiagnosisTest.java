@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.engine.time.SystemTime;
+import dev.holdfast.engine.time.TimerThread;
+import dev.holdfast.spi.LockStore;
+import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.spi.StoreContext;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
@@ -222,43 +227,56 @@ class DiagnosisTest {
           .singleElement()
           .extracting(StoreFinding::detail)
           .asString()
-          .matches("the pause ends in \\d+s at the latest, and awaits any client that .*");
+          .matches("the pause ends in \\d+s at the latest, and awaits any clients from .*");
     }
   }
 
   @Test
-  void longestTtl_isSuggested_andMustCoverTheTtl() {
+  void longestTtl_isSuggested() {
     try (RedisServer server = RedisServer.start()) {
       assertThat(diagnose(server.uri()))
           .filteredOn(it -> it.check().equals("persistence"))
           .singleElement()
           .matches(it -> it.remedy().startsWith("Set longestTtl"));
-      assertCheck(diagnose(server.uri() + "?longestTtl=10s"), "reclaim", Status.FAILED);
     }
   }
 
-  /** The TTL is too long, so that no session opens and no pause is awaited. */
+  /** Runs only the store's own checks, which open no session and so begin no pause. */
+  private static List<StoreFinding> checkSettings(String uri) throws Exception {
+    TimerThread timer = new TimerThread("doctor");
+    StoreContext context = new StoreContext("doctor", "host", 1, new SystemTime(), timer);
+    LockStore store = new RedisStoreProvider().create(StoreAddress.parse(uri), context);
+    try {
+      return Peer.get(store.diagnose(Duration.ofSeconds(10)));
+    } finally {
+      Peer.get(store.close());
+      timer.close();
+    }
+  }
+
   @Test
   @Tag("slow")
-  void longestTtl_underSentinel_needsAPrimaryThatStopsWhenItIsCutOff() {
+  void longestTtl_underSentinel_needsAPrimaryThatStopsWhenItIsCutOff() throws Exception {
     try (RedisSentinel group = RedisSentinel.builder().start()) {
       String uri = group.uri() + "?longestTtl=10s";
-      assertCheck(diagnose(group.uri()), "failover");
-      assertCheck(diagnose(uri), "failover", Status.UNSAFE, Status.UNSAFE, Status.UNSAFE);
+      assertCheck(checkSettings(group.uri()), "failover");
+      assertCheck(checkSettings(uri), "reclaim", Status.WARNING);
+      assertCheck(checkSettings(uri), "failover", Status.UNSAFE, Status.UNSAFE, Status.UNSAFE);
       TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-to-write", "1");
       for (String lag : List.of("0", "60")) {
         TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-max-lag", lag);
-        assertCheck(diagnose(uri), "failover", Status.UNSAFE, Status.UNSAFE, Status.UNSAFE);
+        assertCheck(checkSettings(uri), "failover", Status.UNSAFE, Status.UNSAFE, Status.UNSAFE);
       }
       TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-max-lag", "1");
-      assertCheck(diagnose(uri), "failover", Status.OK, Status.UNSAFE, Status.UNSAFE);
-      assertCheck(diagnose(group.primary().uri() + "?longestTtl=10s"), "failover", Status.UNKNOWN);
+      assertCheck(checkSettings(uri), "failover", Status.OK, Status.UNSAFE, Status.UNSAFE);
+      assertCheck(
+          checkSettings(group.primary().uri() + "?longestTtl=10s"), "failover", Status.UNKNOWN);
     }
   }
 
   @Test
   @Tag("full")
-  void longestTtl_inACluster_needsAShortNodeTimeout() {
+  void longestTtl_inACluster_needsAShortNodeTimeout() throws Exception {
     try (RedisCluster cluster = RedisCluster.builder().replicas(0).start()) {
       List<String> timeouts = List.of("2000", "3000", "15000");
       for (int i = 0; i < timeouts.size(); i++) {
@@ -266,7 +284,7 @@ class DiagnosisTest {
             cluster.servers().get(i), "CONFIG", "SET", "cluster-node-timeout", timeouts.get(i));
       }
       assertCheck(
-          diagnose(cluster.uri() + "?longestTtl=10s"),
+          checkSettings(cluster.uri() + "?longestTtl=10s"),
           "failover",
           Status.OK,
           Status.OK,

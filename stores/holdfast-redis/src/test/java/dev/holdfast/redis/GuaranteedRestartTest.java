@@ -57,7 +57,7 @@ class GuaranteedRestartTest {
 
     assertThatThrownBy(() -> rival.lock("free").tryLock())
         .isInstanceOf(StoreUnavailableException.class)
-        .hasMessageContaining("at the latest, and awaits any client that the server forgot");
+        .hasMessageContaining("at the latest, and awaits any clients from before the server");
     TestClients.assertCanLock(rival);
     redis.assertKept(leases, rival);
   }
@@ -107,10 +107,17 @@ class GuaranteedRestartTest {
 
   @Test
   void serverThatHidesItsHistory_andATtlAboveTheLongest_areRefused() throws Exception {
-    redis = new RestartFixture(server().start(), "?longestTtl=10s");
-    assertThatThrownBy(() -> redis.holder.lock("n").tryLock())
-        .isInstanceOf(StoreRefusedException.class)
+    redis = new RestartFixture(server().start(), OPTIONS);
+    String limited = redis.server.uri() + "?longestTtl=10s";
+    assertThatThrownBy(() -> LockClient.connect(limited))
+        .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("The TTL 30s exceeds longestTtl=10s");
+    try (LockClient moving =
+        LockClient.builder(limited).previousStore("memory:").lazyConnect(true).connect()) {
+      assertThatThrownBy(() -> moving.lock("n").tryLock())
+          .isInstanceOf(StoreRefusedException.class)
+          .hasMessageContaining("The TTL 30s exceeds longestTtl=10s");
+    }
     try (RewritingProxy proxy = RewritingProxy.hiding(redis.server, "master_replid")) {
       assertThatThrownBy(() -> LockClient.connect("redis://" + proxy.address() + OPTIONS))
           .isInstanceOf(StoreRefusedException.class)

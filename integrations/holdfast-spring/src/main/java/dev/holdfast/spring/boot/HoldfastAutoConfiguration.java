@@ -231,7 +231,6 @@ public class HoldfastAutoConfiguration {
                   ? connect.apply(!properties.failFast())
                   : connectForMove(connect, properties.failFast());
         }
-        LongestTtl.check(client, store, longestTtl != null);
         StoreReport.connected(client, withLayout, origin, release, properties.keyPrefix());
         if (previous != null) {
           StoreReport.moving(previous);

@@ -25,6 +25,8 @@ final class GraceCheck {
   private static final String OVERLAP_RISK =
       "A primary that is cut off can grant locks for longer than its successor waits, which allows two holders.";
 
+  private static final String OTHER_USER = "Run this check as a user who may run that command. ";
+
   private GraceCheck() {}
 
   /** Has a finding only during a pause. Other checks report a failure of this call. */
@@ -48,20 +50,13 @@ final class GraceCheck {
   static StoreFinding ttl(Duration ttl, Duration longestTtl) {
     StoreCheck check = new StoreCheck("reclaim", "");
     String detail = "ttl=" + DurationText.of(ttl) + ", longestTtl=" + DurationText.of(longestTtl);
-    if (ttl.compareTo(longestTtl) > 0) {
-      return check.problem(
-          Status.FAILED,
-          detail,
-          "This client cannot acquire locks.",
-          "In every client, set longestTtl to the longest TTL that any client uses.");
-    }
     return ttl.compareTo(TTL_MIN) < 0
         ? check.problem(
             Status.WARNING,
             detail,
             "A holder that reaches a new server with 3s or less of its TTL left loses its leases.",
             "Use a TTL of at least " + DurationText.of(TTL_MIN) + ".")
-        : check.ok(detail + "; every other client needs the same longestTtl");
+        : check.ok(detail + "; other clients are not checked, and need the same longestTtl");
   }
 
   /**
@@ -81,7 +76,10 @@ final class GraceCheck {
     OptionalLong lag = number(config, "min-replicas-max-lag");
     if (toWrite.isEmpty() || lag.isEmpty() || detectionMillis.isEmpty()) {
       return check.problem(
-          Status.UNKNOWN, "CONFIG GET or SENTINEL MASTER is not available", OVERLAP_RISK, remedy);
+          Status.UNKNOWN,
+          (detectionMillis.isEmpty() ? "SENTINEL MASTER" : "CONFIG GET") + " is not available",
+          OVERLAP_RISK,
+          OTHER_USER + remedy);
     }
     String detail =
         "min-replicas-to-write %s, min-replicas-max-lag %s, down-after-milliseconds %s"
@@ -101,7 +99,8 @@ final class GraceCheck {
     String remedy = "Set cluster-node-timeout to at most " + NODE_TIMEOUT_MAX_MILLIS + ".";
     OptionalLong timeout = number(config, "cluster-node-timeout");
     if (timeout.isEmpty()) {
-      return check.problem(Status.UNKNOWN, "CONFIG GET is not available", OVERLAP_RISK, remedy);
+      return check.problem(
+          Status.UNKNOWN, "CONFIG GET is not available", OVERLAP_RISK, OTHER_USER + remedy);
     }
     String detail = "cluster-node-timeout " + timeout.getAsLong();
     return timeout.getAsLong() <= NODE_TIMEOUT_MAX_MILLIS

@@ -8,6 +8,7 @@ import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.redis.options.RedisOptions.Reclaim;
+import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.script.SessionScripts.Pause;
 import dev.holdfast.spi.DurationText;
@@ -38,6 +39,10 @@ public final class GracePeriod {
 
   private static final Logger LOGGER = System.getLogger(GracePeriod.class.getName());
   private static final long POLL_NANOS = Duration.ofMillis(200).toNanos();
+
+  /** Until the connected clients have reported, every pause looks like a long one. */
+  private static final long FIRST_LOG_NANOS = Duration.ofMillis(500).toNanos();
+
   private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
   private static final int ENDED_SESSIONS_MAX = 100;
 
@@ -99,7 +104,7 @@ public final class GracePeriod {
   private static String describeClient(String description) {
     Party client = ClientDescriptionCodec.parse(description, "");
     return description.isEmpty()
-        ? "any client that the server forgot when it started"
+        ? "any clients from before the server started"
         : "%s (pid %s on %s)".formatted(client.client(), client.pid(), client.host());
   }
 
@@ -214,7 +219,7 @@ public final class GracePeriod {
     final ShardConnection connection;
     final long startNanos = context.time().nanos();
     volatile String status = "";
-    private volatile long nextLogNanos;
+    private volatile long nextLogNanos = FIRST_LOG_NANOS;
 
     Wait(ShardConnection connection) {
       this.connection = connection;
@@ -252,7 +257,7 @@ public final class GracePeriod {
 
     private void end() {
       if (current.compareAndSet(this, null)) {
-        if (nextLogNanos > 0) {
+        if (nextLogNanos > FIRST_LOG_NANOS) {
           Duration waited = Duration.ofMillis(elapsedNanos() / 1_000_000);
           log(Level.INFO, "grants locks again, after a pause of " + DurationText.of(waited));
         }
@@ -261,7 +266,8 @@ public final class GracePeriod {
     }
 
     private void log(Level level, String event) {
-      LOGGER.log(level, "Redis at {0} ({1}) {2}", connection.server(), keys.sessions(), event);
+      String shard = options.topology() == Topology.CLUSTER ? " (slot " + keys.slot() + ")" : "";
+      LOGGER.log(level, "Redis at {0}{1} {2}", connection.server(), shard, event);
     }
   }
 }

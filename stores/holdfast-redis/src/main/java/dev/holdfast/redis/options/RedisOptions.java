@@ -146,7 +146,6 @@ public final class RedisOptions extends StoreOptions {
     require(
         longestTtl.isZero() || !redissonLayout,
         "longestTtl cannot be combined with layout=redisson: Redisson does not wait for holders");
-    options.text("ttl").map(text -> DurationText.parse("ttl", text)).ifPresent(this::checkTtl);
     if (!address.user().isEmpty() && address.password().isEmpty() && !credentialsSupplied) {
       // The message omits the user name, because it may be a password written without the leading
       // colon.
@@ -381,7 +380,7 @@ public final class RedisOptions extends StoreOptions {
       throw new IllegalArgumentException(
           "The TTL %s exceeds longestTtl=%s, the time for which holders are awaited after a crash;"
                   .formatted(DurationText.of(ttl), DurationText.of(longestTtl))
-              + " in every client, set longestTtl to the longest TTL that any client uses");
+              + " lower the TTL, or raise longestTtl in every client");
     }
   }
 

@@ -58,10 +58,6 @@ final class Fleet implements AutoCloseable {
     return open(name, route.uri() + options);
   }
 
-  LockClient connect(String name, Duration timeout) {
-    return open(name, deployment.uri() + options + "&timeout=" + timeout.toSeconds() + "s");
-  }
-
   private LockClient open(String name, String uri) {
     LockClient client = LockClient.builder(uri).clientName(name).connect();
     clients.add(client);

@@ -86,7 +86,6 @@ class RedisOptionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "longestTtl=10s&ttl=11s, The TTL 11s exceeds longestTtl=10s",
     "longestTtl=30s&layout=redisson, cannot be combined",
     "longestTtl=2h, longestTtl",
     "longestTtl=soon, longestTtl",
