@@ -154,6 +154,20 @@ class GuaranteedRestartTest {
   }
 
   @Test
+  void clientWithoutTheOption_thatHasRecoveredFirst_causesNoLongPause() throws Exception {
+    redis = new RestartFixture(server().start(), "?ttl=10s");
+    String guaranteed = redis.server.uri() + OPTIONS;
+    try (LockClient first = LockClient.connect(guaranteed)) {
+      TestClients.assertCanLock(first);
+    }
+    List<Lease> leases = redis.hold("n", 1);
+    simulateFailover();
+    redis.reconnect();
+
+    redis.assertKept(leases, redis.connect(guaranteed, "newcomer"));
+  }
+
+  @Test
   void leaseTime_isExtendedOnlyIfItOutlastsAnOldPrimary() throws Exception {
     redis = new RestartFixture(server().start(), OPTIONS + "&timeout=500ms");
     DistributedLock longLock = redis.holder.lock("long");

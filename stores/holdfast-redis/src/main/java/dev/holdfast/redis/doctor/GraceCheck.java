@@ -32,7 +32,7 @@ final class GraceCheck {
   /** Has a finding only during a pause. Other checks report a failure of this call. */
   static CompletionStage<List<StoreFinding>> pause(ShardConnection connection, ShardKeys keys) {
     StoreCheck check = new StoreCheck("grace", connection.serverName());
-    return SessionScripts.awaitGrace(connection, keys, List.of())
+    return SessionScripts.awaitGrace(connection, keys, List.of(), List.of())
         .thenApply(
             pause ->
                 pause.stream()

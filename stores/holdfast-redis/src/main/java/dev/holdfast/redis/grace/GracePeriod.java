@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -67,8 +68,8 @@ public final class GracePeriod {
   /** The client's live sessions in the shard. */
   public interface Sessions {
 
-    /** Whether none of them still has to recover on this connection. */
-    boolean areAttachedTo(ShardConnection connection);
+    /** Returns their ids, or empty if one of them still has to recover on this connection. */
+    Optional<List<String>> attachedTo(ShardConnection connection);
 
     /** Called whenever locks are granted again. */
     void retryRequests();
@@ -183,11 +184,12 @@ public final class GracePeriod {
 
   private void report() {
     ShardConnection connection = latestConnection;
-    List<String> ended = connection == null ? List.of() : reportable(connection);
-    if (connection == null || ended.isEmpty()) {
+    if (connection == null
+        || endedSessions().isEmpty()
+        || sessions.attachedTo(connection).isEmpty()) {
       return;
     }
-    SessionScripts.awaitGrace(connection, keys, ended)
+    send(connection)
         .whenComplete(
             (pause, failure) -> {
               // A new primary may refuse writes until it has a replica.
@@ -204,9 +206,17 @@ public final class GracePeriod {
     report();
   }
 
-  /** A server that lacks the last recovery still has a live session's leases under an ended id. */
-  private List<String> reportable(ShardConnection connection) {
-    return sessions.areAttachedTo(connection) ? endedSessions() : List.of();
+  /**
+   * Reports nothing during a recovery: a server that lacks the previous one has a live session's
+   * leases under an ended id.
+   */
+  private CompletionStage<Optional<Pause>> send(ShardConnection connection) {
+    Optional<List<String>> attached = sessions.attachedTo(connection);
+    return SessionScripts.awaitGrace(
+        connection,
+        keys,
+        attached.orElse(List.of()),
+        attached.isPresent() ? endedSessions() : List.of());
   }
 
   /** Returns the client's last sessions in this shard that have ended, the latest first. */
@@ -230,7 +240,7 @@ public final class GracePeriod {
     }
 
     void poll() {
-      SessionScripts.awaitGrace(connection, keys, reportable(connection))
+      send(connection)
           .thenApply(pause -> pause.map(GracePeriod::describe))
           .exceptionally(
               failure ->

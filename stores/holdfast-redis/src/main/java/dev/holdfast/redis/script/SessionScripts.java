@@ -132,12 +132,17 @@ public final class SessionScripts {
   }
 
   /**
-   * Reports ended sessions, and ends the grace period if it is due. Completes with the pause, if
-   * one is still running.
+   * Reports the sessions that need not be awaited, and ends the grace period if it is due.
+   * Completes with the pause, if one is still running.
    */
   public static CompletionStage<Optional<Pause>> awaitGrace(
-      ScriptRunner runner, ShardKeys keys, List<String> endedSessions) {
-    Object[] arguments = endedSessions.toArray();
+      ScriptRunner runner,
+      ShardKeys keys,
+      List<String> attachedSessions,
+      List<String> endedSessions) {
+    Object[] arguments =
+        Stream.concat(Stream.of(String.join(" ", attachedSessions)), endedSessions.stream())
+            .toArray();
     Function<String[], CompletionStage<Optional<Pause>>> call =
         names ->
             ScriptReply.run(

@@ -13,7 +13,9 @@ import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -72,11 +74,17 @@ public final class ShardContext {
 
   private final class LiveSessions implements GracePeriod.Sessions {
     @Override
-    public boolean areAttachedTo(ShardConnection connection) {
-      return sessionsByChannel.values().stream()
-          .map(RedisSession::state)
-          .filter(state -> state.phase() != Phase.OPENING && !state.isEnded())
-          .allMatch(state -> state.phase() == Phase.ATTACHED && state.connection() == connection);
+    public Optional<List<String>> attachedTo(ShardConnection connection) {
+      List<SessionState> live =
+          sessionsByChannel.values().stream()
+              .map(RedisSession::state)
+              .filter(state -> state.phase() != Phase.OPENING && !state.isEnded())
+              .toList();
+      return live.stream()
+              .allMatch(
+                  state -> state.phase() == Phase.ATTACHED && state.connection() == connection)
+          ? Optional.of(live.stream().map(SessionState::id).toList())
+          : Optional.empty();
     }
 
     @Override

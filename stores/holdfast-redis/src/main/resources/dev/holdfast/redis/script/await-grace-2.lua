@@ -5,7 +5,8 @@ KEYS[1] sessions      the shard's session table
 KEYS[2] descriptions  the client of each session
 Further ones          the roster, if the caller may access it
 
-Arguments             up to 100 sessions whose leases were reclaimed, or are known to be lost
+ARGV[1] present       the caller's sessions that are attached to this server, between spaces
+Further ones          up to 100 sessions whose leases were reclaimed, or are known to be lost
 
 Returns 'over'                 locks are granted
         'paused MILLISECONDS'  for so long at most. Then, each after a line feed, the descriptions
@@ -19,7 +20,8 @@ Keeps       A guaranteed pause ends only at its limit, or after its minimum if n
 Twice       Nothing more changes, unless the pause has become due.
 ]]
 local sessions, descriptions = KEYS[1], KEYS[2]
-local roster, ended = unpack(KEYS, 3), ARGV
+local present = ARGV[1]
+local roster, ended = unpack(KEYS, 3), {unpack(ARGV, 2)}
 
 if #ended > 0 then
   redis.call('HDEL', sessions, unpack(ended))
@@ -27,6 +29,10 @@ if #ended > 0 then
   if roster then
     redis.call('HDEL', roster, unpack(ended))
   end
+end
+-- They are listed if their clients, which lack longestTtl, came before the period began.
+for id in string.gmatch(roster and present or '', '%S+') do
+  redis.call('HDEL', roster, id)
 end
 
 local shard = readShard(sessions, '')

@@ -3,12 +3,14 @@ package dev.holdfast.redis.script;
 import static dev.holdfast.redis.script.ScriptFixture.KEYS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class AwaitGraceScriptTest extends ScriptTestBase {
 
   private String await(String... ended) {
-    return run(Script.AWAIT_GRACE, KEYS.withRoster(KEYS.sessionsAndDescriptions()), ended);
+    String[] arguments = Stream.concat(Stream.of(""), Stream.of(ended)).toArray(String[]::new);
+    return run(Script.AWAIT_GRACE, KEYS.withRoster(KEYS.sessionsAndDescriptions()), arguments);
   }
 
   private void awaiting(String session, String description) {
@@ -49,7 +51,7 @@ class AwaitGraceScriptTest extends ScriptTestBase {
   @Test
   void callerWithoutTheRoster_waitsUntilTheLimit() {
     fixture.pause(-1, 30_000);
-    assertThat(run(Script.AWAIT_GRACE, KEYS.sessionsAndDescriptions())).startsWith("paused");
+    assertThat(run(Script.AWAIT_GRACE, KEYS.sessionsAndDescriptions(), "s")).startsWith("paused");
   }
 
   @Test
