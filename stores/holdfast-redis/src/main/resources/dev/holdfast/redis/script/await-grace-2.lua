@@ -5,7 +5,7 @@ KEYS[1] sessions      the shard's session table
 KEYS[2] descriptions  the client of each session
 Further ones          the roster, if the caller may access it
 
-ARGV[1] present       the caller's sessions that are attached to this server, between spaces
+ARGV[1] attached      the caller's sessions that are attached to this server, between spaces
 Further ones          up to 100 sessions whose leases were reclaimed, or are known to be lost
 
 Returns 'over'                 locks are granted
@@ -20,7 +20,7 @@ Keeps       A guaranteed pause ends only at its limit, or after its minimum if n
 Twice       Nothing more changes, unless the pause has become due.
 ]]
 local sessions, descriptions = KEYS[1], KEYS[2]
-local present = ARGV[1]
+local attached = ARGV[1]
 local roster, ended = unpack(KEYS, 3), {unpack(ARGV, 2)}
 
 if #ended > 0 then
@@ -31,7 +31,7 @@ if #ended > 0 then
   end
 end
 -- They are listed if their clients, which lack longestTtl, came before the period began.
-for id in string.gmatch(roster and present or '', '%S+') do
+for id in string.gmatch(roster and attached or '', '%S+') do
   redis.call('HDEL', roster, id)
 end
 
