@@ -38,6 +38,7 @@ final class RedisSimulation implements AutoCloseable {
   final List<SimulatedServer> servers;
   final List<Client> clients = new ArrayList<>();
   final List<String> loggedErrors = new ArrayList<>();
+  final List<String> events = new ArrayList<>();
 
   private final Logger logger = Logger.getLogger("dev.holdfast");
   private final Handler errorLog = new ErrorLog();
@@ -94,8 +95,16 @@ final class RedisSimulation implements AutoCloseable {
 
   private LockStore store(String uri, StoreContext context, List<Route> routes) {
     LockStore store = Stores.create(uri, context);
-    SimulatedConnections.install(store, context, routes, random.nextLong());
-    if (!store.keepsOrder()) {
+    long seed = random.nextLong();
+    SimulatedConnections.install(store, context, routes, seed);
+    if (store.keepsOrder()) {
+      for (Object shard : (List<?>) PrivateFields.get(store, "shards")) {
+        PrivateFields.set(
+            PrivateFields.get(shard, "shardContext", "sessionIds"),
+            "random",
+            new SeededSecureRandom(new Random(seed)));
+      }
+    } else {
       ((Random) PrivateFields.get(store, "redlock", "random")).setSeed(random.nextLong());
       PrivateFields.set(
           PrivateFields.get(store, "redlock"), "secureRandom", new SeededSecureRandom(random));
@@ -112,8 +121,40 @@ final class RedisSimulation implements AutoCloseable {
     return inner.queue().release(inner);
   }
 
+  void log(String event) {
+    events.add(Duration.ofNanos(time.elapsedNanos()) + " " + event);
+  }
+
+  /** Cuts or stalls one or all routes of a random client. */
+  void injectOutage(Duration maxDuration) {
+    Client client = randomElement(clients);
+    List<Route> routes =
+        withProbability(0.5) ? client.routes() : List.of(randomElement(client.routes()));
+    Duration duration = randomDuration(maxDuration);
+    boolean stalls = withProbability(0.4);
+    log(
+        "%s: %d routes %s for %s"
+            .formatted(client.name(), routes.size(), stalls ? "stall" : "are down", duration));
+    for (Route route : routes) {
+      if (stalls) {
+        route.stall(duration);
+      } else {
+        route.cut(duration);
+      }
+    }
+  }
+
   void schedule(Duration delay, Runnable task) {
     var unused = time.schedule(task, delay.toNanos());
+  }
+
+  /** Schedules a task again and again during the coming period, at random intervals. */
+  void repeat(Duration period, Duration maxInterval, Runnable task) {
+    for (Duration offset = randomDuration(maxInterval);
+        offset.compareTo(period) < 0;
+        offset = offset.plus(randomDuration(maxInterval))) {
+      schedule(offset, task);
+    }
   }
 
   boolean withProbability(double probability) {
@@ -148,7 +189,7 @@ final class RedisSimulation implements AutoCloseable {
   }
 
   /**
-   * Makes the random lock values reproducible, because they determine the iteration order of hash
+   * Makes lock values and session ids reproducible, because they determine the iteration order of hash
    * maps.
    */
   private static final class SeededSecureRandom extends SecureRandom {

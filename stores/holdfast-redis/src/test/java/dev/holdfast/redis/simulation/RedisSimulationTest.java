@@ -79,9 +79,9 @@ class RedisSimulationTest {
           workload,
           () -> {
             if (sim.withProbability(0.05)) {
-              restart(sim, workload, sim.random.nextInt(nodes));
+              restart(sim, sim.random.nextInt(nodes));
             } else {
-              injectOutage(sim, workload, TTL.multipliedBy(sim.withProbability(0.8) ? 1 : 2));
+              sim.injectOutage(TTL.multipliedBy(sim.withProbability(0.8) ? 1 : 2));
             }
           });
     }
@@ -100,7 +100,7 @@ class RedisSimulationTest {
         client.routes().get(0).replicaLag = sim.randomDuration(Duration.ofSeconds(1));
       }
       Workload workload = new Workload(sim, TTL, 0);
-      return run(seed, workload, () -> injectOutage(sim, workload, TTL));
+      return run(seed, workload, () -> sim.injectOutage(TTL));
     }
   }
 
@@ -115,26 +115,8 @@ class RedisSimulationTest {
     }
   }
 
-  private static void injectOutage(RedisSimulation sim, Workload workload, Duration maxDuration) {
-    Client client = sim.randomElement(sim.clients);
-    List<Route> routes =
-        sim.withProbability(0.5) ? client.routes() : List.of(sim.randomElement(client.routes()));
-    Duration duration = sim.randomDuration(maxDuration);
-    boolean stalls = sim.withProbability(0.4);
-    workload.log(
-        "%s: %d routes %s for %s"
-            .formatted(client.name(), routes.size(), stalls ? "stall" : "are down", duration));
-    for (Route route : routes) {
-      if (stalls) {
-        route.stall(duration);
-      } else {
-        route.cut(duration);
-      }
-    }
-  }
-
-  private static void restart(RedisSimulation sim, Workload workload, int node) {
-    workload.log("node " + node + " restarts without its data");
+  private static void restart(RedisSimulation sim, int node) {
+    sim.log("node " + node + " restarts without its data");
     sim.clients.forEach(client -> client.routes().get(node).cut(Duration.ZERO));
     ((PlainServerModel) sim.servers.get(node)).restart();
   }

@@ -16,8 +16,13 @@ public final class Route {
 
   final VirtualTime time;
   final Random random;
-  final SimulatedServer server;
   final List<SimulatedConnection> connections = new ArrayList<>();
+
+  /** The server of each connection so far, in order. */
+  final List<SimulatedServer> serversReached = new ArrayList<>();
+
+  /** Where new connections lead. */
+  SimulatedServer server;
 
   /** The maximum one-way latency; a message takes at least half of it. */
   Duration latency = Duration.ofMillis(1);
@@ -55,11 +60,14 @@ public final class Route {
     var connected = new CompletableFuture<StatefulRedisPubSubConnection<String, String>>();
     Runnable handshake =
         () -> {
-          if (time.elapsedNanos() < Math.max(downUntilNanos, stalledUntilNanos)) {
+          if (!server.isRunning()
+ || time.elapsedNanos() < Math.max(downUntilNanos, stalledUntilNanos)) {
             connected.completeExceptionally(new RedisConnectionException("Connection refused"));
           } else {
             SimulatedConnection connection = new SimulatedConnection(this);
             connections.add(connection);
+            serversReached.add(server);
+            server.onConnected();
             connected.complete(connection.asLettuceConnection());
           }
         };
@@ -79,6 +87,11 @@ public final class Route {
   void cut(Duration downtime) {
     downUntilNanos = time.elapsedNanos() + downtime.toNanos();
     List.copyOf(connections).forEach(SimulatedConnection::close);
+  }
+
+  /** Refuses new connections for at least this time. */
+  void refuseConnections(Duration downtime) {
+    downUntilNanos = Math.max(downUntilNanos, time.elapsedNanos() + downtime.toNanos());
   }
 
   /** Delivers nothing for a time, without closing anything. */

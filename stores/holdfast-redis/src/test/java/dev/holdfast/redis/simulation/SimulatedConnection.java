@@ -51,6 +51,8 @@ final class SimulatedConnection implements InvocationHandler {
     }
   }
 
+  final SimulatedServer server;
+
   private final Route route;
   private final Pipe toServer;
   private final Pipe toClient;
@@ -60,6 +62,7 @@ final class SimulatedConnection implements InvocationHandler {
   private boolean open = true;
 
   SimulatedConnection(Route route) {
+    this.server = route.server;
     this.route = route;
     this.toServer = new Pipe(route);
     this.toClient = new Pipe(route);
@@ -89,7 +92,7 @@ final class SimulatedConnection implements InvocationHandler {
       case "dispatch" -> evaluate((AsyncCommand<String, String, Object>) arguments[0]);
       case "subscribe" -> subscribe(((Object[]) arguments[0])[0].toString(), true);
       case "unsubscribe" -> subscribe(((Object[]) arguments[0])[0].toString(), false);
-      case "info" -> send(command(), SHORT_MESSAGE_BYTES, route::info);
+      case "info" -> send(command(), SHORT_MESSAGE_BYTES, server::info);
       case "waitForReplication" -> awaitReplica((Long) arguments[1]);
       case "closeAsync" -> {
         close();
@@ -123,7 +126,7 @@ final class SimulatedConnection implements InvocationHandler {
         () ->
             args.get(0).equals("EVALSHA") && route.random.nextDouble() < route.noScriptRate
                 ? new RedisNoScriptException("NOSCRIPT No matching script")
-                : route.server.evaluate(
+                : server.evaluate(
                     script,
                     args.subList(3, firstArgument),
                     args.subList(firstArgument, args.size())));
@@ -135,9 +138,9 @@ final class SimulatedConnection implements InvocationHandler {
         SHORT_MESSAGE_BYTES,
         () -> {
           if (subscribing && open) {
-            route.server.subscribe(channel, this);
+            server.subscribe(channel, this);
           } else {
-            route.server.unsubscribe(channel, this);
+            server.unsubscribe(channel, this);
           }
           return null;
         });
@@ -168,11 +171,20 @@ final class SimulatedConnection implements InvocationHandler {
     inFlight.add(command);
     route.commandsSent++;
     route.peakInFlight = Math.max(route.peakInFlight, inFlight.size());
-    toServer.send(bytes, () -> reply(command, execution.get()));
+    toServer.send(
+        bytes,
+        () -> {
+          if (server.isRunning()) {
+            reply(command, execution.get());
+          }
+        });
     return command;
   }
 
   private void reply(CompletableFuture<Object> command, @Nullable Object reply) {
+    if (!server.isRunning()) {
+      return;
+    }
     if (open && route.random.nextDouble() < route.disconnectRate) {
       route.cut(Duration.ZERO);
     }
@@ -208,7 +220,7 @@ final class SimulatedConnection implements InvocationHandler {
     }
     open = false;
     route.connections.remove(this);
-    route.server.disconnect(this);
+    server.disconnect(this);
     toClient.dropAll();
     if (route.random.nextBoolean()) {
       toServer.dropAll();

@@ -16,6 +16,14 @@ abstract class SimulatedServer implements AutoCloseable {
 
   abstract String info();
 
+  /** A server that is not running answers nothing, and refuses connections. */
+  boolean isRunning() {
+    return true;
+  }
+
+  /** Called when a client has connected. */
+  void onConnected() {}
+
   /** Called when a channel gains its first subscriber or loses its last subscriber. */
   void onSubscriptionChanged(String channel, boolean subscribed) {}
 
@@ -37,6 +45,10 @@ abstract class SimulatedServer implements AutoCloseable {
 
   final void disconnect(SimulatedConnection connection) {
     List.copyOf(subscribers.keySet()).forEach(channel -> unsubscribe(channel, connection));
+  }
+
+  final Set<String> channels() {
+    return subscribers.keySet();
   }
 
   final int channelCount() {

@@ -32,7 +32,6 @@ final class Workload {
   // Acquire calls, for cancelling. Each is listed twice: under its lock name and under its client
   // name.
   private final Map<String, List<CompletableFuture<?>>> requests = new HashMap<>();
-  private final List<String> events = new ArrayList<>();
   private int grants;
 
   /**
@@ -82,7 +81,7 @@ final class Workload {
             : Duration.ZERO;
     Duration wait =
         sim.withProbability(0.15) ? Duration.ZERO : sim.randomDuration(Duration.ofSeconds(15));
-    log(client.name() + " requests " + lock.name() + ", wait " + wait + ", lease " + leaseTime);
+    sim.log(client.name() + " requests " + lock.name() + ", wait " + wait + ", lease " + leaseTime);
     CompletableFuture<Lease> call =
         (leaseTime.isZero() ? lock : lock.leaseTime(leaseTime)).acquireAsync(wait);
     calls.add(call);
@@ -96,7 +95,7 @@ final class Workload {
   }
 
   private void holdThenRelease(Client client, Lease lease) {
-    log(client.name() + " acquires " + lease.name());
+    sim.log(client.name() + " acquires " + lease.name());
     leases.add(lease);
     if (lease.isHeld()) {
       grants++;
@@ -112,7 +111,7 @@ final class Workload {
     sim.schedule(
         holdTime,
         () -> {
-          log(client.name() + " releases " + lease.name());
+          sim.log(client.name() + " releases " + lease.name());
           leases.remove(lease);
           calls.add(RedisSimulation.release(lease));
           if (sim.withProbability(0.4)) {
@@ -127,7 +126,7 @@ final class Workload {
    */
   private void cancelOnGrant(Client client, String message) {
     if (message.startsWith("grant") && sim.withProbability(0.5)) {
-      log("the waiters of " + client.name() + " cancel");
+      sim.log("the waiters of " + client.name() + " cancel");
       List.copyOf(requests.get(client.name())).forEach(call -> call.cancel(false));
     }
   }
@@ -137,7 +136,7 @@ final class Workload {
     sim.schedule(
         Duration.ofMillis(sim.random.nextInt(1000)),
         () -> {
-          log("the earlier waiters for " + name + " cancel");
+          sim.log("the earlier waiters for " + name + " cancel");
           waiting.forEach(call -> call.cancel(false));
         });
   }
@@ -152,12 +151,8 @@ final class Workload {
     return held.stream().distinct().count() < held.size();
   }
 
-  void log(String event) {
-    events.add(Duration.ofNanos(sim.time.elapsedNanos()) + " " + event);
-  }
-
   List<String> events() {
-    return events;
+    return sim.events;
   }
 
   int grants() {

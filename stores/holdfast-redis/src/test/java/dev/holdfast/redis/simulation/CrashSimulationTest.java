@@ -1,0 +1,184 @@
+package dev.holdfast.redis.simulation;
+
+import static dev.holdfast.redis.simulation.MixedWorkload.FAULT_PHASE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.redis.simulation.HoldingChecker.Rule;
+import dev.holdfast.redis.simulation.ServerCrashes.Kind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Tests clients while Redis loses its data in restarts and failovers, in virtual time, once for
+ * each of many seeds. {@code -Dseed=7} replays a single seed and prints its events and scripts;
+ * {@code -Dseeds=10000} runs more seeds.
+ */
+@Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class CrashSimulationTest {
+
+  private static final int SEEDS = Integer.getInteger("seeds", 300);
+  private static final Long REPLAY_SEED = Long.getLong("seed");
+  private static final Duration LONGEST_TTL = Duration.ofSeconds(15);
+  private static final String WITH_OPTION = "longestTtl=" + LONGEST_TTL.toSeconds() + "s";
+  private static final List<Kind> FAILOVERS = List.of(Kind.FAILOVER);
+  private static final List<Kind> RESTARTS = List.of(Kind.EMPTY_RESTART, Kind.RESTART_FROM_COPY);
+
+  /** Failovers count double, because there are two kinds of restart. */
+  private static final List<Kind> MIXED =
+      List.of(Kind.EMPTY_RESTART, Kind.RESTART_FROM_COPY, Kind.FAILOVER, Kind.FAILOVER);
+
+  private static VirtualRedis redis;
+
+  private enum Network {
+    /** Slow, with outages; clients may notice a crash late. */
+    FAULTY,
+    /** Every client reaches the next server process within a second. */
+    RELIABLE
+  }
+
+  private record Scenario(String options, Network network, List<Kind> crashes) {}
+
+  private record Result(HoldingChecker checker, List<String> events) {}
+
+  @BeforeAll
+  static void startRedis() {
+    redis = new VirtualRedis();
+  }
+
+  @AfterAll
+  static void stopRedis() {
+    redis.close();
+  }
+
+  @Test
+  void longestTtl_faultyNetwork_allowsNoOverlap() {
+    assertKept(
+        new Scenario(WITH_OPTION, Network.FAULTY, MIXED),
+        EnumSet.complementOf(EnumSet.of(Rule.LOCKS_KEPT, Rule.PERMITS_KEPT)));
+  }
+
+  @Test
+  void longestTtl_reliableNetwork_alsoKeepsEveryLock() {
+    assertKept(new Scenario(WITH_OPTION, Network.RELIABLE, MIXED), EnumSet.complementOf(EnumSet.of(Rule.PERMITS_KEPT)));
+  }
+
+  /** Unlike a restart, a failover keeps the permit count. */
+  @Test
+  void longestTtl_reliableNetworkAndOnlyFailovers_alsoKeepsPermits() {
+    assertKept(new Scenario(WITH_OPTION, Network.RELIABLE, FAILOVERS), EnumSet.allOf(Rule.class));
+  }
+
+  @Test
+  void withoutTheOption_theSameSeedsOverlap() {
+    Scenario scenario = new Scenario("", Network.FAULTY, MIXED);
+    Set<Rule> violated = EnumSet.noneOf(Rule.class);
+    seeds().forEach(seed -> violated.addAll(simulate(seed, scenario).checker().violations.keySet()));
+    assertThat(violated).contains(Rule.EXCLUSION, Rule.CAPACITY);
+  }
+
+  @Test
+  void withoutTheOption_restarts_neverReclaimALockThatWasGrantedAgain() {
+    assertKept(new Scenario("", Network.FAULTY, RESTARTS), Set.of(Rule.NO_RECLAIM_AFTER_RIVAL));
+  }
+
+  @Test
+  void sameSeed_givesTheSameEvents() {
+    Scenario scenario = new Scenario(WITH_OPTION, Network.FAULTY, MIXED);
+    assertThat(simulate(2, scenario).events()).isEqualTo(simulate(2, scenario).events());
+  }
+
+  private static LongStream seeds() {
+    return REPLAY_SEED != null
+        ? LongStream.of(REPLAY_SEED)
+        : LongStream.rangeClosed(1, Math.max(10, SEEDS / 3));
+  }
+
+  private static void assertKept(Scenario scenario, Set<Rule> rules) {
+    Set<String> reclaimed = new TreeSet<>();
+    for (long seed : seeds().toArray()) {
+      HoldingChecker checker = simulate(seed, scenario).checker();
+      assertThat(checker.violations)
+          .as(replayHint(seed))
+          .doesNotContainKeys(rules.toArray(Rule[]::new));
+      reclaimed.addAll(checker.reclaimed);
+    }
+    if (REPLAY_SEED == null) {
+      assertThat(reclaimed).as("reclaimed").contains("exclusive", "read", "permits", "lease time");
+    }
+  }
+
+  private static Result simulate(long seed, Scenario scenario) {
+    Duration uptime = Duration.ofHours(1);
+    try (RedisSimulation sim =
+        new RedisSimulation(
+            seed,
+            time -> List.of(new RedisProcess(redis, time, 0, VirtualRedis.NO_DATA, uptime, false)))) {
+      try {
+        ServerCrashes crashes =
+            new ServerCrashes(sim, redis, scenario.network() == Network.RELIABLE);
+        for (int clients = 2 + sim.random.nextInt(3); clients > 0; clients--) {
+          connect(sim, scenario);
+        }
+        scheduleFaults(sim, crashes, scenario);
+        MixedWorkload workload = new MixedWorkload(sim);
+        workload.run();
+        return new Result(workload.checker, new ArrayList<>(sim.events));
+      } catch (RuntimeException | AssertionError failure) {
+        throw new AssertionError(replayHint(seed), failure);
+      } finally {
+        if (REPLAY_SEED != null) {
+          sim.events.forEach(System.out::println);
+        }
+      }
+    }
+  }
+
+  private static void connect(RedisSimulation sim, Scenario scenario) {
+    boolean faulty = scenario.network() == Network.FAULTY;
+    Duration ttl = faulty && sim.withProbability(0.3) ? Duration.ofSeconds(9) : LONGEST_TTL;
+    Route route = sim.connect("redis", scenario.options(), ttl).routes().get(0);
+    route.latency = Duration.ofMillis(faulty && sim.withProbability(0.5) ? 200 : 10);
+    route.noScriptRate = sim.withProbability(0.5) ? 0 : 0.3 * sim.random.nextDouble();
+    if (faulty && sim.withProbability(0.5)) {
+      route.disconnectRate = 0.05 * sim.random.nextDouble();
+    }
+  }
+
+  private static void scheduleFaults(RedisSimulation sim, ServerCrashes crashes, Scenario scenario) {
+    // The last fault, and every client's discovery of it, precede the end of the phase.
+    Duration period = FAULT_PHASE.minusSeconds(15);
+    Runnable crash = () -> crashes.inject(sim.randomElement(scenario.crashes()));
+    boolean faulty = scenario.network() == Network.FAULTY;
+    for (int second = 5; second < period.toSeconds() - 5; second += 22) {
+      Duration offset = Duration.ofSeconds(second).plusMillis(sim.random.nextInt(8_000));
+      sim.schedule(offset, crash);
+      if (sim.withProbability(0.3)) {
+        // A second crash, often during the recovery from the first.
+        Duration gap = sim.randomDuration(Duration.ofSeconds(6));
+        sim.schedule(offset.plus(faulty ? gap : gap.plusSeconds(2)), crash);
+      }
+    }
+    // By then, the permit count is set.
+    sim.schedule(Duration.ofSeconds(1), crashes::replicate);
+    sim.repeat(period, Duration.ofSeconds(25), crashes::save);
+    sim.repeat(period, Duration.ofSeconds(25), crashes::replicate);
+    sim.repeat(period, Duration.ofMinutes(3), crashes::changeReplicationId);
+    if (faulty) {
+      sim.repeat(period, Duration.ofSeconds(30), () -> sim.injectOutage(LONGEST_TTL));
+    }
+  }
+
+  private static String replayHint(long seed) {
+    return "Seed " + seed + ", replay with -Dseed=" + seed;
+  }
+}

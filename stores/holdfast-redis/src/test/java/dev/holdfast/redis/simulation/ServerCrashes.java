@@ -1,0 +1,181 @@
+package dev.holdfast.redis.simulation;
+
+import dev.holdfast.redis.simulation.RedisSimulation.Client;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Replaces the primary by a process that lacks some or all of its data. Failovers stay within the
+ * two assumptions of {@code longestTtl}:
+ *
+ * <ul>
+ *   <li>The old primary acknowledges no write later than 3 s after the first client has reached the
+ *       new one.
+ *   <li>The replica has every session, unless the network is reliable, so that every holder
+ *       reclaims within 3 s.
+ * </ul>
+ */
+final class ServerCrashes {
+
+  /** How the data is lost. */
+  enum Kind {
+    EMPTY_RESTART,
+    RESTART_FROM_COPY,
+    FAILOVER
+  }
+
+  private static final Duration OLD_PRIMARY_LIMIT = Duration.ofSeconds(3);
+  private static final Duration BRIEF = Duration.ofMillis(300);
+
+  private final RedisSimulation sim;
+  private final VirtualRedis redis;
+  private final boolean reliableNetwork;
+  private RedisProcess primary;
+  private RedisProcess previous;
+  private String savedData = VirtualRedis.NO_DATA;
+  private String replicaData = VirtualRedis.NO_DATA;
+  private long replicatedAtNanos;
+
+  /** A restart wipes the replica, which then lacks the holders' sessions. */
+  private boolean replicaWiped;
+
+  /**
+   * Takes over the only server of a simulation.
+   *
+   * @param reliableNetwork whether clients notice a crash and reach the next process at once
+   */
+  ServerCrashes(RedisSimulation sim, VirtualRedis redis, boolean reliableNetwork) {
+    this.sim = sim;
+    this.redis = redis;
+    this.reliableNetwork = reliableNetwork;
+    this.primary = (RedisProcess) sim.servers.get(0);
+    this.previous = primary;
+    observe(primary);
+  }
+
+  void inject(Kind kind) {
+    switch (kind) {
+      case EMPTY_RESTART -> {
+        savedData = VirtualRedis.NO_DATA;
+        restart("restarts empty", false);
+      }
+      case RESTART_FROM_COPY -> {
+        if (sim.withProbability(0.15)) {
+          save();
+        }
+        restart("restarts from its last snapshot", sim.withProbability(0.5));
+      }
+      case FAILOVER -> {
+        if (!replicaWiped) {
+          failOver();
+        }
+      }
+    }
+  }
+
+  /** Takes the snapshot that a restart loads. */
+  void save() {
+    sim.log(primary + " saves a snapshot");
+    savedData = primary.copyData();
+  }
+
+  /** Lets the replica catch up. It receives nothing more until the next call. */
+  void replicate() {
+    sim.log(primary + " replicates");
+    replicaData = primary.copyData();
+    replicatedAtNanos = sim.time.elapsedNanos();
+  }
+
+  void changeReplicationId() {
+    sim.log(primary + " changes its replication id");
+    primary.changeReplicationId();
+  }
+
+  private void restart(String description, boolean continuesReplication) {
+    sim.log(primary + " " + description);
+    previous.kill();
+    primary.kill();
+    replicaWiped = true;
+    startNext(savedData, Duration.ZERO, continuesReplication);
+    Duration downtime = sim.randomDuration(reliableNetwork ? BRIEF : Duration.ofSeconds(2));
+    // The downtime passes while the new process loads its data and refuses connections.
+    for (Client client : sim.clients) {
+      Route route = client.routes().get(0);
+      route.server = primary;
+      route.refuseConnections(downtime);
+      disconnectFromPrevious(route, noticeDelay());
+    }
+  }
+
+  private void failOver() {
+    previous.kill();
+    Duration lag = Duration.ofNanos(sim.time.elapsedNanos() - replicatedAtNanos);
+    // A replica may have been started recently, as in a rolling upgrade.
+    Duration uptime =
+        lag.plus(
+            sim.withProbability(0.3)
+                ? sim.randomDuration(Duration.ofSeconds(20))
+                : Duration.ofHours(1));
+    savedData = replicaData;
+    startNext(replicaData, uptime, true);
+    RedisProcess old = previous;
+    boolean oldPrimaryRuns = !reliableNetwork && sim.withProbability(0.6);
+    sim.log("%s fails over, lag %s%s".formatted(old, lag, oldPrimaryRuns ? ", and runs on" : ""));
+    if (oldPrimaryRuns) {
+      Duration remaining = OLD_PRIMARY_LIMIT.minus(sim.randomDuration(OLD_PRIMARY_LIMIT));
+      primary.onConnection = () -> sim.schedule(remaining, old::kill);
+      // The replica would lack a session that is opened now.
+      old.beforeScript =
+          script -> {
+            if (RedisProcess.opensSession(script)) {
+              old.kill();
+            }
+          };
+    } else {
+      old.kill();
+    }
+    for (Client client : sim.clients) {
+      Route route = client.routes().get(0);
+      Duration delay = noticeDelay();
+      sim.schedule(delay, () -> route.server = primary);
+      disconnectFromPrevious(route, delay);
+    }
+  }
+
+  private void startNext(String data, Duration uptime, boolean continuesReplication) {
+    previous = primary;
+    previous.onSessionOpened = () -> {};
+    primary =
+        new RedisProcess(redis, sim.time, previous.number + 1, data, uptime, continuesReplication);
+    observe(primary);
+  }
+
+  private void observe(RedisProcess process) {
+    if (Long.getLong("seed") != null) {
+      process.trace = sim::log;
+    }
+    process.onSessionOpened =
+        () -> {
+          if (replicaWiped || !reliableNetwork) {
+            replicaWiped = false;
+            replicate();
+          }
+        };
+  }
+
+  /** Returns how long a client takes to learn of a crash, unless its commands time out first. */
+  private Duration noticeDelay() {
+    return sim.randomDuration(
+        reliableNetwork || sim.withProbability(0.5) ? BRIEF : Duration.ofSeconds(12));
+  }
+
+  private void disconnectFromPrevious(Route route, Duration delay) {
+    RedisProcess old = previous;
+    sim.schedule(
+        delay.plusNanos(1),
+        () ->
+            List.copyOf(route.connections).stream()
+                .filter(connection -> connection.server == old)
+                .forEach(SimulatedConnection::close));
+  }
+}
