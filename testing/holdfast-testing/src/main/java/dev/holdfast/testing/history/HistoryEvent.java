@@ -62,6 +62,7 @@ public record HistoryEvent(
     INTERRUPTED,
     UNREACHABLE,
     TOO_FEW_REPLICAS,
+    PERMITS_NOT_SET,
     SHUT_DOWN,
     CANCELLED,
     FAILED

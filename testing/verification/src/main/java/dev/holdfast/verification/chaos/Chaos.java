@@ -1,5 +1,6 @@
 package dev.holdfast.verification.chaos;
 
+import java.util.Objects;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.verification.chaos.worker.PlantedBug;
 import java.io.IOException;
@@ -44,6 +45,7 @@ import picocli.CommandLine.Option;
       "  dev/chaos --duration 10m --store redlock",
       "  dev/chaos --duration 10m --store postgresql",
       "  dev/chaos --duration 10m --async-release --lock-cache 500ms --names 6 --pace 100ms",
+      "  dev/chaos --duration 10m --store sentinel --data-loss --pace 100ms",
       "  dev/chaos --duration 20s --plant split      (must fail)",
       "  dev/chaos spring --duration 10m",
       "",
@@ -89,7 +91,7 @@ public final class Chaos implements Callable<Integer> {
       paramLabel = "TIME",
       description =
           "TTL of the sessions. Default: 2s; 4s on postgresql and mariadb; 5s on etcd and"
-              + " zookeeper; 6s on sentinel and cluster.")
+              + " zookeeper; 6s on sentinel and cluster; 12s with --data-loss.")
   private @Nullable Duration ttl;
 
   @Option(
@@ -134,6 +136,13 @@ public final class Chaos implements Callable<Integer> {
   private Duration lockCache = Duration.ZERO;
 
   @Option(
+      names = "--data-loss",
+      description =
+          "A single Redis also restarts empty; sentinel and cluster fail over to replicas that lack"
+              + " the latest writes. All processes set longestTtl, and none sets minReplicas.")
+  private boolean dataLoss;
+
+  @Option(
       names = "--plant",
       paramLabel = "FAULT",
       defaultValue = "none",
@@ -141,7 +150,8 @@ public final class Chaos implements Callable<Integer> {
           "Adds a deliberate bug that the checks must find, and injects only the faults that"
               + " expose it. One of: deaf (ignores lease loss), split (one process uses another key"
               + " prefix), forged-token, unlocked-read, extra-permit, partial-multi (locks only one"
-              + " member), close-on-term (releases during work) or unfenced.")
+              + " member), close-on-term (releases during work), unfenced or"
+ + " no-longest-ttl (needs --data-loss).")
   private PlantedBug plantedBug = PlantedBug.NONE;
 
   @Option(names = "--keep-logs", description = "Keep the logs of a successful run too.")
@@ -181,7 +191,7 @@ public final class Chaos implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    Duration ttl = this.ttl == null ? store.ttl() : this.ttl;
+    Duration ttl = Objects.requireNonNullElse(this.ttl, dataLoss ? ChaosOptions.DATA_LOSS_TTL : store.ttl());
     if (ttl.compareTo(TTL_MIN) < 0 || ttl.compareTo(TTL_MAX) > 0) {
       return usageError("--ttl " + DurationText.of(ttl) + " must be from 500ms to 1m");
     }
@@ -197,6 +207,12 @@ public final class Chaos implements Callable<Integer> {
     if (!lockCache.isZero() && !store.notifiesHolders()) {
       return usageError("--lock-cache needs another --store than " + store);
     }
+    if (dataLoss && !store.reclaimsLeases()) {
+      return usageError("--data-loss needs another --store than " + store);
+    }
+    if (plantedBug == PlantedBug.NO_LONGEST_TTL && !dataLoss) {
+      return usageError("--plant no-longest-ttl needs --data-loss");
+    }
     long actualSeed = seed == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seed;
     ChaosOptions options =
         new ChaosOptions(
@@ -210,7 +226,8 @@ public final class Chaos implements Callable<Integer> {
             plantedBug,
             pace,
             asyncRelease,
-            lockCache);
+            lockCache,
+ dataLoss);
     if (options.primitives().isEmpty()) {
       return usageError(
           "--plant " + ChaosReport.label(plantedBug) + " needs another --store or more --names");
@@ -226,7 +243,7 @@ public final class Chaos implements Callable<Integer> {
         threads,
         lockCount,
         DurationText.of(pace),
-        options.releaseOptions(1).replace("&", ", "));
+        (options.releaseOptions(1) + options.longestTtlOption()).replace("&", ", "));
     Path folder = Files.createTempDirectory("holdfast-chaos-");
     System.err.println("Logging to " + folder);
     ChaosReport report = new ChaosRun(options, folder, System.err::println).run();

@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  * @param meanIdleTime a thread's mean idle time between two requests
  * @param asyncRelease whether workers release asynchronously
  * @param lockCache how long workers cache locks; zero if they do not
+ * @param dataLoss whether Redis also loses data, in empty restarts or lossy failovers
  */
 public record ChaosOptions(
     Duration duration,
@@ -34,7 +35,20 @@ public record ChaosOptions(
     PlantedBug plantedBug,
     Duration meanIdleTime,
     boolean asyncRelease,
-    Duration lockCache) {
+    Duration lockCache,
+    boolean dataLoss) {
+
+  /** The default TTL with data loss. A holder needs 3 s of validity left after a failover. */
+  static final Duration DATA_LOSS_TTL = Duration.ofSeconds(12);
+
+  boolean usesLongestTtl() {
+    return dataLoss && plantedBug != PlantedBug.NO_LONGEST_TTL;
+  }
+
+  /** The address option that every client of the run needs, if any. */
+  String longestTtlOption() {
+    return usesLongestTtl() ? "&longestTtl=" + DurationText.of(ttl) : "";
+  }
 
   boolean usesAsyncReleaseOrLockCache() {
     return asyncRelease || usesLockCache();
@@ -81,6 +95,7 @@ public record ChaosOptions(
       case NONE -> true;
       case CLOSE_ON_TERM -> kind == FaultKind.TERM;
       case UNFENCED -> kind == FaultKind.PAUSE_BEFORE_WRITE;
+      case NO_LONGEST_TTL -> kind.losesLeases();
       default -> false;
     };
   }

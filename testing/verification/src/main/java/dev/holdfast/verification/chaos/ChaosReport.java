@@ -74,8 +74,9 @@ record ChaosReport(
     }
     injected.forEach(
         (kind, count) -> {
-          if (kind.isRequired() && count == 0) {
-            missing.add("no " + label(kind) + " fault was completed");
+          if (count < kind.requiredCount()) {
+            missing.add(
+                (count == 0 ? "no " : "only one ") + label(kind) + " fault was completed");
           }
         });
     if (injected.containsKey(FaultKind.PAUSE_BEFORE_WRITE) && writes.rejected() == 0) {
@@ -83,6 +84,11 @@ record ChaosReport(
     }
     if (options.usesLockCache() && workerStats.get(WorkerStats.CACHE_HITS) == 0) {
       missing.add("no cached grant was reused; try more --names or a longer --pace");
+    }
+    if (options.usesLongestTtl()
+        && injected.keySet().stream().anyMatch(FaultKind::losesLeases)
+        && workerStats.get(WorkerStats.RECLAIMED) == 0) {
+      missing.add("no lease was reclaimed");
     }
     return missing;
   }
@@ -105,6 +111,7 @@ record ChaosReport(
         "  held through  " + counts(leasesHeldThroughFault),
         "  handed off    " + workerStats.get(WorkerStats.HANDED_OFF),
         "  from a cache  " + workerStats.get(WorkerStats.CACHE_HITS),
+        "  reclaimed     " + workerStats.get(WorkerStats.RECLAIMED),
         "leases lost     " + workerStats.get(WorkerStats.LOST),
         "leases exempt   " + history.exempt(),
         "work intervals  %d checked; %d overlaps, including work after lease expiry"

@@ -74,7 +74,7 @@ final class ChaosRun {
 
   /** Executes the run and checks its results. */
   ChaosReport run() throws IOException {
-    try (StoreServers servers = options.store().start(options.ttl());
+    try (StoreServers servers = options.store().start(options.ttl(), options.dataLoss());
         RedisServer counterServer = RedisServer.start(RedisVersion.EMBEDDED_6_2);
         GuardedCounter counter = new GuardedCounter(counterServer.host(), counterServer.port())) {
       setPermits(servers);
@@ -126,9 +126,11 @@ final class ChaosRun {
   }
 
   /** Connects with long timeouts, so that a busy machine does not fail the run. */
-  private static LockClient connect(StoreServers servers) {
-    return LockClient.connect(
-        servers.uri() + "?connectTimeout=60s&timeout=30s" + servers.addressOptions());
+  private LockClient connect(StoreServers servers) {
+    String uri = servers.uri() + "?connectTimeout=60s&timeout=30s" + servers.addressOptions();
+    return options.usesLongestTtl()
+        ? LockClient.builder(uri + options.longestTtlOption()).sessionTtl(options.ttl()).connect()
+        : LockClient.connect(uri);
   }
 
   private void injectFaults(FaultScheduler scheduler) {

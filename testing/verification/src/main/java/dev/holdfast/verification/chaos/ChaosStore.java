@@ -67,14 +67,19 @@ public enum ChaosStore {
     return hasQueues() && this != MARIADB;
   }
 
+  /** Whether holders reclaim the leases that the store has lost, given {@code longestTtl}. */
+  boolean reclaimsLeases() {
+    return this == REDIS_6_2 || this == REDIS_7_0 || this == SENTINEL || this == CLUSTER;
+  }
+
   /** Starts the servers for the given session TTL. */
-  StoreServers start(Duration sessionTtl) {
+  StoreServers start(Duration sessionTtl, boolean dataLoss) {
     return switch (this) {
-      case REDIS_6_2 -> new RedisServers(RedisVersion.EMBEDDED_6_2, "redis");
-      case REDIS_7_0 -> new RedisServers(RedisVersion.DISTRIBUTION, "redis");
-      case REDIS_PLAIN -> new RedisServers(RedisVersion.EMBEDDED_6_2, "redis-plain");
-      case SENTINEL -> new SentinelServers();
-      case CLUSTER -> new ClusterServers();
+      case REDIS_6_2 -> new RedisServers(RedisVersion.EMBEDDED_6_2, "redis", dataLoss);
+      case REDIS_7_0 -> new RedisServers(RedisVersion.DISTRIBUTION, "redis", dataLoss);
+      case REDIS_PLAIN -> new RedisServers(RedisVersion.EMBEDDED_6_2, "redis-plain", false);
+      case SENTINEL -> new SentinelServers(dataLoss);
+      case CLUSTER -> new ClusterServers(dataLoss);
       case ETCD -> new EtcdServers(sessionTtl);
       case ZOOKEEPER -> new ZooKeeperServers();
       case REDLOCK -> new RedlockServers(sessionTtl);

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * A Redis Cluster of three primaries, each with a replica that must confirm lock grants. Faults
+ * A Redis Cluster of three primaries, each with a replica that must confirm lock grants, except in a run with data loss. Faults
  * target the primary that stores one of the workers' locks.
  */
 final class ClusterServers implements StoreServers {
@@ -32,6 +32,11 @@ final class ClusterServers implements StoreServers {
                       // such as a ping.
                       .config("repl-ping-replica-period 1"))
           .start();
+  private final boolean dataLoss;
+
+  ClusterServers(boolean dataLoss) {
+    this.dataLoss = dataLoss;
+  }
 
   @Override
   public ProxyNetwork createNetwork() {
@@ -45,11 +50,19 @@ final class ClusterServers implements StoreServers {
 
   @Override
   public String addressOptions() {
-    return "&minReplicas=1";
+    return dataLoss ? "" : "&minReplicas=1";
   }
 
   @Override
   public Set<FaultKind> faults() {
+    if (dataLoss) {
+      // longestTtl does not cover a paused primary that resumes.
+      return FaultKind.redisMessageFaultsPlus(
+          FaultKind.ONE_SERVER_UNREACHABLE,
+          FaultKind.LOSSY_FAILOVER,
+          FaultKind.MANUAL_FAILOVER,
+          FaultKind.SLOT_MOVE);
+    }
     return FaultKind.redisMessageFaultsPlus(
         FaultKind.ONE_SERVER_UNREACHABLE,
         FaultKind.CRASH_FAILOVER,
@@ -75,18 +88,27 @@ final class ClusterServers implements StoreServers {
     }
   }
 
+  /** A shard is a group of Holdfast's keys in one hash slot. Its sessions key identifies the slot. */
+  private static ShardKeys shardOf(String lock) {
+    return ShardKeys.inCluster(
+        "hf", ShardKeys.shardOf(lock, ShardKeys.shardCount(/* cluster= */ true)));
+  }
+
+  @Override
+  public void stallReplication(FaultParameters params, FaultSequence fault) {
+    RedisServer primary = cluster.primaryOf(shardOf(params.lock()).sessions()).orElseThrow();
+    RedisServers.stallReplication(cluster.replicasOf(primary), fault);
+  }
+
   @Override
   public void addFaultSteps(FaultParameters params, FaultSequence fault) {
-    // A shard is a group of Holdfast's keys in one hash slot. Its sessions key identifies the slot.
-    ShardKeys shard =
-        ShardKeys.inCluster(
-            "hf", ShardKeys.shardOf(params.lock(), ShardKeys.shardCount(/* cluster= */ true)));
+    ShardKeys shard = shardOf(params.lock());
     RedisServer primary = cluster.primaryOf(shard.sessions()).orElseThrow();
     RedisServer replica = cluster.replicasOf(primary).get(0);
     BooleanSupplier promoted = () -> RedisServers.replicationInfo(replica, "role").equals("master");
     switch (params.kind()) {
-      case CRASH_FAILOVER, PAUSE_FAILOVER ->
-          RedisServers.failOver(params, fault, primary, promoted);
+      case CRASH_FAILOVER, LOSSY_FAILOVER, PAUSE_FAILOVER ->
+          RedisServers.failOver(params, fault, primary, List.of(replica), promoted);
       case MANUAL_FAILOVER ->
           fault
               .run(() -> clusterCommand(replica, "FAILOVER"))

@@ -74,6 +74,8 @@ enum FaultKind {
   SERVER_PARTITION(3),
   /** One of several servers is restarted without its data. */
   SERVER_DATA_LOSS(2),
+  /** The only server is killed, and restarted without its data. */
+  EMPTY_RESTART(3),
   /** The clocks of one or more servers are stepped, and later restored. */
   CLOCK_STEP(3),
   /** Leadership is transferred to another member. */
@@ -84,6 +86,8 @@ enum FaultKind {
   REVOCATION(2),
   /** A primary is killed, and restarted once a replica has been promoted. */
   CRASH_FAILOVER(4),
+  /** Like {@link #CRASH_FAILOVER}, but the replicas lack the primary's latest writes. */
+  LOSSY_FAILOVER(4),
   /** A primary is paused, and resumed once a replica has been promoted. */
   PAUSE_FAILOVER(3),
   /** The leader is cut off from the other servers until they have elected another. */
@@ -117,9 +121,22 @@ enum FaultKind {
     return this == LEADER_MOVE || EnumSet.range(CRASH_FAILOVER, MANUAL_FAILOVER).contains(this);
   }
 
+  /** Whether the store forgets leases, which their holders must then reclaim. */
+  boolean losesLeases() {
+    return this == EMPTY_RESTART || this == LOSSY_FAILOVER;
+  }
+
+  /**
+   * Whether no other fault may be in progress. {@code longestTtl} does not cover a worker that opens
+   * a session during a replication stall and then misses the failover.
+   */
+  boolean runsAlone() {
+    return this == LOSSY_FAILOVER;
+  }
+
   /** Whether the locks' state has to survive a move to another server process. */
   boolean movesLockState() {
-    return isFailover() || this == SLOT_MOVE || this == SERVER_CRASH;
+    return isFailover() || this == SLOT_MOVE || this == SERVER_CRASH || losesLeases();
   }
 
   /** Whether this fault makes a lock unavailable to all workers for about a TTL. */
@@ -130,6 +147,11 @@ enum FaultKind {
   /** Whether a run must complete this fault at least once, if the fault applies to the run. */
   boolean isRequired() {
     return this == KILL || blocksAllWorkers();
+  }
+
+  /** How often a run must complete this fault. See {@link HolderState}. */
+  int requiredCount() {
+    return losesLeases() ? 2 : isRequired() ? 1 : 0;
   }
 
   private final int weight;

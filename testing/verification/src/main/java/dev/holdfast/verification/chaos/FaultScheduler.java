@@ -1,5 +1,6 @@
 package dev.holdfast.verification.chaos;
 
+import dev.holdfast.verification.chaos.worker.WorkerStats;
 import dev.holdfast.verification.chaos.worker.Breakpoint.Location;
 import dev.holdfast.verification.chaos.worker.GuardedCounter;
 import dev.holdfast.verification.chaos.worker.WorkerOptions;
@@ -38,6 +39,7 @@ final class FaultScheduler {
   private final StoreServers servers;
   private final GuardedCounter counter;
   private final Duration ttl;
+  private final boolean expectsReclaims;
   private final List<String> locks;
   private final Random random;
   private final Set<FaultKind> applicable = FaultKind.common();
@@ -55,6 +57,7 @@ final class FaultScheduler {
     this.servers = servers;
     this.counter = counter;
     this.ttl = options.ttl();
+    this.expectsReclaims = options.usesLongestTtl();
     this.locks = WorkerOptions.lockNames(options.lockCount());
     this.random = new Random(options.seed());
     applicable.addAll(servers.faults());
@@ -86,8 +89,15 @@ final class FaultScheduler {
   /** The required faults that have not been completed yet. */
   List<FaultKind> missingRequired() {
     return applicable.stream()
-        .filter(kind -> kind.isRequired() && completed.getOrDefault(kind, 0L) == 0)
+        .filter(this::isMissing)
         .toList();
+  }
+
+  private boolean isMissing(FaultKind kind) {
+    return completed.getOrDefault(kind, 0L) < kind.requiredCount()
+        || (kind.losesLeases()
+            && expectsReclaims
+            && slots.stream().allMatch(slot -> slot.stats().get(WorkerStats.RECLAIMED) == 0));
   }
 
   boolean isIdle() {
@@ -142,6 +152,9 @@ final class FaultScheduler {
   }
 
   private Optional<FaultKind> startFirstPossible(List<FaultKind> candidates) {
+    if (active.stream().anyMatch(running -> running.params().kind().runsAlone())) {
+      return Optional.empty();
+    }
     // Usually targets a worker without an active fault. Sometimes targets any worker, so that
     // paused or partitioned workers are killed too.
     List<WorkerSlot> unaffected = slots.stream().filter(this::isUnaffected).toList();
@@ -152,11 +165,15 @@ final class FaultScheduler {
     Duration duration = Duration.ofNanos(random.nextLong(ttl.toNanos() / 2));
     for (FaultKind kind : candidates.stream().distinct().toList()) {
       if (isPossibleNow(kind, slot)) {
-        // Failovers, slot moves and crashes alternate between two cases: while a worker holds one
-        // lease at a breakpoint, and while the lock is being handed off normally.
-        boolean duringHeldLease =
-            completed.getOrDefault(kind, 0L) % 2 == 0 && maySetBreakpoint(slot);
-        start(new FaultParameters(kind, slot, lock, duration, random), duringHeldLease);
+        if (kind.runsAlone() && !isIdle()) {
+          // Starting other faults meanwhile could postpone this one forever.
+          return Optional.empty();
+        }
+        HolderState holder =
+            maySetBreakpoint(slot)
+                ? HolderState.after(kind, completed.getOrDefault(kind, 0L))
+                : HolderState.CONTENDING;
+        start(new FaultParameters(kind, slot, lock, duration, random), holder);
         return Optional.of(kind);
       }
     }
@@ -165,6 +182,9 @@ final class FaultScheduler {
 
   private boolean isPossibleNow(FaultKind kind, WorkerSlot slot) {
     if (kind.blocksAllWorkers() && !mayStartBlockingFault()) {
+      return false;
+    }
+    if (kind.losesLeases() && !maySetBreakpoint(slot)) {
       return false;
     }
     if (kind.isServerFault()) {
@@ -208,7 +228,7 @@ final class FaultScheduler {
     return slots.stream().mapToLong(slot -> slot.stats().leases()).sum();
   }
 
-  private void start(FaultParameters params, boolean duringHeldLease) {
+  private void start(FaultParameters params, HolderState holder) {
     recordEvent("begin", params);
     FaultKind kind = params.kind();
     WorkerSlot slot = params.slot();
@@ -216,13 +236,22 @@ final class FaultScheduler {
     boolean usesBreakpoint =
         kind == FaultKind.TERM
             || kind == FaultKind.PAUSE_BEFORE_WRITE
-            || (kind.movesLockState() && duringHeldLease);
+            || holder != HolderState.CONTENDING;
+    if (kind == FaultKind.LOSSY_FAILOVER) {
+      // The replicas must have the workers' sessions, but not the lease at the breakpoint.
+      slots.forEach(fault::awaitProgress);
+      servers.stallReplication(params, fault);
+    }
     if (usesBreakpoint) {
       Location location =
           kind == FaultKind.PAUSE_BEFORE_WRITE ? Location.BEFORE_WRITE : Location.WORKING;
       fault
-          .awaitOrSkip(ttl.multipliedBy(2), slot.setBreakpoint(location, params.lock(), kind))
+          .run(() -> slot.setBreakpoint(location, params.lock(), kind))
+          .awaitOrSkip(ttl.multipliedBy(2), slot::hasReachedBreakpoint)
           .cleanup(slot::clearBreakpoint);
+    }
+    if (holder == HolderState.CUT_OFF) {
+      NetworkFaults.cutOff(slot.network(), fault);
     }
     switch (kind) {
       case KILL -> killed.add(slot.killAndReplace());

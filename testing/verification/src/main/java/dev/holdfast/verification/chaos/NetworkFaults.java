@@ -62,6 +62,14 @@ final class NetworkFaults {
     }
   }
 
+  /** Adds a step that disconnects a worker until the end of the fault. */
+  static void cutOff(ProxyNetwork network, FaultSequence fault) {
+    fault
+        .run(() -> network.forEach(TcpProxy::refuse))
+        .run(() -> network.forEach(TcpProxy::cut))
+        .cleanup(() -> network.forEach(TcpProxy::restore));
+  }
+
   private static void startOnProxy(TcpProxy proxy, FaultParameters params, FaultSequence fault) {
     Random random = params.random();
     MessageMatcher targetRequest =

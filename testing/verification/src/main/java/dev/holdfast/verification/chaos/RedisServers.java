@@ -17,8 +17,10 @@ final class RedisServers implements StoreServers {
 
   private final RedisServer server;
   private final String scheme;
+  private final boolean dataLoss;
 
-  RedisServers(RedisVersion version, String scheme) {
+  RedisServers(RedisVersion version, String scheme, boolean dataLoss) {
+    this.dataLoss = dataLoss;
     this.server = RedisServer.start(version);
     this.scheme = scheme;
   }
@@ -35,7 +37,12 @@ final class RedisServers implements StoreServers {
 
   @Override
   public Set<FaultKind> faults() {
-    return FaultKind.redisMessageFaultsPlus(FaultKind.SERVER_PAUSE, FaultKind.SERVER_RESTART);
+    Set<FaultKind> faults =
+        FaultKind.redisMessageFaultsPlus(FaultKind.SERVER_PAUSE, FaultKind.SERVER_RESTART);
+    if (dataLoss) {
+      faults.add(FaultKind.EMPTY_RESTART);
+    }
+    return faults;
   }
 
   @Override
@@ -43,6 +50,7 @@ final class RedisServers implements StoreServers {
     switch (params.kind()) {
       case SERVER_PAUSE -> fault.applyFor(params.duration(), server::pause, server::resume);
       case SERVER_RESTART -> fault.run(server::restartWithData);
+      case EMPTY_RESTART -> fault.run(server::restartWithoutData);
       default -> throw params.unsupported();
     }
   }
@@ -77,14 +85,41 @@ final class RedisServers implements StoreServers {
     }
   }
 
+  /**
+   * Stops the replication until the primary is dead. The replicas fail to log in again; pausing them
+   * instead would leave the writes in their sockets.
+   */
+  static void stallReplication(List<RedisServer> replicas, FaultSequence fault) {
+    fault
+        .run(() -> commandOnEach(replicas, "CONFIG", "SET", "masterauth", "wrong"))
+        .run(() -> commandOnEach(replicas, "CLIENT", "KILL", "TYPE", "master"))
+        .cleanup(() -> resumeReplication(replicas));
+  }
+
+  private static void resumeReplication(List<RedisServer> replicas) {
+    commandOnEach(replicas, "CONFIG", "SET", "masterauth", "");
+  }
+
+  private static void commandOnEach(List<RedisServer> servers, String... command) {
+    for (RedisServer server : servers) {
+      try (RawRedis raw = server.raw()) {
+        raw.command(command);
+      }
+    }
+  }
+
   /** Kills or pauses a primary until it has been replaced, and then restores it. */
   static void failOver(
-      FaultParameters params, FaultSequence fault, RedisServer primary, BooleanSupplier replaced) {
+      FaultParameters params, FaultSequence fault, RedisServer primary, List<RedisServer> replicas, BooleanSupplier replaced) {
     if (params.kind() == FaultKind.PAUSE_FAILOVER) {
       fault.run(primary::pause).await("a failover", replaced).run(primary::resume);
       return;
     }
-    fault.run(primary::kill).await("a failover", replaced);
+    fault.run(primary::kill);
+    if (params.kind() == FaultKind.LOSSY_FAILOVER) {
+      fault.run(() -> resumeReplication(replicas));
+    }
+    fault.await("a failover", replaced);
     // The restart is retried, because an unrelated outgoing connection may temporarily occupy the
     // server's Cluster bus port.
     fault.await(

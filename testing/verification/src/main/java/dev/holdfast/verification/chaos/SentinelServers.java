@@ -8,11 +8,19 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** A primary, two replicas and three sentinels. One replica must confirm each grant. */
+/**
+ * A primary, two replicas and three sentinels. One replica must confirm each grant, except in a run
+ * with data loss.
+ */
 final class SentinelServers implements StoreServers {
 
   private final RedisSentinel group =
       RedisSentinel.builder().downAfter(Duration.ofSeconds(2)).start();
+  private final boolean dataLoss;
+
+  SentinelServers(boolean dataLoss) {
+    this.dataLoss = dataLoss;
+  }
 
   @Override
   public ProxyNetwork createNetwork() {
@@ -27,11 +35,15 @@ final class SentinelServers implements StoreServers {
 
   @Override
   public String addressOptions() {
-    return "&minReplicas=1";
+    return dataLoss ? "" : "&minReplicas=1";
   }
 
   @Override
   public Set<FaultKind> faults() {
+    if (dataLoss) {
+      // longestTtl does not cover a paused primary that resumes.
+      return FaultKind.redisMessageFaultsPlus(FaultKind.LOSSY_FAILOVER);
+    }
     return FaultKind.redisMessageFaultsPlus(
         FaultKind.SERVER_PAUSE, FaultKind.CRASH_FAILOVER, FaultKind.PAUSE_FAILOVER);
   }
@@ -39,6 +51,11 @@ final class SentinelServers implements StoreServers {
   @Override
   public boolean isHealthy() {
     return group.isHealthy();
+  }
+
+  @Override
+  public void stallReplication(FaultParameters params, FaultSequence fault) {
+    RedisServers.stallReplication(group.replicas(), fault);
   }
 
   @Override
@@ -61,6 +78,7 @@ final class SentinelServers implements StoreServers {
         params,
         fault,
         primary,
+        replicas,
         () -> group.primary() != primary && replicas.stream().noneMatch(replicatesFormerPrimary));
   }
 

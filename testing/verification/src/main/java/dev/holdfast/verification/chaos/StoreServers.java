@@ -25,6 +25,11 @@ interface StoreServers extends AutoCloseable {
   /** Adds the steps of a server fault. It is called only while {@link #isHealthy}. */
   void addFaultSteps(FaultParameters params, FaultSequence fault);
 
+  /** Adds the steps that precede those of a {@link FaultKind#LOSSY_FAILOVER}. */
+  default void stallReplication(FaultParameters params, FaultSequence fault) {
+    throw params.unsupported();
+  }
+
   /** Whether the servers have recovered from the last fault. */
   default boolean isHealthy() {
     return true;

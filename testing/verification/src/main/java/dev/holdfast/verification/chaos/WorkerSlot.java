@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 
 /**
  * Runs one worker process at a time, on its own proxy network. A killed process is replaced by a
@@ -61,7 +60,7 @@ final class WorkerSlot implements AutoCloseable {
             .formatted(
                 network.translate(servers.uri()),
                 timeoutMillis,
-                servers.addressOptions(),
+                servers.addressOptions() + options.longestTtlOption(),
                 options.releaseOptions(number),
                 separatePrefix ? "&prefix=apart" : "");
     WorkerOptions workerOptions =
@@ -78,7 +77,8 @@ final class WorkerSlot implements AutoCloseable {
             options.meanIdleTime(),
             options.primitives(),
             options.store().hasQueues(),
-            options.usesAsyncReleaseOrLockCache());
+            options.usesAsyncReleaseOrLockCache(),
+ options.dataLoss());
     return ChildJvm.of(Worker.class, workerOptions.arguments())
         .options("-Xmx128m")
         .withClassArchive()
@@ -108,14 +108,14 @@ final class WorkerSlot implements AutoCloseable {
     return currentProcessStats().leases() > 0;
   }
 
-  /**
-   * Sets a breakpoint, which keeps one worker thread inside its critical section. The returned
-   * supplier reports whether a thread has reached it.
-   */
-  BooleanSupplier setBreakpoint(Breakpoint.Location location, String lock, FaultKind kind) {
+  /** Sets a breakpoint, which keeps one worker thread inside its critical section. */
+  void setBreakpoint(Breakpoint.Location location, String lock, FaultKind kind) {
     int id = ++lastBreakpointId;
     worker.send("break " + id + " " + location + " " + lock + " " + kind);
-    return () -> hasPrinted("reached " + id);
+  }
+
+  boolean hasReachedBreakpoint() {
+    return hasPrinted("reached " + lastBreakpointId);
   }
 
   void clearBreakpoint() {

@@ -101,7 +101,8 @@ class ChaosTest {
             PlantedBug.NONE,
             Duration.ofMillis(50),
             true,
-            Duration.ofMillis(500)),
+            Duration.ofMillis(500),
+ false),
         report -> {
           assertThat(report.failures()).as("%s, seed %d", store, seed).isEmpty();
           assertThat(report.workerStats().get(WorkerStats.CACHE_HITS)).isPositive();
@@ -123,12 +124,55 @@ class ChaosTest {
             PlantedBug.NONE,
             Duration.ofMillis(50),
             false,
-            Duration.ZERO),
+            Duration.ZERO,
+ false),
         report -> {
           assertThat(report.failures()).as("%s, seed %d", store, seed).isEmpty();
           assertThat(report.history().workIntervals()).isPositive();
           assertThat(report.writes().rejected()).isPositive();
         });
+  }
+
+  @TestFactory
+  @Tag("full")
+  List<DynamicTest> dataLoss_withLongestTtl_allowsNoOverlap() {
+    return withDataLoss(
+        PlantedBug.NONE,
+        report -> {
+          assertThat(report.failures()).isEmpty();
+          assertThat(report.history().exempt()).isZero();
+          assertThat(report.workerStats().get(WorkerStats.RECLAIMED)).isPositive();
+        });
+  }
+
+  @TestFactory
+  @Tag("full")
+  List<DynamicTest> dataLoss_withoutLongestTtl_isFound() {
+    return withDataLoss(PlantedBug.NO_LONGEST_TTL, reportsFailure("WORK_OVERLAP"));
+  }
+
+  private List<DynamicTest> withDataLoss(PlantedBug plantedBug, Consumer<ChaosReport> check) {
+    long seed = Depth.seed();
+    return Stream.of(ChaosStore.CLUSTER, ChaosStore.SENTINEL, ChaosStore.REDIS_6_2)
+        .map(
+            store ->
+                start(
+                    store + " with data loss",
+                    new ChaosOptions(
+                        Duration.ofSeconds(20),
+                        seed,
+                        ChaosOptions.DATA_LOSS_TTL,
+                        store,
+                        3,
+                        8,
+                        2,
+                        plantedBug,
+                        Duration.ofMillis(50),
+                        false,
+                        Duration.ZERO,
+                        true),
+                    check))
+        .toList();
   }
 
   @TestFactory
@@ -169,7 +213,8 @@ class ChaosTest {
             plantedBug,
             Duration.ofMillis(50),
             false,
-            Duration.ZERO),
+            Duration.ZERO,
+ false),
         check);
   }
 
@@ -187,6 +232,8 @@ class ChaosTest {
     assertThat(Chaos.run("--store", "redlock", "--plant", "extra-permit")).isEqualTo(64);
     assertThat(Chaos.run("--store", "redlock", "--lock-cache", "500ms")).isEqualTo(64);
     assertThat(Chaos.run("--lock-cache", "2h")).isEqualTo(64);
+    assertThat(Chaos.run("--store", "etcd", "--data-loss")).isEqualTo(64);
+    assertThat(Chaos.run("--plant", "no-longest-ttl")).isEqualTo(64);
     assertThat(Chaos.run("--threads", "0")).isEqualTo(64);
   }
 }

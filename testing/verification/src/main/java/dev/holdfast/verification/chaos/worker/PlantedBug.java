@@ -37,7 +37,10 @@ public enum PlantedBug {
   CLOSE_ON_TERM,
 
   /** All writes carry the same token, so the guard accepts the write of a paused holder. */
-  UNFENCED;
+  UNFENCED,
+
+  /** Redis loses data, but the clients lack the option {@code longestTtl}. */
+  NO_LONGEST_TTL;
 
   boolean ignoresLoss() {
     return this == DEAF || this == FORGED_TOKEN;

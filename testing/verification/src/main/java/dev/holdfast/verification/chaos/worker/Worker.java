@@ -74,6 +74,11 @@ public final class Worker {
                       LossReason reason) {
                     stats.count(WorkerStats.LOST);
                   }
+
+                  @Override
+                  public void onReclaimed(LockKind kind, String name) {
+                    stats.count(WorkerStats.RECLAIMED);
+                  }
                 })
             // A process may be started while its network is broken.
             .lazyConnect(true)

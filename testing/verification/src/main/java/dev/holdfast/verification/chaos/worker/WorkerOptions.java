@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  * @param primitives the primitives that the threads acquire
  * @param supportsFairLocks whether the store supports fair requests
  * @param reacquiresImmediately whether a thread often repeats a request right after its release
+ * @param restoresPermits whether the store may lose the permit count, which a thread then sets again
  */
 public record WorkerOptions(
     Path folder,
@@ -38,7 +39,8 @@ public record WorkerOptions(
     Duration meanIdleTime,
     List<Primitive> primitives,
     boolean supportsFairLocks,
-    boolean reacquiresImmediately) {
+    boolean reacquiresImmediately,
+ boolean restoresPermits) {
 
   /**
    * The semaphore's name. It equals the first lock's name, so that Redis Cluster keeps both in one
@@ -49,7 +51,7 @@ public record WorkerOptions(
   /** The capacity of the semaphore. */
   public static final int PERMITS = 3;
 
-  private static final int ARGUMENT_COUNT = 13;
+  private static final int ARGUMENT_COUNT = 14;
 
   static WorkerOptions parse(String[] arguments) {
     if (arguments.length != ARGUMENT_COUNT) {
@@ -68,7 +70,8 @@ public record WorkerOptions(
         Duration.parse(arguments[9]),
         Stream.of(arguments[10].split(",")).map(Primitive::valueOf).toList(),
         Boolean.parseBoolean(arguments[11]),
-        Boolean.parseBoolean(arguments[12]));
+        Boolean.parseBoolean(arguments[12]),
+ Boolean.parseBoolean(arguments[13]));
   }
 
   /** Formats the options as process arguments, one per component. */
@@ -86,7 +89,8 @@ public record WorkerOptions(
       meanIdleTime.toString(),
       primitives.stream().map(Primitive::name).collect(Collectors.joining(",")),
       Boolean.toString(supportsFairLocks),
-      Boolean.toString(reacquiresImmediately)
+      Boolean.toString(reacquiresImmediately),
+ Boolean.toString(restoresPermits)
     };
   }
 

@@ -13,6 +13,9 @@ public final class WorkerStats {
   /** Leases that the client reported lost. */
   public static final String LOST = "LOST";
 
+  /** Leases that the client stored again after the store had lost them. */
+  public static final String RECLAIMED = "RECLAIMED";
+
   /** Leases that were handed off between threads of one process. */
   public static final String HANDED_OFF = "HANDED_OFF";
 

@@ -1,5 +1,6 @@
 package dev.holdfast.verification.chaos.worker;
 
+import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
@@ -130,12 +131,27 @@ final class WorkerThread implements Runnable {
     if (outcome == Outcome.UNREACHABLE || outcome == Outcome.TOO_FEW_REPLICAS) {
       LockSupport.parkNanos(BACKOFF_NANOS);
     }
+    if (outcome == Outcome.PERMITS_NOT_SET) {
+      restorePermits();
+    }
     return Optional.empty();
+  }
+
+  private void restorePermits() {
+    try {
+      client.semaphore(WorkerOptions.SEMAPHORE).trySetPermits(WorkerOptions.PERMITS);
+    } catch (RuntimeException e) {
+      // The next request that finds no permit count tries again.
+      shutDown = outcomeOf(e) == Outcome.SHUT_DOWN;
+    }
   }
 
   private Outcome outcomeOf(Throwable failure) {
     if (failure instanceof CancellationException) {
       return Outcome.CANCELLED;
+    }
+    if (failure instanceof PermitsNotSetException && options.restoresPermits()) {
+      return Outcome.PERMITS_NOT_SET;
     }
     if (failure instanceof LockNotAcquiredException) {
       return Outcome.TIMED_OUT;
