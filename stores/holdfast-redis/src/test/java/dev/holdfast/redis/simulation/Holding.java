@@ -1,5 +1,7 @@
 package dev.holdfast.redis.simulation;
 
+import java.time.Duration;
+import java.util.function.Supplier;
 import dev.holdfast.Lease;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.Permits;
@@ -11,23 +13,24 @@ import java.util.function.BooleanSupplier;
  * An exclusive lease, a read lease or permits, which the application has not yet released.
  *
  * @param validity the public {@code isHeld()}
+ * @param remaining the public {@code remaining()}
  * @param process the server process that the client used when it got the lease
  */
-record Holding(Client client, EngineLease lease, BooleanSupplier validity, RedisProcess process) {
+record Holding(Client client, EngineLease lease, BooleanSupplier validity, Supplier<Duration> remaining, RedisProcess process) {
 
   static Holding of(Client client, Lease lease) {
-    return of(client, lease, lease::isHeld);
+    return of(client, lease, lease::isHeld, lease::remaining);
   }
 
   static Holding of(Client client, Permits permits) {
-    return of(client, permits, permits::isHeld);
+    return of(client, permits, permits::isHeld, permits::remaining);
   }
 
-  private static Holding of(Client client, Object handle, BooleanSupplier validity) {
+  private static Holding of(Client client, Object handle, BooleanSupplier validity, Supplier<Duration> remaining) {
     var reached = client.routes().get(0).serversReached;
     RedisProcess process = (RedisProcess) reached.get(reached.size() - 1);
     return new Holding(
-        client, (EngineLease) PrivateFields.get(handle, "lease"), validity, process);
+        client, (EngineLease) PrivateFields.get(handle, "lease"), validity, remaining, process);
   }
 
   String name() {

@@ -17,8 +17,10 @@ final class HoldingChecker {
   enum Rule {
     /** No two conflicting leases of a lock are valid at once. */
     EXCLUSION,
-    /** The valid permits of a semaphore do not exceed its permit count. */
+    /** The valid permits of the semaphore do not exceed its permit count. */
     CAPACITY,
+    /** Both also hold for a lost lease, until the time that {@code remaining()} last promised. */
+    REMAINING_TIME,
     /** A token is greater than those of all earlier conflicting leases. */
     TOKENS_RISE,
     /** No lease is reclaimed after its lock was granted to someone else. */
@@ -39,6 +41,7 @@ final class HoldingChecker {
   private final RedisSimulation sim;
   private final List<Holding> holdings = new ArrayList<>();
   private final Map<Holding, List<Holding>> rivals = new HashMap<>();
+  private final Map<Holding, Long> promisedUntilNanos = new HashMap<>();
   private final Map<String, Long> highestTokens = new HashMap<>();
   private final Map<String, Long> highestExclusiveTokens = new HashMap<>();
 
@@ -107,17 +110,28 @@ final class HoldingChecker {
 
   /** Call after every event. */
   void checkValidLeases() {
+    long nowNanos = sim.time.elapsedNanos();
     List<Holding> valid = holdings.stream().filter(Holding::isHeld).toList();
-    Map<String, Integer> usedPermits = new HashMap<>();
+    checkConflicts(valid, Rule.EXCLUSION, Rule.CAPACITY);
     for (Holding holding : valid) {
-      if (holding.isPermits()
-          && usedPermits.merge(holding.name(), holding.lease().units(), Integer::sum)
-              > PERMIT_COUNT) {
-        report(Rule.CAPACITY, valid.stream().filter(Holding::isPermits).toList().toString());
-      }
-      for (Holding other : valid) {
+      promisedUntilNanos.put(holding, nowNanos + holding.remaining().get().toNanos());
+    }
+    List<Holding> promised =
+        holdings.stream()
+            .filter(holding -> promisedUntilNanos.getOrDefault(holding, 0L) > nowNanos)
+            .toList();
+    checkConflicts(promised, Rule.REMAINING_TIME, Rule.REMAINING_TIME);
+  }
+
+  private void checkConflicts(List<Holding> concurrent, Rule ofLocks, Rule ofPermits) {
+    List<Holding> permits = concurrent.stream().filter(Holding::isPermits).toList();
+    if (permits.stream().mapToInt(holding -> holding.lease().units()).sum() > PERMIT_COUNT) {
+      report(ofPermits, permits.toString());
+    }
+    for (Holding holding : concurrent) {
+      for (Holding other : concurrent) {
         if (holding.excludes(other)) {
-          report(Rule.EXCLUSION, holding + " and " + other);
+          report(ofLocks, holding + " and " + other);
         }
       }
     }

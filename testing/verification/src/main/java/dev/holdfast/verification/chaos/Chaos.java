@@ -91,7 +91,7 @@ public final class Chaos implements Callable<Integer> {
       paramLabel = "TIME",
       description =
           "TTL of the sessions. Default: 2s; 4s on postgresql and mariadb; 5s on etcd and"
-              + " zookeeper; 6s on sentinel and cluster; 12s with --data-loss.")
+              + " zookeeper; 6s on sentinel and cluster; 15s with --data-loss.")
   private @Nullable Duration ttl;
 
   @Option(

@@ -39,7 +39,7 @@ public record ChaosOptions(
     boolean dataLoss) {
 
   /** The default TTL with data loss. A holder needs 3 s of validity left after a failover. */
-  static final Duration DATA_LOSS_TTL = Duration.ofSeconds(12);
+  static final Duration DATA_LOSS_TTL = Duration.ofSeconds(15);
 
   boolean usesLongestTtl() {
     return dataLoss && plantedBug != PlantedBug.NO_LONGEST_TTL;
