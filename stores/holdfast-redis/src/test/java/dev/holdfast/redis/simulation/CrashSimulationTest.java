@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * each of many seeds. {@code -Dseed=7} replays a single seed and prints its events and scripts;
  * {@code -Dseeds=10000} runs more seeds.
  */
+@Tag("slow")
 @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class CrashSimulationTest {
 
@@ -124,13 +126,12 @@ class CrashSimulationTest {
             seed,
             time -> List.of(new RedisProcess(redis, time, 0, VirtualRedis.NO_DATA, uptime, false)))) {
       try {
-        ServerCrashes crashes =
-            new ServerCrashes(sim, redis, scenario.network() == Network.RELIABLE);
         for (int clients = 2 + sim.random.nextInt(3); clients > 0; clients--) {
           connect(sim, scenario);
         }
-        scheduleFaults(sim, crashes, scenario);
         MixedWorkload workload = new MixedWorkload(sim);
+        boolean reliable = scenario.network() == Network.RELIABLE;
+        scheduleFaults(sim, new ServerCrashes(sim, redis, workload, reliable), scenario);
         workload.run();
         return new Result(workload.checker, new ArrayList<>(sim.events));
       } catch (RuntimeException | AssertionError failure) {
@@ -155,7 +156,6 @@ class CrashSimulationTest {
   }
 
   private static void scheduleFaults(RedisSimulation sim, ServerCrashes crashes, Scenario scenario) {
-    // The last fault, and every client's discovery of it, precede the end of the phase.
     Duration period = FAULT_PHASE.minusSeconds(15);
     Runnable crash = () -> crashes.inject(sim.randomElement(scenario.crashes()));
     boolean faulty = scenario.network() == Network.FAULTY;

@@ -111,7 +111,7 @@ final class HoldingChecker {
   /** Call after every event. */
   void checkValidLeases() {
     long nowNanos = sim.time.elapsedNanos();
-    List<Holding> valid = holdings.stream().filter(Holding::isHeld).toList();
+    List<Holding> valid = validHoldings();
     checkConflicts(valid, Rule.EXCLUSION, Rule.CAPACITY);
     for (Holding holding : valid) {
       promisedUntilNanos.put(holding, nowNanos + holding.remaining().get().toNanos());
@@ -135,6 +135,10 @@ final class HoldingChecker {
         }
       }
     }
+  }
+
+  List<Holding> validHoldings() {
+    return holdings.stream().filter(Holding::isHeld).toList();
   }
 
   boolean hasHoldings() {

@@ -1,7 +1,11 @@
 package dev.holdfast.redis.simulation;
 
+import static java.util.function.Predicate.not;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Set;
+import java.util.HashSet;
+import java.util.Optional;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.LockKind;
@@ -27,6 +31,7 @@ final class MixedWorkload {
   static final Duration FAULT_PHASE = Duration.ofSeconds(80);
 
   private static final Duration MAX_HOLD_TIME = Duration.ofSeconds(25);
+  private static final Duration MAX_LEASE_TIME = Duration.ofSeconds(12);
   private static final Duration MAX_WAIT = Duration.ofSeconds(20);
   private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(5);
   private static final List<String> LOCKS = List.of("a", "b", "c", "d");
@@ -36,6 +41,7 @@ final class MixedWorkload {
 
   private final RedisSimulation sim;
   private final List<CompletableFuture<?>> calls = new ArrayList<>();
+  private final Set<Holding> prolonged = new HashSet<>();
 
   MixedWorkload(RedisSimulation sim) {
     this.sim = sim;
@@ -90,7 +96,7 @@ final class MixedWorkload {
   private void acquire() {
     Client client = sim.randomElement(sim.clients);
     Duration wait = sim.withProbability(0.15) ? Duration.ZERO : sim.randomDuration(MAX_WAIT);
-    Duration leaseTime = sim.withProbability(0.3) ? randomLeaseTime() : Duration.ZERO;
+    Duration leaseTime = sim.withProbability(0.4) ? randomLeaseTime() : Duration.ZERO;
     CompletableFuture<?> call =
         sim.withProbability(0.25)
             ? acquirePermits(client, wait, leaseTime)
@@ -112,7 +118,7 @@ final class MixedWorkload {
         };
     logRequest(client, style + " " + name, wait, leaseTime);
     var call = (leaseTime.isZero() ? lock : lock.leaseTime(leaseTime)).acquireAsync(wait);
-    calls.add(call.thenAccept(lease -> use(Holding.of(client, lease))));
+    calls.add(call.thenAccept(lease -> use(Holding.of(client, lease), leaseTime)));
     return call;
   }
 
@@ -122,7 +128,7 @@ final class MixedWorkload {
     DistributedSemaphore semaphore = client.locks().semaphore(SEMAPHORE);
     var call =
         (leaseTime.isZero() ? semaphore : semaphore.leaseTime(leaseTime)).acquireAsync(count, wait);
-    calls.add(call.thenAccept(permits -> use(Holding.of(client, permits))));
+    calls.add(call.thenAccept(permits -> use(Holding.of(client, permits), leaseTime)));
     // The permit count is lost with the server's data, and nothing restores it.
     if (sim.withProbability(0.5)) {
       setPermits(client);
@@ -149,11 +155,11 @@ final class MixedWorkload {
         services.session(resource).thenCompose(session -> session.store().changePermits(change));
   }
 
-  private void use(Holding holding) {
+  private void use(Holding holding, Duration leaseTime) {
     Duration holdTime =
         sim.randomDuration(sim.withProbability(0.5) ? Duration.ofMillis(500) : MAX_HOLD_TIME);
-    if (!holding.isPermits() && holding.lease().hasLeaseTime()) {
-      sim.schedule(sim.randomDuration(holdTime), () -> extend(holding));
+    if (!holding.isPermits() && !leaseTime.isZero()) {
+      extendNearTheEnd(holding, leaseTime);
     } else if (holding.isPermits() && holding.lease().units() > 1 && sim.withProbability(0.5)) {
       sim.schedule(sim.randomDuration(holdTime), () -> releaseOnePermit(holding));
     }
@@ -162,12 +168,40 @@ final class MixedWorkload {
 
   private void hold(Holding holding, Duration holdTime) {
     checker.onAcquired(holding);
-    sim.schedule(
-        holdTime,
-        () -> {
-          checker.onReleasing(holding);
-          calls.add(holding.lease().queue().release(holding.lease()));
-        });
+    sim.schedule(holdTime, () -> release(holding));
+  }
+
+  private void release(Holding holding) {
+    if (prolonged.remove(holding)) {
+      sim.schedule(MAX_WAIT, () -> release(holding));
+    } else {
+      checker.onReleasing(holding);
+      calls.add(holding.lease().queue().release(holding.lease()));
+    }
+  }
+
+  /** Makes a random holder of a lock keep it for long, while the other clients wait for it. */
+  Optional<Holding> contestALock() {
+    List<Holding> locks = checker.validHoldings().stream().filter(not(Holding::isPermits)).toList();
+    if (locks.isEmpty()) {
+      return Optional.empty();
+    }
+    Holding holding = sim.randomElement(locks);
+    prolonged.add(holding);
+    for (Client client : sim.clients) {
+      if (!client.equals(holding.client())) {
+        var unused = acquireAndRelease(client, holding.name());
+      }
+    }
+    return Optional.of(holding);
+  }
+
+  /** A late extension is the risky one: an old primary may still expire the lease. */
+  private void extendNearTheEnd(Holding holding, Duration leaseTime) {
+    if (sim.withProbability(0.8)) {
+      Duration early = Duration.ofMillis(200 + sim.random.nextInt(2_000));
+      sim.schedule(leaseTime.minus(early), () -> extend(holding));
+    }
   }
 
   /** What a reentry with a lease time does, without blocking. */
@@ -176,6 +210,7 @@ final class MixedWorkload {
       Duration leaseTime = randomLeaseTime();
       sim.log("extending by " + leaseTime + ": " + holding);
       var unused = LeaseExtension.start(holding.lease(), leaseTime);
+      extendNearTheEnd(holding, leaseTime);
     }
   }
 
@@ -189,7 +224,7 @@ final class MixedWorkload {
   }
 
   private Duration randomLeaseTime() {
-    return Duration.ofMillis(500 + sim.random.nextInt((int) MAX_HOLD_TIME.toMillis()));
+    return Duration.ofMillis(500 + sim.random.nextInt((int) MAX_LEASE_TIME.toMillis()));
   }
 
   private void advance(Duration duration) {

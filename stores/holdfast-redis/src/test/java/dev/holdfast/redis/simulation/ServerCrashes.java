@@ -1,5 +1,6 @@
 package dev.holdfast.redis.simulation;
 
+import java.util.Optional;
 import dev.holdfast.redis.simulation.RedisSimulation.Client;
 import java.time.Duration;
 import java.util.List;
@@ -26,9 +27,11 @@ final class ServerCrashes {
 
   private static final Duration OLD_PRIMARY_LIMIT = Duration.ofSeconds(3);
   private static final Duration BRIEF = Duration.ofMillis(300);
+  private static final Duration LATE = Duration.ofSeconds(11);
 
   private final RedisSimulation sim;
   private final VirtualRedis redis;
+  private final MixedWorkload workload;
   private final boolean reliableNetwork;
   private RedisProcess primary;
   private RedisProcess previous;
@@ -44,7 +47,8 @@ final class ServerCrashes {
    *
    * @param reliableNetwork whether clients notice a crash and reach the next process at once
    */
-  ServerCrashes(RedisSimulation sim, VirtualRedis redis, boolean reliableNetwork) {
+  ServerCrashes(RedisSimulation sim, VirtualRedis redis, MixedWorkload workload, boolean reliableNetwork) {
+ this.workload = workload;
     this.sim = sim;
     this.redis = redis;
     this.reliableNetwork = reliableNetwork;
@@ -118,28 +122,49 @@ final class ServerCrashes {
                 : Duration.ofHours(1));
     savedData = replicaData;
     startNext(replicaData, uptime, true);
-    RedisProcess old = previous;
-    boolean oldPrimaryRuns = !reliableNetwork && sim.withProbability(0.6);
-    sim.log("%s fails over, lag %s%s".formatted(old, lag, oldPrimaryRuns ? ", and runs on" : ""));
+    boolean oldPrimaryRuns = !reliableNetwork && sim.withProbability(0.7);
+    sim.log(
+        "%s fails over, lag %s%s".formatted(previous, lag, oldPrimaryRuns ? ", and runs on" : ""));
     if (oldPrimaryRuns) {
-      Duration remaining = OLD_PRIMARY_LIMIT.minus(sim.randomDuration(OLD_PRIMARY_LIMIT));
-      primary.onConnection = () -> sim.schedule(remaining, old::kill);
-      // The replica would lack a session that is opened now.
-      old.beforeScript =
-          script -> {
-            if (RedisProcess.opensSession(script)) {
-              old.kill();
-            }
-          };
+      limitOldPrimary(previous);
     } else {
-      old.kill();
+      previous.kill();
     }
+    Optional<Holding> contested =
+        oldPrimaryRuns && sim.withProbability(0.6) ? workload.contestALock() : Optional.empty();
+    contested.ifPresentOrElse(
+        this::splitClients, () -> sim.clients.forEach(client -> redirect(client, noticeDelay())));
+  }
+
+  private void limitOldPrimary(RedisProcess old) {
+    Duration remaining = OLD_PRIMARY_LIMIT.minus(sim.randomDuration(OLD_PRIMARY_LIMIT));
+    primary.onConnection = () -> sim.schedule(remaining, old::kill);
+    // The replica would lack a session that is opened now.
+    old.beforeScript =
+        script -> {
+          if (RedisProcess.opensSession(script)) {
+            old.kill();
+          }
+        };
+  }
+
+  /**
+   * A holder reaches the new primary shortly before its lease ends. The other clients stay with the
+   * old primary, which may then expire the lease.
+   */
+  private void splitClients(Holding holding) {
+    Duration outage = holding.remaining().get().minusMillis(1_000 + sim.random.nextInt(3_000));
+    sim.log("cut off for " + outage + ": " + holding);
+    holding.client().routes().get(0).cut(outage);
     for (Client client : sim.clients) {
-      Route route = client.routes().get(0);
-      Duration delay = noticeDelay();
-      sim.schedule(delay, () -> route.server = primary);
-      disconnectFromPrevious(route, delay);
+      redirect(client, client.equals(holding.client()) ? Duration.ZERO : outage.plusSeconds(6));
     }
+  }
+
+  private void redirect(Client client, Duration delay) {
+    Route route = client.routes().get(0);
+    sim.schedule(delay, () -> route.server = primary);
+    disconnectFromPrevious(route, delay);
   }
 
   private void startNext(String data, Duration uptime, boolean continuesReplication) {
@@ -166,7 +191,7 @@ final class ServerCrashes {
   /** Returns how long a client takes to learn of a crash, unless its commands time out first. */
   private Duration noticeDelay() {
     return sim.randomDuration(
-        reliableNetwork || sim.withProbability(0.5) ? BRIEF : Duration.ofSeconds(12));
+        reliableNetwork || sim.withProbability(0.5) ? BRIEF : LATE);
   }
 
   private void disconnectFromPrevious(Route route, Duration delay) {
