@@ -71,7 +71,9 @@ class CrashSimulationTest {
 
   @Test
   void longestTtl_reliableNetwork_alsoKeepsEveryLock() {
-    assertKept(new Scenario(WITH_OPTION, Network.RELIABLE, MIXED), EnumSet.complementOf(EnumSet.of(Rule.PERMITS_KEPT)));
+    assertKept(
+        new Scenario(WITH_OPTION, Network.RELIABLE, MIXED),
+        EnumSet.complementOf(EnumSet.of(Rule.PERMITS_KEPT)));
   }
 
   /** Unlike a restart, a failover keeps the permit count. */
@@ -84,7 +86,8 @@ class CrashSimulationTest {
   void withoutTheOption_theSameSeedsOverlap() {
     Scenario scenario = new Scenario("", Network.FAULTY, MIXED);
     Set<Rule> violated = EnumSet.noneOf(Rule.class);
-    seeds().forEach(seed -> violated.addAll(simulate(seed, scenario).checker().violations.keySet()));
+    seeds()
+        .forEach(seed -> violated.addAll(simulate(seed, scenario).checker().violations.keySet()));
     assertThat(violated).contains(Rule.EXCLUSION, Rule.CAPACITY);
   }
 
@@ -124,7 +127,8 @@ class CrashSimulationTest {
     try (RedisSimulation sim =
         new RedisSimulation(
             seed,
-            time -> List.of(new RedisProcess(redis, time, 0, VirtualRedis.NO_DATA, uptime, false)))) {
+            time ->
+                List.of(new RedisProcess(redis, time, 0, VirtualRedis.NO_DATA, uptime, false)))) {
       try {
         for (int clients = 2 + sim.random.nextInt(3); clients > 0; clients--) {
           connect(sim, scenario);
@@ -155,7 +159,8 @@ class CrashSimulationTest {
     }
   }
 
-  private static void scheduleFaults(RedisSimulation sim, ServerCrashes crashes, Scenario scenario) {
+  private static void scheduleFaults(
+      RedisSimulation sim, ServerCrashes crashes, Scenario scenario) {
     Duration period = FAULT_PHASE.minusSeconds(15);
     Runnable crash = () -> crashes.inject(sim.randomElement(scenario.crashes()));
     boolean faulty = scenario.network() == Network.FAULTY;

@@ -1,13 +1,13 @@
 package dev.holdfast.redis.simulation;
 
-import java.time.Duration;
-import java.util.function.Supplier;
 import dev.holdfast.Lease;
-import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.Permits;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.redis.simulation.RedisSimulation.Client;
+import dev.holdfast.spi.ResourceKind;
+import java.time.Duration;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * An exclusive lease, a read lease or permits, which the application has not yet released.
@@ -16,7 +16,12 @@ import java.util.function.BooleanSupplier;
  * @param remaining the public {@code remaining()}
  * @param process the server process that the client used when it got the lease
  */
-record Holding(Client client, EngineLease lease, BooleanSupplier validity, Supplier<Duration> remaining, RedisProcess process) {
+record Holding(
+    Client client,
+    EngineLease lease,
+    BooleanSupplier validity,
+    Supplier<Duration> remaining,
+    RedisProcess process) {
 
   static Holding of(Client client, Lease lease) {
     return of(client, lease, lease::isHeld, lease::remaining);
@@ -26,7 +31,8 @@ record Holding(Client client, EngineLease lease, BooleanSupplier validity, Suppl
     return of(client, permits, permits::isHeld, permits::remaining);
   }
 
-  private static Holding of(Client client, Object handle, BooleanSupplier validity, Supplier<Duration> remaining) {
+  private static Holding of(
+      Client client, Object handle, BooleanSupplier validity, Supplier<Duration> remaining) {
     var reached = client.routes().get(0).serversReached;
     RedisProcess process = (RedisProcess) reached.get(reached.size() - 1);
     return new Holding(

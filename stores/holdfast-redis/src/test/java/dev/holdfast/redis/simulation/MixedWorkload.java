@@ -3,9 +3,6 @@ package dev.holdfast.redis.simulation;
 import static java.util.function.Predicate.not;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Set;
-import java.util.HashSet;
-import java.util.Optional;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.LockKind;
@@ -18,7 +15,10 @@ import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.ResourceId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**

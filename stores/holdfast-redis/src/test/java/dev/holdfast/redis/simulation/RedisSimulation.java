@@ -189,8 +189,8 @@ final class RedisSimulation implements AutoCloseable {
   }
 
   /**
-   * Makes lock values and session ids reproducible, because they determine the iteration order of hash
-   * maps.
+   * Makes lock values and session ids reproducible, because they determine the iteration order of
+   * hash maps.
    */
   private static final class SeededSecureRandom extends SecureRandom {
     private static final long serialVersionUID = 1L;

@@ -61,7 +61,7 @@ public final class Route {
     Runnable handshake =
         () -> {
           if (!server.isRunning()
- || time.elapsedNanos() < Math.max(downUntilNanos, stalledUntilNanos)) {
+              || time.elapsedNanos() < Math.max(downUntilNanos, stalledUntilNanos)) {
             connected.completeExceptionally(new RedisConnectionException("Connection refused"));
           } else {
             SimulatedConnection connection = new SimulatedConnection(this);

@@ -1,9 +1,9 @@
 package dev.holdfast.redis.simulation;
 
-import java.util.Optional;
 import dev.holdfast.redis.simulation.RedisSimulation.Client;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Replaces the primary by a process that lacks some or all of its data. Failovers stay within the
@@ -47,8 +47,9 @@ final class ServerCrashes {
    *
    * @param reliableNetwork whether clients notice a crash and reach the next process at once
    */
-  ServerCrashes(RedisSimulation sim, VirtualRedis redis, MixedWorkload workload, boolean reliableNetwork) {
- this.workload = workload;
+  ServerCrashes(
+      RedisSimulation sim, VirtualRedis redis, MixedWorkload workload, boolean reliableNetwork) {
+    this.workload = workload;
     this.sim = sim;
     this.redis = redis;
     this.reliableNetwork = reliableNetwork;
@@ -190,8 +191,7 @@ final class ServerCrashes {
 
   /** Returns how long a client takes to learn of a crash, unless its commands time out first. */
   private Duration noticeDelay() {
-    return sim.randomDuration(
-        reliableNetwork || sim.withProbability(0.5) ? BRIEF : LATE);
+    return sim.randomDuration(reliableNetwork || sim.withProbability(0.5) ? BRIEF : LATE);
   }
 
   private void disconnectFromPrevious(Route route, Duration delay) {

@@ -1,6 +1,5 @@
 package dev.holdfast.verification.chaos;
 
-import java.util.Objects;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.verification.chaos.worker.PlantedBug;
 import java.io.IOException;
@@ -9,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
@@ -151,7 +151,7 @@ public final class Chaos implements Callable<Integer> {
               + " expose it. One of: deaf (ignores lease loss), split (one process uses another key"
               + " prefix), forged-token, unlocked-read, extra-permit, partial-multi (locks only one"
               + " member), close-on-term (releases during work), unfenced or"
- + " no-longest-ttl (needs --data-loss).")
+              + " no-longest-ttl (needs --data-loss).")
   private PlantedBug plantedBug = PlantedBug.NONE;
 
   @Option(names = "--keep-logs", description = "Keep the logs of a successful run too.")
@@ -191,7 +191,8 @@ public final class Chaos implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    Duration ttl = Objects.requireNonNullElse(this.ttl, dataLoss ? ChaosOptions.DATA_LOSS_TTL : store.ttl());
+    Duration ttl =
+        Objects.requireNonNullElse(this.ttl, dataLoss ? ChaosOptions.DATA_LOSS_TTL : store.ttl());
     if (ttl.compareTo(TTL_MIN) < 0 || ttl.compareTo(TTL_MAX) > 0) {
       return usageError("--ttl " + DurationText.of(ttl) + " must be from 500ms to 1m");
     }
@@ -227,7 +228,7 @@ public final class Chaos implements Callable<Integer> {
             pace,
             asyncRelease,
             lockCache,
- dataLoss);
+            dataLoss);
     if (options.primitives().isEmpty()) {
       return usageError(
           "--plant " + ChaosReport.label(plantedBug) + " needs another --store or more --names");

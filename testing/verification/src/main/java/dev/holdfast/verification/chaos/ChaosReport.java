@@ -75,8 +75,7 @@ record ChaosReport(
     injected.forEach(
         (kind, count) -> {
           if (count < kind.requiredCount()) {
-            missing.add(
-                (count == 0 ? "no " : "only one ") + label(kind) + " fault was completed");
+            missing.add((count == 0 ? "no " : "only one ") + label(kind) + " fault was completed");
           }
         });
     if (injected.containsKey(FaultKind.PAUSE_BEFORE_WRITE) && writes.rejected() == 0) {

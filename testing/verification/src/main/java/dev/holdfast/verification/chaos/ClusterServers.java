@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * A Redis Cluster of three primaries, each with a replica that must confirm lock grants, except in a run with data loss. Faults
- * target the primary that stores one of the workers' locks.
+ * A Redis Cluster of three primaries, each with a replica that must confirm lock grants, except in
+ * a run with data loss. Faults target the primary that stores one of the workers' locks.
  */
 final class ClusterServers implements StoreServers {
 
@@ -88,7 +88,9 @@ final class ClusterServers implements StoreServers {
     }
   }
 
-  /** A shard is a group of Holdfast's keys in one hash slot. Its sessions key identifies the slot. */
+  /**
+   * A shard is a group of Holdfast's keys in one hash slot. Its sessions key identifies the slot.
+   */
   private static ShardKeys shardOf(String lock) {
     return ShardKeys.inCluster(
         "hf", ShardKeys.shardOf(lock, ShardKeys.shardCount(/* cluster= */ true)));

@@ -127,8 +127,8 @@ enum FaultKind {
   }
 
   /**
-   * Whether no other fault may be in progress. {@code longestTtl} does not cover a worker that opens
-   * a session during a replication stall and then misses the failover.
+   * Whether no other fault may be in progress. {@code longestTtl} does not cover a worker that
+   * opens a session during a replication stall and then misses the failover.
    */
   boolean runsAlone() {
     return this == LOSSY_FAILOVER;

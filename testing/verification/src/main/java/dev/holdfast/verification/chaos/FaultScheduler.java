@@ -1,9 +1,9 @@
 package dev.holdfast.verification.chaos;
 
-import dev.holdfast.verification.chaos.worker.WorkerStats;
 import dev.holdfast.verification.chaos.worker.Breakpoint.Location;
 import dev.holdfast.verification.chaos.worker.GuardedCounter;
 import dev.holdfast.verification.chaos.worker.WorkerOptions;
+import dev.holdfast.verification.chaos.worker.WorkerStats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -88,9 +88,7 @@ final class FaultScheduler {
 
   /** The required faults that have not been completed yet. */
   List<FaultKind> missingRequired() {
-    return applicable.stream()
-        .filter(this::isMissing)
-        .toList();
+    return applicable.stream().filter(this::isMissing).toList();
   }
 
   private boolean isMissing(FaultKind kind) {

@@ -86,8 +86,8 @@ final class RedisServers implements StoreServers {
   }
 
   /**
-   * Stops the replication until the primary is dead. The replicas fail to log in again; pausing them
-   * instead would leave the writes in their sockets.
+   * Stops the replication until the primary is dead. The replicas fail to log in again; pausing
+   * them instead would leave the writes in their sockets.
    */
   static void stallReplication(List<RedisServer> replicas, FaultSequence fault) {
     fault
@@ -110,7 +110,11 @@ final class RedisServers implements StoreServers {
 
   /** Kills or pauses a primary until it has been replaced, and then restores it. */
   static void failOver(
-      FaultParameters params, FaultSequence fault, RedisServer primary, List<RedisServer> replicas, BooleanSupplier replaced) {
+      FaultParameters params,
+      FaultSequence fault,
+      RedisServer primary,
+      List<RedisServer> replicas,
+      BooleanSupplier replaced) {
     if (params.kind() == FaultKind.PAUSE_FAILOVER) {
       fault.run(primary::pause).await("a failover", replaced).run(primary::resume);
       return;

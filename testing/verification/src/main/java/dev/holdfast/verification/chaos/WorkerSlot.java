@@ -78,7 +78,7 @@ final class WorkerSlot implements AutoCloseable {
             options.primitives(),
             options.store().hasQueues(),
             options.usesAsyncReleaseOrLockCache(),
- options.dataLoss());
+            options.dataLoss());
     return ChildJvm.of(Worker.class, workerOptions.arguments())
         .options("-Xmx128m")
         .withClassArchive()

@@ -102,7 +102,7 @@ class ChaosTest {
             Duration.ofMillis(50),
             true,
             Duration.ofMillis(500),
- false),
+            false),
         report -> {
           assertThat(report.failures()).as("%s, seed %d", store, seed).isEmpty();
           assertThat(report.workerStats().get(WorkerStats.CACHE_HITS)).isPositive();
@@ -125,7 +125,7 @@ class ChaosTest {
             Duration.ofMillis(50),
             false,
             Duration.ZERO,
- false),
+            false),
         report -> {
           assertThat(report.failures()).as("%s, seed %d", store, seed).isEmpty();
           assertThat(report.history().workIntervals()).isPositive();
@@ -214,7 +214,7 @@ class ChaosTest {
             Duration.ofMillis(50),
             false,
             Duration.ZERO,
- false),
+            false),
         check);
   }
 

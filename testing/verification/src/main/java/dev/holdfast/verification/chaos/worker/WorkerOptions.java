@@ -24,7 +24,8 @@ import java.util.stream.Stream;
  * @param primitives the primitives that the threads acquire
  * @param supportsFairLocks whether the store supports fair requests
  * @param reacquiresImmediately whether a thread often repeats a request right after its release
- * @param restoresPermits whether the store may lose the permit count, which a thread then sets again
+ * @param restoresPermits whether the store may lose the permit count, which a thread then sets
+ *     again
  */
 public record WorkerOptions(
     Path folder,
@@ -40,7 +41,7 @@ public record WorkerOptions(
     List<Primitive> primitives,
     boolean supportsFairLocks,
     boolean reacquiresImmediately,
- boolean restoresPermits) {
+    boolean restoresPermits) {
 
   /**
    * The semaphore's name. It equals the first lock's name, so that Redis Cluster keeps both in one
@@ -71,7 +72,7 @@ public record WorkerOptions(
         Stream.of(arguments[10].split(",")).map(Primitive::valueOf).toList(),
         Boolean.parseBoolean(arguments[11]),
         Boolean.parseBoolean(arguments[12]),
- Boolean.parseBoolean(arguments[13]));
+        Boolean.parseBoolean(arguments[13]));
   }
 
   /** Formats the options as process arguments, one per component. */
@@ -90,7 +91,7 @@ public record WorkerOptions(
       primitives.stream().map(Primitive::name).collect(Collectors.joining(",")),
       Boolean.toString(supportsFairLocks),
       Boolean.toString(reacquiresImmediately),
- Boolean.toString(restoresPermits)
+      Boolean.toString(restoresPermits)
     };
   }
 

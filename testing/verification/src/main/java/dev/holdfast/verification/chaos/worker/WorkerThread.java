@@ -1,10 +1,10 @@
 package dev.holdfast.verification.chaos.worker;
 
-import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.ClientClosedException;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.testing.history.HistoryEvent.Outcome;
