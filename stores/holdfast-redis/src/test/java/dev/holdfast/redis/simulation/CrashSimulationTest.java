@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +27,11 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class CrashSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("seeds", 300);
+  private static final int SEEDS = Integer.getInteger("seeds", 300) / 3;
+
+  /** How far to search for an event that a test needs, and that few seeds may lack. */
+  private static final int SEARCHED_SEEDS = 100;
+
   private static final Long REPLAY_SEED = Long.getLong("seed");
   private static final Duration LONGEST_TTL = Duration.ofSeconds(15);
   private static final String WITH_OPTION = "longestTtl=" + LONGEST_TTL.toSeconds() + "s";
@@ -85,10 +88,12 @@ class CrashSimulationTest {
   @Test
   void withoutTheOption_theSameSeedsOverlap() {
     Scenario scenario = new Scenario("", Network.FAULTY, MIXED);
+    Set<Rule> expected = Set.of(Rule.EXCLUSION, Rule.CAPACITY);
     Set<Rule> violated = EnumSet.noneOf(Rule.class);
-    seeds()
-        .forEach(seed -> violated.addAll(simulate(seed, scenario).checker().violations.keySet()));
-    assertThat(violated).contains(Rule.EXCLUSION, Rule.CAPACITY);
+    for (long seed = 1; seed <= SEARCHED_SEEDS && !violated.containsAll(expected); seed++) {
+      violated.addAll(simulate(seed, scenario).checker().violations.keySet());
+    }
+    assertThat(violated).containsAll(expected);
   }
 
   @Test
@@ -102,24 +107,24 @@ class CrashSimulationTest {
     assertThat(simulate(2, scenario).events()).isEqualTo(simulate(2, scenario).events());
   }
 
-  private static LongStream seeds() {
-    return REPLAY_SEED != null
-        ? LongStream.of(REPLAY_SEED)
-        : LongStream.rangeClosed(1, Math.max(10, SEEDS / 3));
+  private static void assertKept(Scenario scenario, Set<Rule> rules) {
+    if (REPLAY_SEED != null) {
+      var unused = assertKept(REPLAY_SEED, scenario, rules);
+      return;
+    }
+    Set<String> missing = new TreeSet<>(Set.of("exclusive", "read", "permits", "lease time"));
+    for (long seed = 1; seed <= SEEDS || (seed <= SEARCHED_SEEDS && !missing.isEmpty()); seed++) {
+      missing.removeAll(assertKept(seed, scenario, rules).reclaimed);
+    }
+    assertThat(missing).as("kinds of lease that were never reclaimed").isEmpty();
   }
 
-  private static void assertKept(Scenario scenario, Set<Rule> rules) {
-    Set<String> reclaimed = new TreeSet<>();
-    for (long seed : seeds().toArray()) {
-      HoldingChecker checker = simulate(seed, scenario).checker();
-      assertThat(checker.violations)
-          .as(replayHint(seed))
-          .doesNotContainKeys(rules.toArray(Rule[]::new));
-      reclaimed.addAll(checker.reclaimed);
-    }
-    if (REPLAY_SEED == null) {
-      assertThat(reclaimed).as("reclaimed").contains("exclusive", "read", "permits", "lease time");
-    }
+  private static HoldingChecker assertKept(long seed, Scenario scenario, Set<Rule> rules) {
+    HoldingChecker checker = simulate(seed, scenario).checker();
+    assertThat(checker.violations)
+        .as(replayHint(seed))
+        .doesNotContainKeys(rules.toArray(Rule[]::new));
+    return checker;
   }
 
   private static Result simulate(long seed, Scenario scenario) {
@@ -141,7 +146,7 @@ class CrashSimulationTest {
       } catch (RuntimeException | AssertionError failure) {
         throw new AssertionError(replayHint(seed), failure);
       } finally {
-        if (REPLAY_SEED != null) {
+        if (Long.valueOf(seed).equals(REPLAY_SEED)) {
           sim.events.forEach(System.out::println);
         }
       }
