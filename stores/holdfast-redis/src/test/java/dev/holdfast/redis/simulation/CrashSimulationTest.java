@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.redis.simulation.HoldingChecker.Rule;
 import dev.holdfast.redis.simulation.ServerCrashes.Kind;
+import dev.holdfast.testing.Depth;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class CrashSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("seeds", 300) / 3;
+  private static final int SEEDS = Integer.getInteger("seeds", 300) / (Depth.isFull() ? 3 : 6);
 
   /** How far to search for an event that a test needs, and that few seeds may lack. */
   private static final int SEARCHED_SEEDS = 100;

@@ -114,7 +114,8 @@ final class HoldingChecker {
     List<Holding> valid = validHoldings();
     checkConflicts(valid, Rule.EXCLUSION, Rule.CAPACITY);
     for (Holding holding : valid) {
-      promisedUntilNanos.put(holding, nowNanos + holding.remaining().get().toNanos());
+      // The time counts on the client's clock, which may run up to 1% fast.
+      promisedUntilNanos.put(holding, nowNanos + holding.remaining().get().toNanos() * 99 / 100);
     }
     List<Holding> promised =
         holdings.stream()
