@@ -110,6 +110,17 @@ final class ServerCrashes {
       route.refuseConnections(downtime);
       disconnectFromPrevious(route, noticeDelay());
     }
+    if (!reliableNetwork && sim.withProbability(0.5)) {
+      workload.contestALock().ifPresent(this::delayHolder);
+    }
+  }
+
+  /** The holder returns while its lease is valid, but possibly after rivals have had the lock. */
+  private void delayHolder(Holding holding) {
+    Duration remaining = holding.remaining().get();
+    Duration outage = remaining.dividedBy(2).plus(sim.randomDuration(remaining.dividedBy(2)));
+    sim.log("cut off for " + outage + ": " + holding);
+    holding.client().routes().get(0).cut(outage);
   }
 
   private void failOver() {
