@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockView;
 import dev.holdfast.redis.script.Script;
+import dev.holdfast.redis.session.RedisSession;
 import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.PermitsChange.Action;
@@ -111,6 +112,24 @@ class FailoverRecoveryTest {
       assertThat(raw.command("HGET", "{hf:0}:s", oldSession)).isNull();
       assertThat(raw.command("HGET", "{hf:0}:i", oldSession)).isNull();
     }
+  }
+
+  @Test
+  void grantMessageOfTheOldServer_thatIsDelayedPastARecovery_isDropped() throws Exception {
+    RedisSession session = (RedisSession) peer.session();
+    String oldChannel = "{hf:0}:c:" + session.id();
+    server.restartWithData();
+    peer.awaitEvents(Event.Attached.class, 1);
+
+    session.messages(oldChannel).dispatch("grant late 7 alone {hf:0}:l:n");
+    session.messages("{hf:0}:c:" + session.id()).dispatch("grant current 8 alone {hf:0}:l:n");
+
+    peer.awaitEvents(Event.Granted.class, 1);
+    assertThat(peer.log.events())
+        .filteredOn(Event.Granted.class::isInstance)
+        .singleElement()
+        .asString()
+        .contains("current");
   }
 
   @Test

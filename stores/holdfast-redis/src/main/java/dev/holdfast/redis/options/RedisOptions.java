@@ -91,7 +91,7 @@ public final class RedisOptions extends StoreOptions {
           "minReplicasTimeout",
           "eviction",
           "layout",
-          LONGEST_TTL);
+          "longestTtl");
   private static final List<String> SENTINEL_ONLY = List.of("sentinelUser", "sentinelPassword");
   private static final Duration REPLICAS_TIMEOUT = Duration.ofSeconds(1);
   private static final int PORT = 6379;
