@@ -1,6 +1,6 @@
 -- The configuration of luacheck, which dev/check-scripts runs from the repository's root.
 std = 'lua51'
-read_globals = {'redis', 'KEYS', 'ARGV'}
+read_globals = {'redis', 'cjson', 'KEYS', 'ARGV'}
 max_line_length = 100
 codes = true
 

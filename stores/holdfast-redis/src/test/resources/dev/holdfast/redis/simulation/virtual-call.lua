@@ -41,6 +41,7 @@ local function intercept(call)
   end
 end
 
+-- luacheck: ignore 211/redis (the inserted script uses it)
 local redis = setmetatable({call = intercept(server.call), pcall = intercept(server.pcall)},
   {__index = server})
 
