@@ -121,8 +121,10 @@ class FailoverRecoveryTest {
     server.restartWithData();
     peer.awaitEvents(Event.Attached.class, 1);
 
-    session.messages(oldChannel).dispatch("grant late 7 alone {hf:0}:l:n");
-    session.messages("{hf:0}:c:" + session.id()).dispatch("grant current 8 alone {hf:0}:l:n");
+    session.messages(oldChannel).dispatch("grant late 0000000000000007 alone {hf:0}:l:n");
+    session
+        .messages("{hf:0}:c:" + session.id())
+        .dispatch("grant current 0000000000000008 alone {hf:0}:l:n");
 
     peer.awaitEvents(Event.Granted.class, 1);
     assertThat(peer.log.events())
