@@ -11,6 +11,7 @@ import dev.holdfast.testing.server.RedisServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,11 +118,26 @@ class StoreFaultTest {
   }
 
   @Test
-  void storeLosesItsData_commandIsKilled() throws IOException {
+  @Tag("full")
+  void storeRestartsEmpty_commandKeepsItsLock() throws IOException {
+    try (RedisServer server = RedisServer.start()) {
+      String url = server.uri() + CliProcess.LONG_CONNECT_TIMEOUT;
+      Path finish = folder.resolve("finish");
+      String script = "echo ready; until [ -e '" + finish + "' ]; do sleep 0.05; done";
+      CliProcess run = command(url, script).start();
+      run.awaitOut("ready");
+      server.restartWithoutData();
+      run.awaitErr("was reclaimed");
+      Files.createFile(finish);
+      run.awaitExit().expect(0);
+    }
+  }
+
+  @Test
+  void storeLosesItsData_withoutReclaiming_commandIsKilled() throws IOException {
     try (RedisServer server = RedisServer.builder().start()) {
-      CliProcess run =
-          command(server.uri() + CliProcess.LONG_CONNECT_TIMEOUT, PRINT_TERM_SCRIPT, "--json")
-              .start();
+      String url = server.uri() + CliProcess.LONG_CONNECT_TIMEOUT + "&longestTtl=0s";
+      CliProcess run = command(url, PRINT_TERM_SCRIPT, "--json").start();
       run.awaitOut("ready");
       server.restartWithoutData();
       CliProcess.Result result = run.awaitExit().expect(79);

@@ -111,15 +111,15 @@ class ApplicationRedisTest {
       ApplicationContextRunner limited =
           runner(redis)
               .withPropertyValues("holdfast.redis.longest-ttl=10s", "holdfast.fail-fast=false");
-      assertFails(limited, "The session TTL of 30s exceeds holdfast.redis.longest-ttl=10s.");
-      assertFails(limited.withPropertyValues("holdfast.session.ttl=11s"), "TTL of 11s exceeds");
+      assertFails(limited, "The TTL 30s exceeds longestTtl=10s");
+      assertFails(limited.withPropertyValues("holdfast.session.ttl=11s"), "TTL 11s exceeds");
       assertFails(
           limited.withBean(
               LockClientCustomizer.class, () -> it -> it.sessionTtl(Duration.ofSeconds(12))),
-          "TTL of 12s exceeds");
+          "TTL 12s exceeds");
       assertFails(
           runner(redis).withPropertyValues("holdfast.url=" + redis.uri() + "?longestTtl=10s"),
-          "The session TTL of 30s exceeds longestTtl=10s.");
+          "The TTL 30s exceeds longestTtl=10s");
       limited
           .withPropertyValues("holdfast.session.ttl=10s")
           .run(context -> assertThat(context).hasNotFailed());
