@@ -3,6 +3,7 @@ package dev.holdfast.redis.grace;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.redis.script.SessionScripts.CrashCheck;
+import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 import java.util.Objects;
@@ -62,9 +63,15 @@ public final class CrashDetector {
   /** Returns the arguments with which opening a session can begin a grace period, if it may. */
   public Optional<CrashCheck> checkFor(
       ShardConnection connection, Duration ttl, String predecessor) {
+    ServerInfo server = connection.node().serverInfo();
     return mayReclaim(connection, ttl, /* confirmedBy= */ null)
         ? Optional.of(
-            new CrashCheck(connection.node().serverInfo(), predecessor, options.longestTtl()))
+            new CrashCheck(
+                server.startMillis(),
+                server.identity(),
+                server.wasPromoted(),
+                predecessor,
+                options.longestTtl()))
         : Optional.empty();
   }
 

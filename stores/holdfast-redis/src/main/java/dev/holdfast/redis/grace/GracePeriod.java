@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -86,6 +87,19 @@ public final class GracePeriod {
     this.context = context;
     this.errors = errors;
     this.sessions = sessions;
+  }
+
+  /** Calls {@link SessionScripts#awaitGrace}, with the roster if the user may access it. */
+  public static CompletionStage<Optional<Pause>> awaitGrace(
+      ShardConnection connection, ShardKeys keys, List<String> attached, List<String> ended) {
+    String[] tables = keys.sessionsAndDescriptions();
+    // An ACL that lists the keys of an earlier release must not keep a pause from ending.
+    return SessionScripts.awaitGrace(connection, keys.withRoster(tables), attached, ended)
+        .exceptionallyCompose(
+            failure ->
+                RedisErrors.isForbiddenKey(failure)
+                    ? SessionScripts.awaitGrace(connection, tables, attached, ended)
+                    : CompletableFuture.failedFuture(failure));
   }
 
   /** Says when a pause ends and whom it awaits. */
@@ -212,7 +226,7 @@ public final class GracePeriod {
    */
   private CompletionStage<Optional<Pause>> send(ShardConnection connection) {
     Optional<List<String>> attached = sessions.attachedTo(connection);
-    return SessionScripts.awaitGrace(
+    return awaitGrace(
         connection,
         keys,
         attached.orElse(List.of()),

@@ -2,11 +2,9 @@ package dev.holdfast.redis.script;
 
 import static dev.holdfast.redis.script.ScriptResult.run;
 
-import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.script.ScriptResult.Status;
-import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import java.time.Duration;
@@ -14,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -53,10 +50,17 @@ public final class SessionScripts {
   /**
    * What lets {@code open-session} detect a crash.
    *
+   * @param startMillis a time on the server's clock shortly before its process started
+   * @param history the server's run id and replication id
    * @param predecessor the session that the new one replaces; empty if none
    * @param longestTtl zero if the caller has only witnessed a restart
    */
-  public record CrashCheck(ServerInfo server, String predecessor, Duration longestTtl) {}
+  public record CrashCheck(
+      long startMillis,
+      String history,
+      boolean promoted,
+      String predecessor,
+      Duration longestTtl) {}
 
   /**
    * A running grace period.
@@ -108,11 +112,11 @@ public final class SessionScripts {
                 ShardKeys.LAYOUT_VERSION));
     boolean guaranteed = check.isPresent() && !check.get().longestTtl().isZero();
     if (check.isPresent()) {
-      ServerInfo server = check.get().server();
-      Collections.addAll(arguments, server.startMillis(), check.get().predecessor());
+      CrashCheck crash = check.get();
+      Collections.addAll(arguments, crash.startMillis(), crash.predecessor());
       if (guaranteed) {
-        long longestMillis = LeaseMillis.of(check.get().longestTtl());
-        Collections.addAll(arguments, longestMillis, server.identity(), server.wasPromoted());
+        long longestMillis = LeaseMillis.of(crash.longestTtl());
+        Collections.addAll(arguments, longestMillis, crash.history(), crash.promoted());
       }
     }
     String[] names = guaranteed ? keys.withRoster(keys.forOpening()) : keys.forOpening();
@@ -137,23 +141,13 @@ public final class SessionScripts {
    */
   public static CompletionStage<Optional<Pause>> awaitGrace(
       ScriptRunner runner,
-      ShardKeys keys,
+      String[] keys,
       List<String> attachedSessions,
       List<String> endedSessions) {
     Object[] arguments =
         Stream.concat(Stream.of(String.join(" ", attachedSessions)), endedSessions.stream())
             .toArray();
-    Function<String[], CompletionStage<Optional<Pause>>> call =
-        names ->
-            ScriptReply.run(
-                runner, Script.AWAIT_GRACE, SessionScripts::parsePause, names, arguments);
-    // An ACL that lists the keys of an earlier release must not keep a pause from ending.
-    return call.apply(keys.withRoster(keys.sessionsAndDescriptions()))
-        .exceptionallyCompose(
-            failure ->
-                RedisErrors.isForbiddenKey(failure)
-                    ? call.apply(keys.sessionsAndDescriptions())
-                    : CompletableFuture.failedFuture(failure));
+    return ScriptReply.run(runner, Script.AWAIT_GRACE, SessionScripts::parsePause, keys, arguments);
   }
 
   private static Optional<Pause> parsePause(ScriptReply reply) {
