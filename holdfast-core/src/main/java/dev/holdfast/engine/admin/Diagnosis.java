@@ -13,6 +13,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.spi.TokenClock;
+import dev.holdfast.store.support.GrantsPausedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -129,7 +130,7 @@ public final class Diagnosis {
     try {
       probeAllShards();
     } catch (HoldfastException e) {
-      if (store.isMoving(e)) {
+      if (GrantsPausedException.causing(e).isPresent()) {
         return HANDOFF.problem(
             Status.WARNING,
             "not tested: " + e.getMessage(),
@@ -176,7 +177,7 @@ public final class Diagnosis {
         probe.run();
         untested.remove(scratch);
       } catch (HoldfastException failure) {
-        if (!store.isMoving(failure)) {
+        if (GrantsPausedException.causing(failure).isEmpty()) {
           throw failure;
         }
         paused = failure;

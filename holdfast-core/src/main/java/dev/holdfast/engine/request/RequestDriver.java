@@ -17,6 +17,7 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.GrantsPausedException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -230,7 +231,8 @@ public abstract class RequestDriver {
 
   /** A store that has only paused its grants still serves latches. */
   private boolean isAffectedBy(HoldfastException failure) {
-    return resource().kind() != ResourceKind.LATCH || !client.context().store().isMoving(failure);
+    return resource().kind() != ResourceKind.LATCH
+        || GrantsPausedException.causing(failure).isEmpty();
   }
 
   private <T> BiConsumer<@Nullable T, @Nullable Throwable> beginCall(

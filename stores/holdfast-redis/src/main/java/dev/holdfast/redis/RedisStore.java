@@ -156,8 +156,13 @@ final class RedisStore implements LockStore, TtlLimit {
 
   @Override
   public boolean isSwitchingServers() {
-    return connectionManager.switchover().isRecent()
-        || shards.stream().anyMatch(RedisShard::isPaused);
+    // No stream: every acquisition with a lease time asks.
+    for (RedisShard shard : shards) {
+      if (shard.isPaused()) {
+        return true;
+      }
+    }
+    return connectionManager.switchover().isRecent();
   }
 
   @Override

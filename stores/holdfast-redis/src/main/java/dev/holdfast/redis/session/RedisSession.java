@@ -132,7 +132,7 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
 
   /**
    * For the messages of a channel. A grant that is delayed until a recovery has begun is dropped,
-   * because the new server would be told only of a waiter.
+   * because the recovery would verify the request only as a waiter.
    */
   public PushMessages messages(String channel) {
     SessionListener withoutLateGrants =
