@@ -32,7 +32,8 @@ enum Release {
   V0_2("7b93e17bb7c485799d485cc9024f03fe32da02dd", "zookeeper"),
   V0_3("cb0efd20a5a06491388f417b1f1d836334fe7825", "zookeeper", "jdbc"),
   V0_4("cfa7271f6d31a6b955cd21455fb3d8188625ffb3", "zookeeper", "jdbc"),
-  V0_5("df5c95da46a2cf518e92cd2decb624c13faee4c0", "zookeeper", "jdbc");
+  V0_5("df5c95da46a2cf518e92cd2decb624c13faee4c0", "zookeeper", "jdbc"),
+  V0_6("eb901db857a545b4863fe2e9afe583cc5b182c7b", "zookeeper", "jdbc");
 
   /** The modules that every release has, without their prefix {@code holdfast-}. */
   private static final List<String> MODULES =

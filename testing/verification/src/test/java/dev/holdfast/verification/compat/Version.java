@@ -41,6 +41,7 @@ enum Version {
   V0_3,
   V0_4,
   V0_5,
+  V0_6,
   CURRENT;
 
   private static final List<Class<?>> PROXIED_TYPES =

@@ -139,7 +139,7 @@ final class GateTestProject {
           <parent>
             <groupId>dev.holdfast</groupId>
             <artifactId>holdfast-parent</artifactId>
-            <version>0.6.0-SNAPSHOT</version>
+            <version>0.7.0-SNAPSHOT</version>
           </parent>
           <artifactId>%s</artifactId>
           <properties>
