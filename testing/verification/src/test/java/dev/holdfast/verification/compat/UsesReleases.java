@@ -4,6 +4,7 @@ import dev.holdfast.testing.Depth;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
 
@@ -24,6 +25,12 @@ interface UsesReleases {
   static void buildReleases() throws IOException, InterruptedException {
     for (Release release : releases()) {
       release.build();
+    }
+    for (Version compared :
+        Stream.concat(Version.baselines(), Stream.of(Version.candidate())).toList()) {
+      if (compared != Version.CURRENT) {
+        compared.release().build();
+      }
     }
   }
 }

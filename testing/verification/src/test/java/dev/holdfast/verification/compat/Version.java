@@ -67,6 +67,22 @@ enum Version {
     return releases.stream().skip(Depth.isFull() ? 0 : releases.size() - 1);
   }
 
+  /**
+   * The releases whose behaviour the {@linkplain #candidate candidate} must match: the tested ones
+   * from 0.5 on, or the one in the system property {@code compare.baseline}, such as {@code V0_5}.
+   */
+  static Stream<Version> baselines() {
+    String chosen = System.getProperty("compare.baseline");
+    return chosen != null
+        ? Stream.of(valueOf(chosen))
+        : testedReleases().filter(release -> release.compareTo(V0_5) >= 0);
+  }
+
+  /** The current version, or the one in the system property {@code compare.candidate}. */
+  static Version candidate() {
+    return valueOf(System.getProperty("compare.candidate", CURRENT.name()));
+  }
+
   /** Each tested release from {@code oldest} on, paired with the current version in both orders. */
   static Stream<List<Version>> pairsSince(Version oldest) {
     return testedReleases()
