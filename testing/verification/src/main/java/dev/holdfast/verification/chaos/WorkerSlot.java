@@ -54,15 +54,12 @@ final class WorkerSlot implements AutoCloseable {
 
   private LineProcess launch() {
     long timeoutMillis = Math.max(200, Math.min(2_000, options.ttl().toMillis() / 2));
-    // A slow client needs about 2 s for the round trips of a reconnect.
-    int connectSeconds = servers.faults().contains(FaultKind.SLOW_CLIENT) ? 4 : 2;
     boolean separatePrefix = options.plantedBug() == PlantedBug.SPLIT && number == 1;
     String uri =
-        "%s?timeout=%dms&connectTimeout=%ds%s%s%s"
+        "%s?timeout=%dms&connectTimeout=2s%s%s%s"
             .formatted(
                 network.translate(servers.uri()),
                 timeoutMillis,
-                connectSeconds,
                 servers.addressOptions() + options.longestTtlOption(),
                 options.releaseOptions(number),
                 separatePrefix ? "&prefix=apart" : "");
