@@ -49,7 +49,7 @@ class ContendingWritersTest {
 
   @ParameterizedTest
   @EachDatabase
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void pausedAndKilledWriters_commitNoStaleWrite(TestDatabase database) throws Exception {
     BooleanSupplier hasEnoughWrites =
         () -> countLines("refused") > 0 && countLines("committed") > PROCESSES;

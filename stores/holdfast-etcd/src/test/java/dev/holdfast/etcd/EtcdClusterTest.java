@@ -55,7 +55,7 @@ class EtcdClusterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  @CiCases(1)
+  @CiCases("0")
   void memberFrozenForThreeTtls_noSessionIsLost_andOthersAreServed(int index) throws Exception {
     awaitLeader();
     EtcdServer frozen = cluster.members().get(index);

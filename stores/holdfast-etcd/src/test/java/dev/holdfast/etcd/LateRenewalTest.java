@@ -82,7 +82,7 @@ class LateRenewalTest {
   /** The late response arrives either while the next renewal is pending, or before it is sent. */
   @ParameterizedTest
   @CsvSource({"'', true", "?layout=concurrency, false"})
-  @CiCases(1)
+  @CiCases("'', true")
   void lateResponse_confirmsOneRenewal_countedFromWhenItsCallWasSent(
       String options, boolean arrivesWhilePending) throws Exception {
     TimeSource time = new SystemTime();

@@ -26,7 +26,7 @@ class BlockedRowTest {
   private static final Duration WAIT = Duration.ofMinutes(1);
 
   @OnEachDatabase
-  @CiCases(2)
+  @CiCases("MARIADB")
   void otherNames_areServed_andTheWaitersKeepTheirOrder(StoreFixture database) throws Exception {
     LockClient client = database.client();
     Lease held = database.client().lock("job").acquire();
@@ -43,7 +43,7 @@ class BlockedRowTest {
   }
 
   @OnEachDatabase
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void timeoutsOfTheWaiters_doNotFailOtherNames(StoreFixture database) throws Exception {
     LockClient client = database.client("timeout=2s");
     database.client().lock("job").acquire();

@@ -65,7 +65,7 @@ class ClosedConnectionTest {
   }
 
   @OnEachDatabase
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void grantWhoseResponseIsLost_isFoundByTheRetry(StoreFixture database) throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     RawSession session = database.session(network.dataSource());

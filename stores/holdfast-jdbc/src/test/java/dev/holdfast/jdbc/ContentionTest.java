@@ -87,7 +87,7 @@ class ContentionTest {
 
   @OnEachDatabase
   @Tag("slow")
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void lockOnTheResourceTable_losesNoLease_andLeavesNoWaitingConnections(StoreFixture database)
       throws Exception {
     // With this option of the test's URL, the driver would wait for the table lock when it

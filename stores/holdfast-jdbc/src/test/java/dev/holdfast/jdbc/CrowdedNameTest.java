@@ -20,7 +20,7 @@ class CrowdedNameTest {
   private static final int READERS = 1500;
 
   @OnEachDatabase
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void callOnAnotherName_overtakesMostOfThem_andTheyKeepTheirOrder(StoreFixture database)
       throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());

@@ -48,7 +48,7 @@ class DelayedWriteTest {
 
   @OnEachDatabase
   @Tag("slow")
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void insertThatArrivesAfterItsRowWasSwept_writesNothing(StoreFixture database) throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     RawSession session = database.session(network.dataSource());

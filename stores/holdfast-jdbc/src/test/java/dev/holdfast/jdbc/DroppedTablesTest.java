@@ -45,7 +45,7 @@ class DroppedTablesTest {
   }
 
   @OnEachDatabase
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void eitherTableAlone_isCreatedAgain_andAnotherClientsHolderLearnsOfItsLoss(StoreFixture database)
       throws Exception {
     LockClient holder = database.client("ttl=6s");

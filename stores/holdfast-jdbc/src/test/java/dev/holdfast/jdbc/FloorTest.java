@@ -221,7 +221,7 @@ class FloorTest {
 
   @OnEachDatabase
   @Tag("slow")
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void raise_waitsForALockedRow_untilTheTimeout(StoreFixture database) throws Exception {
     RawSession session = database.session("timeout=3s");
     long floor = raiseByADay(database, session);

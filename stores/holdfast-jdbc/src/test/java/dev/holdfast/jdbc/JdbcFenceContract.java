@@ -329,7 +329,7 @@ abstract class JdbcFenceContract {
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
-  @CiCases(2)
+  @CiCases("REPEATABLE_READ")
   void writeWaitsForACheckedRow_renewalsAndOtherNamesProceed(Isolation isolation) throws Exception {
     connection.setTransactionIsolation(isolation.level);
     try (LockClient holder = client("&ttl=6s");
@@ -455,7 +455,7 @@ abstract class JdbcFenceContract {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("slow")
-  @CiCases(2)
+  @CiCases("true")
   void idleTransaction_isEndedAfterTheTtl_whichFreesItsRows(boolean checked) throws Exception {
     LockClient holder = client("&ttl=3s");
     try (holder) {

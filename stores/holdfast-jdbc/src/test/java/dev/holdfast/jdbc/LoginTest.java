@@ -137,7 +137,7 @@ class LoginTest {
   }
 
   @OnEachDatabase
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void closedPort_isReportedAsUnreachable(StoreFixture database) throws Exception {
     Login login = createUser(database);
     TcpProxy proxy = database.proxy();
@@ -160,7 +160,7 @@ class LoginTest {
 
   @OnEachDatabase
   @Tag("slow")
-  @CiCases(2)
+  @CiCases("MARIADB")
   void fullServer_isNamed_andConnectedClientsKeepTheirLeases(StoreFixture database)
       throws Exception {
     Login login = createUser(database);
@@ -181,7 +181,7 @@ class LoginTest {
 
   @OnEachDatabase
   @Tag("slow")
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void exhaustedPool_doesNotAffectAConnectedClient(StoreFixture database) throws Exception {
     HikariDataSource pool = database.closeLater(new HikariDataSource());
     pool.setJdbcUrl(createUser(database).jdbcUrl());

@@ -44,7 +44,7 @@ class PausedClientTest {
   }
 
   @OnEachDatabase
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void clientStoppedUnderLoad_leavesNoRowLocked_andItsLocksExpire(StoreFixture database)
       throws Exception {
     LineProcess child =

@@ -182,7 +182,7 @@ class ProgressTest {
 
   @OnEachDatabase
   @Tag("slow")
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void distantClient_acquiresAndReleases_inFewStatements(StoreFixture database) throws Exception {
     TcpProxy proxy = database.proxy();
     StatementInterceptor network =
@@ -233,7 +233,7 @@ class ProgressTest {
 
   @OnEachDatabase
   @Tag("slow")
-  @CiCases(2)
+  @CiCases("MARIADB")
   void fiftyReadersOfOneLock_needFewStatementsPerGrant(StoreFixture database) throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     int rounds = 6;
@@ -308,7 +308,7 @@ class ProgressTest {
 
   @OnEachDatabase
   @Tag("slow")
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void close_leavesNoneOfManyLocksHeld(StoreFixture database) throws Exception {
     TcpProxy proxy = database.proxy();
     // With the default timeouts, which bound the close.

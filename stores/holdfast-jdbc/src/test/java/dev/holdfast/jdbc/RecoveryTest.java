@@ -87,7 +87,7 @@ class RecoveryTest {
 
   @OnEachDatabase
   @Tag("slow")
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void releaseThatACrashHasLost_isRepeatedForItsLiveSession(StoreFixture database)
       throws Exception {
     DatabaseServer server = database.useOwnServer(DatabaseServer::startDurable);
@@ -122,7 +122,7 @@ class RecoveryTest {
   }
 
   @OnEachDatabase
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void partialReleaseThatWasLost_isRepeated(StoreFixture database) throws Exception {
     TcpProxy proxy = database.proxy();
     LockClient holder = database.connect(database.tables().uriThrough(proxy.port()) + "&ttl=6s");
@@ -159,7 +159,7 @@ class RecoveryTest {
   }
 
   @OnEachDatabase
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void lostExtensionOfALeaseThatHasExpired_isALoss(StoreFixture database) throws Exception {
     TcpProxy proxy = database.proxy();
     LockClient holder = database.connect(database.tables().uriThrough(proxy.port()) + "&ttl=6s");

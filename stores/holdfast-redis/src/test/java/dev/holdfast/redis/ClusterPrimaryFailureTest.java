@@ -171,7 +171,7 @@ class ClusterPrimaryFailureTest {
 
   @ParameterizedTest
   @EnumSource(DataLoss.class)
-  @CiCases(1)
+  @CiCases("FLUSHED")
   void primaryLosesData_onlyItsLocksAreLost_andTokensKeepIncreasing(DataLoss dataLoss)
       throws Exception {
     RedisServer primary = primaryOf(0);

@@ -68,7 +68,7 @@ class FullServerTest {
     "redis-plain, '', reconnect",
     "redis-plain, '', restart"
   })
-  @CiCases({1, 5, 6})
+  @CiCases({"redis, '', reconnect", "redis, ?layout=redisson, restart", "redis-plain, '', reconnect"})
   void standaloneServer_renewsAndReleases(String scheme, String options, String fault)
       throws Exception {
     try (RedisServer server = start();
@@ -113,7 +113,7 @@ class FullServerTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1})
-  @CiCases(2)
+  @CiCases("1")
   void sentinelFailover_renewsAndReleases(int minReplicas) throws Exception {
     // A long timeout keeps the Sentinels from starting a second failover.
     RedisSentinel.Builder builder = RedisSentinel.builder().downAfter(Duration.ofMinutes(1));

@@ -144,7 +144,7 @@ class HandoverTest {
 
   @ParameterizedTest
   @CsvSource({"'', false", "'', true", "&layout=redisson, false"})
-  @CiCases(1)
+  @CiCases("'', false")
   void extensionThatTheServerLost_isRepeated(String options, boolean multi) throws Exception {
     try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
         LockClient holder = LockClient.connect(server.uri() + "?ttl=10m" + options);

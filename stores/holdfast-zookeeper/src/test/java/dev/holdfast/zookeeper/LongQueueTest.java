@@ -63,7 +63,7 @@ class LongQueueTest extends ServerFixture {
     "READERS,SERVED",
     "LATCH,SERVED"
   })
-  @CiCases({1, 2})
+  @CiCases({"SEMAPHORE, SERVED", "SEMAPHORE, CANCELLED_OLDEST_FIRST"})
   void fourTimesTheWaiters_costAboutFourTimesAsMuch(Kind kind, WaitOutcome outcome)
       throws Exception {
     Cost small = measureCost(kind, outcome, 250);

@@ -41,7 +41,7 @@ class GuardCheckTest {
 
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void hungTransaction_isNamed_andAWarningOnceItBlocksAnother(DatabaseProgram program)
       throws Exception {
     Prerequisites.assume(program.isAvailable(), program + " is not installed");

@@ -32,7 +32,7 @@ class CronTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"exit 137", "kill -s KILL $PPID"})
-  @CiCases(1)
+  @CiCases("exit 137")
   void minimumHold_survivesCliAndServerExit_untilRevoked(String script) throws IOException {
     job(script).run().expect(137);
     Polling.until(

@@ -52,7 +52,7 @@ class DeadlockTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"redis", "POSTGRESQL", "etcd", "zookeeper"})
-  @CiCases(1)
+  @CiCases("redis")
   void cyclesOfTwoAndThree_areNamedAndBroken_andOrderedLocksAreNot(String store) throws Exception {
     url = start(store);
     LockClient operator = closeLater(LockClient.connect(url));
@@ -115,7 +115,7 @@ class DeadlockTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"password", "POSTGRESQL", "MARIADB", "etcd", "zookeeper"})
-  @CiCases(1)
+  @CiCases("password")
   void loopsOfAttempts_areNamedAndLoggedOnce_andThePastedCommandBreaksThem(String store)
       throws Exception {
     url = start(store);

@@ -85,7 +85,7 @@ class ProcessTreeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"revoke", "TERM", "Ctrl-C", "KILL", "KILL to the group"})
-  @CiCases({1, 4})
+  @CiCases({"revoke", "KILL"})
   void treeEnds_beforeTheNextHolderAcquires(String cause) throws Exception {
     try (SharedRedis redis = SharedRedis.join(folder.resolve("state"));
         LockClient next = LockClient.connect(redis.uriWithPassword())) {

@@ -45,7 +45,7 @@ class SignalDeliveryTest {
 
   @ParameterizedTest
   @CsvSource({"pid, env", "group, env", "group, setsid", "pid and group, env", "all, setsid"})
-  @CiCases({1, 4})
+  @CiCases({"pid, env", "pid and group, env"})
   void eachSignal_arrivesOnce(String target, String prefix) throws Exception {
     CliProcess run =
         CliProcess.command(folder, "run", "x", "-v", "--", prefix, "sh", "-c", PRINT_SIGNALS_SCRIPT)

@@ -117,7 +117,7 @@ class TokensTest {
 
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "MARIADB"})
-  @CiCases(1)
+  @CiCases("POSTGRESQL")
   void doctor_comparesTheStoreWithAGuardTable(DatabaseProgram program) throws Exception {
     try (DatabaseServer server = DatabaseServer.start(program);
         Connection connection = DriverManager.getConnection(server.jdbcUrl());

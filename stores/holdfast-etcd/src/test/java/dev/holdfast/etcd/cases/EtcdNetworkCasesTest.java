@@ -154,7 +154,7 @@ class EtcdNetworkCasesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "&layout=concurrency"})
-  @CiCases(1)
+  @CiCases("''")
   void unresponsiveServer_callsFailInsteadOfReportingBusy(String layout) throws Exception {
     try (LockClient faultyClient =
         LockClient.connect(server.uri() + "?ttl=10m&timeout=500ms" + layout)) {

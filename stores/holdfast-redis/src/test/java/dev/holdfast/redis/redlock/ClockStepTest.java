@@ -67,7 +67,7 @@ class ClockStepTest {
 
   @ParameterizedTest
   @ValueSource(longs = {3_600_000, -3_600_000, 4_000, -4_000})
-  @CiCases(1)
+  @CiCases("3600000")
   void stepOnAMinority_hasNoEffect(long millis) throws Exception {
     String name = "minority" + millis;
     try (LockClient a = connect();

@@ -36,7 +36,7 @@ class FailedExtensionTest {
 
   @ParameterizedTest(name = "inherited by a caller without a lease time: {0}")
   @ValueSource(booleans = {false, true})
-  @CiCases(2)
+  @CiCases("inherited by a caller without a lease time: true")
   void grantAfterFailedExtension_excludesOtherClients(boolean takenOverBySecondCaller)
       throws Exception {
     try (RedlockServers nodes = RedlockServers.start(1);

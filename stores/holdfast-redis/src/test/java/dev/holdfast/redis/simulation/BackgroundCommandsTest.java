@@ -56,7 +56,7 @@ class BackgroundCommandsTest {
 
   @ParameterizedTest
   @EnumSource
-  @CiCases(2)
+  @CiCases("REDLOCK")
   void manyHeldLocks_surviveASlowLinkAndAReconnect(Format format) {
     connect(format);
     acquireLocks(LOCK_COUNT);
@@ -70,7 +70,7 @@ class BackgroundCommandsTest {
 
   @ParameterizedTest
   @EnumSource
-  @CiCases(1)
+  @CiCases("PLAIN")
   void waitingForManyLocks_losesNoLease_andAllAreGranted(Format format) {
     connect(format);
     acquireLocks(1);

@@ -84,7 +84,7 @@ class AbortedAcquireTest {
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
-  @CiCases(1)
+  @CiCases("LOCK")
   void connectionIsCutAfterEachCall_theSweepCanFindEveryKey(Kind kind) throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       LockClient holder = fixture.client(Duration.ofSeconds(60));

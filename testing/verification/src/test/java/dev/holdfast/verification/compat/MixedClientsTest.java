@@ -243,7 +243,7 @@ class MixedClientsTest implements UsesReleases {
 
   @ParameterizedTest
   @MethodSource("cachingStores")
-  @CiCases({1, 4})
+  @CiCases({"REDIS", "POSTGRESQL"})
   void cachedLock_isHandedOffToAnOlderClient_andBack(Store store, Version older) throws Exception {
     connect(store, older, Version.CURRENT);
     DistributedLock olderLock = a.lock(name);
@@ -387,7 +387,7 @@ class MixedClientsTest implements UsesReleases {
 
   @ParameterizedTest
   @MethodSource("storedMinimumHolds")
-  @CiCases(1)
+  @CiCases("REDIS")
   void minimumHold_outlivesItsKilledProcess_untilItIsRevoked(
       Store store, Version killed, Version waiter) throws Exception {
     connect(store, waiter, Version.CURRENT);
@@ -466,7 +466,7 @@ class MixedClientsTest implements UsesReleases {
 
   @ParameterizedTest
   @MethodSource("reportingReleases")
-  @CiCases({1, 2})
+  @CiCases({"REDIS", "ETCD"})
   void reportOfAnOlderClient_correctsTheView(Store store, Version older) throws Exception {
     connect(store, older, Version.CURRENT);
     Lease held = current.lock(name).acquire(WAIT);

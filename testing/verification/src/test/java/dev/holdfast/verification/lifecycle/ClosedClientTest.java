@@ -30,7 +30,7 @@ class ClosedClientTest {
 
   @ParameterizedTest
   @EnumSource
-  @CiCases(2)
+  @CiCases("POSTGRESQL")
   @Tag("slow")
   void close_endsAllThreads(Store store) throws Exception {
     try (Store.Servers servers = store.start()) {

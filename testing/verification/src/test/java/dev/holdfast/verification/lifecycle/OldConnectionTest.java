@@ -40,7 +40,7 @@ class OldConnectionTest {
 
   @ParameterizedTest
   @EnumSource
-  @CiCases({3, 4})
+  @CiCases({"MARIADB", "ETCD"})
   void connectionsAreDroppedWithoutNotice_everyKindOfCallSucceeds(Store store) throws Exception {
     try (Store.Servers servers = store.start();
         Calls calls = new Calls(servers)) {

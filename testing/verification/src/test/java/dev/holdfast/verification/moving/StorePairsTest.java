@@ -149,7 +149,7 @@ class StorePairsTest {
 
   @ParameterizedTest
   @EnumSource
-  @CiCases({1, 3})
+  @CiCases({"REDIS", "POSTGRESQL"})
   void fencedDatabase_keepsEveryDeposit_duringAMove(Store from) throws Exception {
     String url = ADDRESSES.get(Store.POSTGRESQL);
     JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(url));
@@ -189,7 +189,7 @@ class StorePairsTest {
 
   @ParameterizedTest
   @MethodSource("pairs")
-  @CiCases(6)
+  @CiCases("ZOOKEEPER, REDIS")
   void swappedAddresses_makeProgress(Store from, Store to) throws Exception {
     List<Future<?>> loops = new ArrayList<>();
     for (LockClient client :

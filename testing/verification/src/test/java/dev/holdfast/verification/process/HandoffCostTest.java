@@ -32,7 +32,7 @@ class HandoffCostTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @CiCases(1)
+  @CiCases("false")
   void fortyWaiters_costTwoCommandsEach(boolean fair) throws Exception {
     try (RedisFixture fixture = RedisFixture.create()) {
       DistributedLock lock = fixture.client(TTL).lock("k");

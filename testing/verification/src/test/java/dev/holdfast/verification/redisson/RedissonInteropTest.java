@@ -76,7 +76,7 @@ class RedissonInteropTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 4})
-  @CiCases(2)
+  @CiCases("4")
   void librariesExcludeAndWakeEachOther(int major) throws Exception {
     try (InstanceProcess redisson = InstanceProcess.withRedisson(major)) {
       assertLibrariesExcludeEachOther(

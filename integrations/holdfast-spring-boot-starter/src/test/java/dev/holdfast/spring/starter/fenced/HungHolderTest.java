@@ -45,7 +45,7 @@ class HungHolderTest {
 
   @ParameterizedTest
   @CsvSource({"POSTGRESQL, JDBC", "POSTGRESQL, JPA", "MARIADB, JDBC", "MARIADB, JPA", "MYSQL, JPA"})
-  @CiCases({1, 3, 5})
+  @CiCases({"POSTGRESQL, JDBC", "MARIADB, JDBC", "MYSQL, JPA"})
   void idleTimeout_releasesTheRowLocks_andDoesNotAffectOtherTransactions(
       Database database, Access access) {
     Bank.Setup setup =

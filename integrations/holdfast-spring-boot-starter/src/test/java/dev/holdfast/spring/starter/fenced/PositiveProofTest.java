@@ -227,7 +227,7 @@ class PositiveProofTest {
     "MARIADB, &sessionVariables=idle_write_transaction_timeout=600",
     "MYSQL, ''"
   })
-  @CiCases({1, 2})
+  @CiCases({"POSTGRESQL, ''", "MARIADB, ''"})
   void healthyCallThatIsIdleTooLong_isEnded_andLearnsOfTheSetting(
       Database database, String option) {
     Bank.Setup setup =

@@ -110,7 +110,7 @@ class ReplicaTest {
     "ROUTER_BY_READ_ONLY_FLAG, JPA, SQL",
     "SEPARATE_BEAN, JDBC, SQL"
   })
-  @CiCases({1, 7})
+  @CiCases({"READ_ONLY_DATA_SOURCE, JDBC, MEMORY", "ROUTER_BY_READ_ONLY_FLAG, JPA, SQL"})
   void laggingReplica_callWaitsForIt_orThrowsARetryableException(
       Routing routing, Access access, Store store) {
     String schema = createSchema();

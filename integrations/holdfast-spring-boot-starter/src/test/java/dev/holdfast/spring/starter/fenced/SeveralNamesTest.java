@@ -42,7 +42,7 @@ class SeveralNamesTest {
     "MARIADB, JPA, true",
     "MYSQL, JPA, true"
   })
-  @CiCases({1, 2})
+  @CiCases({"POSTGRESQL, JPA, false", "MARIADB, JDBC, false"})
   void transfersInBothDirections_loseNoUpdate_andEveryMemberIsFenced(
       Database database, Access access, boolean sqlStore) {
     Bank.Setup setup = new Bank.Setup(database.create(), access);

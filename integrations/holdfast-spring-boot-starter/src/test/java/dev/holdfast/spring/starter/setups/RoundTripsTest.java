@@ -47,7 +47,7 @@ class RoundTripsTest {
   @Tag("slow")
   @ParameterizedTest
   @CsvSource({"MARIADB, REDIS, 10", "MARIADB, SQL, 11", "MYSQL, REDIS, 14", "MYSQL, SQL, 17"})
-  @CiCases({1, 4})
+  @CiCases({"MARIADB, REDIS", "MYSQL, SQL"})
   void fencedDeposit_onOtherDatabases_staysWithinItsLimit(Topology on, Store store, int limit) {
     assertFencedDeposit(Setup.on(on, store), limit);
   }
@@ -61,7 +61,7 @@ class RoundTripsTest {
   @Tag("slow")
   @ParameterizedTest
   @CsvSource({"MARIADB, REDIS", "MARIADB, SQL", "MYSQL, REDIS", "MYSQL, SQL"})
-  @CiCases({1, 4})
+  @CiCases({"MARIADB, REDIS", "MYSQL, SQL"})
   void statementsOutsideFencedCalls_onOtherDatabases_costNoExtraRoundTrip(
       Topology on, Store store) {
     assertNoExtraCost(Setup.on(on, store));

@@ -111,7 +111,7 @@ class FailClosedTest {
 
   @ParameterizedTest
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})
-  @CiCases({1, 4})
+  @CiCases({"false, false", "true, true"})
   void jta_caughtFailureOfTheCheck_failsTheCommit(boolean xa, boolean noticed) throws Exception {
     try (AgroalDataSource pool = pool(xa)) {
       Lease lease = acquire();
@@ -136,7 +136,7 @@ class FailClosedTest {
 
   @ParameterizedTest
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})
-  @CiCases({1, 4})
+  @CiCases({"false, false", "true, true"})
   void jta_fenceClosedWithoutACheck_canOnlyRollBack(boolean xa, boolean commits) throws Exception {
     try (AgroalDataSource pool = pool(xa);
         Lease lease = acquire()) {
