@@ -3,6 +3,7 @@ package dev.holdfast.engine.activity;
 import dev.holdfast.LockView.Party;
 import dev.holdfast.engine.request.RetryingQuery;
 import dev.holdfast.engine.request.StoreQueries;
+import dev.holdfast.engine.session.RetryPolicy.Limit;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.DisplayText;
 import dev.holdfast.spi.LockStore;
@@ -119,7 +120,8 @@ record Activity(
     return parseAll(
         StoreQueries.await(
             client,
-            RetryingQuery.runOnWorkingConnection(client, () -> store.readActivity(READ_MAX)),
+            RetryingQuery.run(
+                client, Limit.ONLY_ON_NEW_CONNECTION, () -> store.readActivity(READ_MAX)),
             store.commandTimeout().multipliedBy(2)));
   }
 

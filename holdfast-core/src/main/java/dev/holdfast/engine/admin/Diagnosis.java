@@ -6,6 +6,7 @@ import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.engine.activity.CycleQuery;
 import dev.holdfast.engine.request.StoreQueries;
+import dev.holdfast.engine.session.RetryPolicy;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.spi.LockStore;
@@ -13,7 +14,6 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.spi.TokenClock;
-import dev.holdfast.store.support.GrantsPausedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -40,7 +40,6 @@ public final class Diagnosis {
 
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(10);
 
-  private static final long PAUSE_NANOS_MAX = Duration.ofSeconds(4).toNanos();
   private static final long RETRY_NANOS = Duration.ofMillis(500).toNanos();
 
   private static final StoreCheck HANDOFF = new StoreCheck("handoff", "");
@@ -131,7 +130,7 @@ public final class Diagnosis {
     try {
       probeAllShards();
     } catch (HoldfastException e) {
-      if (GrantsPausedException.causing(e).isPresent()) {
+      if (RetryPolicy.isPause(e)) {
         return HANDOFF.problem(
             Status.WARNING,
             "not tested: " + e.getMessage(),
@@ -159,7 +158,7 @@ public final class Diagnosis {
   private void probeAllShards() throws HandoffProbe.GrantedTwiceException {
     Collection<ResourceId> untested = scratchLocks();
     HoldfastException paused = probe(untested);
-    long deadlineNanos = client.nanos() + PAUSE_NANOS_MAX;
+    long deadlineNanos = client.nanos() + RetryPolicy.DIAGNOSIS_NANOS;
     while (paused != null) {
       if (deadlineNanos - client.nanos() <= 0) {
         throw paused;
@@ -178,7 +177,7 @@ public final class Diagnosis {
         probe.run();
         untested.remove(scratch);
       } catch (HoldfastException failure) {
-        if (GrantsPausedException.causing(failure).isEmpty()) {
+        if (!RetryPolicy.isPause(failure)) {
           throw failure;
         }
         paused = failure;

@@ -11,6 +11,7 @@ import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.engine.request.RetryingQuery;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.session.RetryPolicy.Limit;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
@@ -112,8 +113,8 @@ public final class LockAdmin {
   private <T> T await(Supplier<CompletionStage<T>> call) {
     return StoreQueries.await(
         client,
-        RetryingQuery.runOnWorkingConnection(client, call),
-        Duration.ofNanos(client.graceNanos()));
+        RetryingQuery.run(client, Limit.ONLY_ON_NEW_CONNECTION, call),
+        Duration.ofNanos(client.retryPolicy().graceNanos()));
   }
 
   /**
@@ -144,7 +145,7 @@ public final class LockAdmin {
     CompletableFuture<RevokeOutcome> revocation =
         new RevokeOperation(client, resource, token, mode, waitNanos).start();
     // A safety limit, in case the store never responds.
-    long limitNanos = waitNanos + client.graceNanos();
+    long limitNanos = waitNanos + client.retryPolicy().graceNanos();
     try {
       return revocation.get(limitNanos, TimeUnit.NANOSECONDS);
     } catch (TimeoutException timeout) {

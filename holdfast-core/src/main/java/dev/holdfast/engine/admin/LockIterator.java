@@ -3,6 +3,7 @@ package dev.holdfast.engine.admin;
 import dev.holdfast.LockSummary;
 import dev.holdfast.engine.request.RetryingQuery;
 import dev.holdfast.engine.request.StoreQueries;
+import dev.holdfast.engine.session.RetryPolicy.Limit;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
@@ -67,7 +68,8 @@ final class LockIterator implements Iterator<LockSummary> {
   private ListPage readPage(String pageCursor) {
     client.checkOpen();
     CompletableFuture<ListPage> response =
-        RetryingQuery.run(client, () -> client.context().store().list(pattern, pageCursor));
+        RetryingQuery.run(
+            client, Limit.DEFAULT, () -> client.context().store().list(pattern, pageCursor));
     Duration limit =
         client.context().store().commandTimeout().multipliedBy(COMMAND_TIMEOUTS_PER_PAGE);
     return StoreQueries.await(client, response, limit);

@@ -7,6 +7,7 @@ import dev.holdfast.engine.request.RetryingQuery;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.LimitedLog;
+import dev.holdfast.engine.session.RetryPolicy.Limit;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RequestId;
@@ -86,7 +87,8 @@ final class RevokeOperation {
       call.get().whenComplete(this::onAnswer);
       return;
     }
-    CompletableFuture<RevokeAnswer> first = RetryingQuery.runOnWorkingConnection(client, call);
+    CompletableFuture<RevokeAnswer> first =
+        RetryingQuery.run(client, Limit.ONLY_ON_NEW_CONNECTION, call);
     var unused = first.whenComplete(this::onAnswer);
     var unusedStop = result.whenComplete((outcome, failure) -> first.cancel(false));
   }

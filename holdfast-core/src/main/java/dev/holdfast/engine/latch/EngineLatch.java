@@ -204,13 +204,12 @@ public final class EngineLatch implements DistributedCountDownLatch {
     Runnable onSendDeadline =
         () -> {
           watch.failIfBacklogged(awaiter);
-          timer.schedule(
-              () -> watch.failUnanswered(awaiter), client.graceNanos() - client.sendWindowNanos());
+          timer.schedule(() -> watch.failUnanswered(awaiter), client.retryPolicy().timeoutNanos());
         };
     Runnable onDeadline =
         () -> {
           if (!watch.timeOut(awaiter)) {
-            timer.schedule(onSendDeadline, client.sendWindowNanos());
+            timer.schedule(onSendDeadline, client.retryPolicy().sendWindowNanos());
           }
         };
     if (waitNanos == 0) {

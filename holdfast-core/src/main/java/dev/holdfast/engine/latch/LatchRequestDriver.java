@@ -189,8 +189,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
 
   @Override
   protected void onFailure(Call call, HoldfastException failure, Effects effects) {
-    effects.add(
-        outage().recordFailure(client.context().store(), resource(), client.nanos(), failure));
+    effects.add(outage().recordFailure(client.retryPolicy(), resource(), client.nanos(), failure));
     if (state == State.OPEN) {
       handler.onFailure(failure, effects);
     }

@@ -94,7 +94,8 @@ final class LatchWatch implements LatchRequestDriver.Handler {
           if (!waiters.contains(awaiter)) {
             return true;
           }
-          if (!awaiter.hasResponse() && (!driver.failing() || client.isReplacingConnection())) {
+          if (!awaiter.hasResponse()
+              && (!driver.failing() || client.retryPolicy().repeatsAfterWait(latch))) {
             awaiter.markTimedOut();
             return false;
           }
@@ -279,9 +280,9 @@ final class LatchWatch implements LatchRequestDriver.Handler {
       failAll(awaiter -> true, failure, effects);
     } else {
       boolean outageLimitExceeded = driver.outage().limitExceeded(nowNanos);
-      boolean replacing = client.isReplacingConnection();
+      boolean repeats = client.retryPolicy().repeatsAfterWait(latch);
       failAll(
-          waiter -> (waiter.timedOut() && !replacing) || (waiter.untimed() && outageLimitExceeded),
+          waiter -> (waiter.timedOut() && !repeats) || (waiter.untimed() && outageLimitExceeded),
           driver.unavailableFailure(),
           effects);
     }

@@ -62,7 +62,7 @@ public abstract class Acquisition {
     this.startNanos = client.nanos();
     this.phase = spec.mayWait() ? Phase.WAITING : Phase.SENDING;
     this.deadlineNanos =
-        spec.mayWait() ? spec.deadlineNanos() : startNanos + client.sendWindowNanos();
+        spec.mayWait() ? spec.deadlineNanos() : startNanos + client.retryPolicy().sendWindowNanos();
   }
 
   abstract Waiter waiter();
@@ -83,13 +83,13 @@ public abstract class Acquisition {
       case WAITING -> {
         if (!queue.timeOut(waiter())) {
           phase = Phase.SENDING;
-          deadlineNanos = client.nanos() + client.sendWindowNanos();
+          deadlineNanos = client.nanos() + client.retryPolicy().sendWindowNanos();
         }
       }
       case SENDING -> {
         queue.failIfBacklogged(waiter());
         phase = Phase.RESPONDING;
-        deadlineNanos += client.graceNanos() - client.sendWindowNanos();
+        deadlineNanos += client.retryPolicy().timeoutNanos();
       }
       case RESPONDING -> {
         long pauseNanos = queue.remainingPauseNanos();

@@ -7,6 +7,7 @@ import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.MinimumHold;
 import dev.holdfast.engine.request.RetryingQuery;
 import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.session.RetryPolicy.Limit;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.HoldAnswer;
@@ -65,9 +66,9 @@ public final class MinimumHoldWriter {
    */
   private CompletableFuture<Boolean> send(EngineLease lease, Duration minimum) {
     CompletableFuture<HoldAnswer> call =
-        RetryingQuery.run(client, () -> MinimumHold.set(lease, minimum));
+        RetryingQuery.run(client, Limit.DEFAULT, () -> MinimumHold.set(lease, minimum));
     return Rollback.whenDoneOrTimedOut(
-            client, call.handle((answer, failure) -> true), client.graceNanos())
+            client, call.handle((answer, failure) -> true), client.retryPolicy().graceNanos())
         .thenApply(
             finished -> {
               if (!call.isDone() && lease.lossReason() == null) {

@@ -7,6 +7,7 @@ import dev.holdfast.engine.request.RetryingQuery;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.session.RetryPolicy.Limit;
 import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LockStore;
@@ -82,9 +83,7 @@ public final class LeaseExtension {
     Supplier<CompletionStage<HoldAnswer>> call =
         () -> lease.request().submit(Priority.LEASE, () -> send(lease, time, repeated));
     // Until a repetition is confirmed, the holder relies on a time that the server may lack.
-    return repeated
-        ? RetryingQuery.runForOneTimeout(client, call)
-        : RetryingQuery.run(client, call);
+    return RetryingQuery.run(client, repeated ? Limit.ONE_TIMEOUT : Limit.DEFAULT, call);
   }
 
   private static CompletionStage<HoldAnswer> send(
@@ -142,7 +141,8 @@ public final class LeaseExtension {
   public boolean await() {
     HoldAnswer answer;
     try {
-      answer = StoreQueries.await(client, result, Duration.ofNanos(client.graceNanos()));
+      answer =
+          StoreQueries.await(client, result, Duration.ofNanos(client.retryPolicy().graceNanos()));
     } catch (HoldfastException failure) {
       throw Failures.forCaller(failure, lease.queue().resource());
     }

@@ -66,11 +66,10 @@ abstract class ModeState {
   private StoreRequest newRequest(Waiter waiter) {
     queue.onRequestStarted();
     boolean shared = this != lockState.exclusive();
-    // A switch of servers can delay the request, which must not use up its lease time.
     boolean deferLeaseTime =
         waiter.leaseTimeDeferred()
             || (waiter.spec().options().leaseTime().isPresent()
-                && queue.context().store().isSwitchingServers());
+                && queue.client().retryPolicy().defersLeaseTime());
     return new StoreRequest(queue, shared, waiter.spec(), deferLeaseTime);
   }
 
@@ -110,7 +109,7 @@ abstract class ModeState {
   private boolean awaitsNewConnection(StoreRequest request) {
     return request.state().isWaiting()
         && request.failing()
-        && (queue.context().store().isSwitchingServers() || queue.client().isReplacingConnection());
+        && queue.client().retryPolicy().repeatsAfterWait(queue.resource());
   }
 
   final void fail(Waiter waiter, Effects effects) {
@@ -253,7 +252,7 @@ abstract class ModeState {
       return;
     }
     boolean repeatsAll =
-        request.leaseTimeStartsAtFirstSend() && queue.client().isReplacingConnection();
+        request.leaseTimeStartsAtFirstSend() && queue.client().retryPolicy().repeatsExpiredGrant();
     if (repeatsAll) {
       // A request that cannot wait must not overtake the release.
       var unused = queue.client().asyncReleases().add(queue.resource(), request.released());
@@ -308,7 +307,9 @@ abstract class ModeState {
   final void onUnreachable(StoreRequest request, HoldfastException failure, Effects effects) {
     long nowNanos = queue.client().nanos();
     effects.add(
-        queue.outage().recordFailure(queue.context().store(), queue.resource(), nowNanos, failure));
+        queue
+            .outage()
+            .recordFailure(queue.client().retryPolicy(), queue.resource(), nowNanos, failure));
     for (Waiter waiter : waiters.timedOutOrDedicated(request)) {
       if (waiter.cannotWaitLonger() && !awaitsNewConnection(request)) {
         fail(waiter, effects);

@@ -11,13 +11,12 @@ import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.Jitter;
 import dev.holdfast.engine.session.OutageTracker;
+import dev.holdfast.engine.session.RetryPolicy;
 import dev.holdfast.engine.session.SessionMember;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreSession;
-import dev.holdfast.store.support.GrantsPausedException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -218,21 +217,12 @@ public abstract class RequestDriver {
       StoreSession store,
       LongFunction<CompletionStage<T>> start,
       long sentNanos) {
-    String name = resource().name();
     Optional<HoldfastException> failure =
-        store
-            .unavailable(name)
-            .filter(this::isAffectedBy)
-            .or(() -> flowControl.inDoubtLimiter().failureIfFull(name));
+        RetryPolicy.knownFailure(store, resource())
+            .or(() -> flowControl.inDoubtLimiter().failureIfFull(resource().name()));
     return failure.isPresent()
         ? CompletableFuture.failedFuture(new NotSentException(failure.get()))
         : start.apply(sentNanos);
-  }
-
-  /** A store that has only paused its grants still serves latches. */
-  private boolean isAffectedBy(HoldfastException failure) {
-    return resource().kind() != ResourceKind.LATCH
-        || GrantsPausedException.causing(failure).isEmpty();
   }
 
   private <T> BiConsumer<@Nullable T, @Nullable Throwable> beginCall(

@@ -5,6 +5,7 @@ import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.Failures;
+import dev.holdfast.engine.session.RetryPolicy;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.spi.PermitsAnswer;
@@ -14,7 +15,6 @@ import dev.holdfast.spi.PermitsChange.Action;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TimeSource;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * applied at most once.
  */
 final class PermitsUpdater {
-
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final SessionServices client;
   private final ResourceId resource;
@@ -72,10 +70,10 @@ final class PermitsUpdater {
     client.checkOpen(resource);
     TimeSource time = client.context().time();
     long beginNanos = time.nanos();
-    long deadlineNanos = beginNanos + client.graceNanos();
+    long deadlineNanos = beginNanos + client.retryPolicy().graceNanos();
     PermitsChange change = first;
     StoreUnavailableException failure = null;
-    for (long remainingNanos = client.graceNanos();
+    for (long remainingNanos = client.retryPolicy().graceNanos();
         remainingNanos > 0;
         remainingNanos = deadlineNanos - time.nanos()) {
       try {
@@ -124,8 +122,12 @@ final class PermitsUpdater {
 
   private void pause() {
     CompletableFuture<Boolean> elapsed = new CompletableFuture<>();
-    var unused = client.context().scheduler().schedule(() -> elapsed.complete(true), PAUSE_NANOS);
-    Blocking.await(elapsed, PAUSE_NANOS, client.context().time());
+    var unused =
+        client
+            .context()
+            .scheduler()
+            .schedule(() -> elapsed.complete(true), RetryPolicy.DELAY_NANOS);
+    Blocking.await(elapsed, RetryPolicy.DELAY_NANOS, client.context().time());
   }
 
   private StoreUnavailableException unknownOutcomeFailure(@Nullable HoldfastException cause) {

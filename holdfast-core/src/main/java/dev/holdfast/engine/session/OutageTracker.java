@@ -5,10 +5,8 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.store.support.GrantsPausedException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,9 +17,6 @@ import org.jspecify.annotations.Nullable;
 public final class OutageTracker {
 
   private static final Logger LOGGER = System.getLogger(OutageTracker.class.getName());
-
-  /** How long an outage may last before waits without a timeout fail. */
-  private static final long OUTAGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
   private enum State {
     SERVING,
@@ -68,15 +63,15 @@ public final class OutageTracker {
    *     long, and otherwise does nothing
    */
   public Runnable recordFailure(
-      LockStore store, ResourceId resource, long nowNanos, HoldfastException cause) {
+      RetryPolicy policy, ResourceId resource, long nowNanos, HoldfastException cause) {
     lastFailure = cause;
-    boolean migrating = store.isMoving(cause);
+    boolean migrating = policy.repeatsIndefinitely(cause);
     if (!migrating) {
       begin(nowNanos);
     } else if (state == State.SERVING || state == State.UNREACHABLE) {
       state = State.MIGRATING;
       sinceNanos = nowNanos;
-    } else if (state == State.MIGRATING && nowNanos - sinceNanos >= OUTAGE_NANOS_MAX) {
+    } else if (state == State.MIGRATING && nowNanos - sinceNanos >= RetryPolicy.OUTAGE_NANOS_MAX) {
       state = State.MIGRATING_WARNED;
       return () ->
           LOGGER.log(
@@ -90,14 +85,12 @@ public final class OutageTracker {
 
   /** How much longer retrying is worthwhile, if the store has paused its grants; otherwise 0. */
   public long remainingPauseNanos(long nowNanos) {
-    return GrantsPausedException.causing(lastFailure)
-        .map(paused -> Math.max(0, paused.retryUntilNanos() - nowNanos))
-        .orElse(0L);
+    return RetryPolicy.remainingPauseNanos(lastFailure, nowNanos);
   }
 
   /** Whether the outage has lasted so long that waits without a timeout should fail. */
   public boolean limitExceeded(long nowNanos) {
-    return state == State.UNREACHABLE && nowNanos - sinceNanos >= OUTAGE_NANOS_MAX;
+    return state == State.UNREACHABLE && nowNanos - sinceNanos >= RetryPolicy.OUTAGE_NANOS_MAX;
   }
 
   /** The exception for a caller that stops waiting during this outage. */

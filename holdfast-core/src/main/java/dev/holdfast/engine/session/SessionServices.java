@@ -8,10 +8,8 @@ import dev.holdfast.engine.flow.ShardFlowControl;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TokenClock;
-import dev.holdfast.store.support.ReplacesConnections;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The client services that locks, semaphores and latches use to call the store. Thread-safe; no
@@ -58,25 +56,8 @@ public interface SessionServices {
     return context().store().address();
   }
 
-  /**
-   * The grace period: how long to await the store's first response after a caller's deadline. It
-   * allows for two calls, one to open the session and one for the request.
-   */
-  default long graceNanos() {
-    return context().store().commandTimeout().toNanos() * 2 + TimeUnit.MILLISECONDS.toNanos(500);
-  }
-
-  /**
-   * The first part of the grace period, during which a call may still be sent. The rest is reserved
-   * for its response.
-   */
-  default long sendWindowNanos() {
-    return graceNanos() - context().store().commandTimeout().toNanos();
-  }
-
-  /** Whether a failed call may succeed on the new connection that the store is opening. */
-  default boolean isReplacingConnection() {
-    return ReplacesConnections.isReplacing(context().store());
+  default RetryPolicy retryPolicy() {
+    return new RetryPolicy(context().store());
   }
 
   /** Completes one of the application's futures, on the callback executor. */

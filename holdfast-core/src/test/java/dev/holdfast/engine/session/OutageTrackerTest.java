@@ -21,7 +21,8 @@ class OutageTrackerTest {
 
   private void recordFailure(HoldfastException cause, long second) {
     var unused =
-        outage.recordFailure(new StubStore(), LOCK, TimeUnit.SECONDS.toNanos(second), cause);
+        outage.recordFailure(
+            new RetryPolicy(new StubStore()), LOCK, TimeUnit.SECONDS.toNanos(second), cause);
   }
 
   private boolean limitExceededAt(long second) {
