@@ -54,6 +54,8 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
     /** Repeated every few seconds while disconnected. */
     default void onStillDisconnected(Effects effects) {}
 
+    default void onConnectionRefused(Effects effects) {}
+
     /** Notifications may have been lost, or a poll is due. */
     default void onRefreshNeeded() {}
 
@@ -238,6 +240,11 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
             handler.onStillDisconnected(effects);
           }
         });
+  }
+
+  @Override
+  public void onConnectionRefused() {
+    transition(handler::onConnectionRefused);
   }
 
   @Override

@@ -94,8 +94,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
           if (!waiters.contains(awaiter)) {
             return true;
           }
-          if (!awaiter.hasResponse()
-              && (!driver.failing() || client.retryPolicy().repeatsAfterWait(latch))) {
+          if (!awaiter.hasResponse() && (!driver.failing() || driver.awaitRepetition())) {
             awaiter.markTimedOut();
             return false;
           }
@@ -280,7 +279,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
       failAll(awaiter -> true, failure, effects);
     } else {
       boolean outageLimitExceeded = driver.outage().limitExceeded(nowNanos);
-      boolean repeats = client.retryPolicy().repeatsAfterWait(latch);
+      boolean repeats = driver.awaitRepetition();
       failAll(
           waiter -> (waiter.timedOut() && !repeats) || (waiter.untimed() && outageLimitExceeded),
           driver.unavailableFailure(),
@@ -292,6 +291,13 @@ final class LatchWatch implements LatchRequestDriver.Handler {
   public void onStillDisconnected(Effects effects) {
     if (driver.outage().limitExceeded(client.nanos())) {
       failAll(LatchAwaiter::untimed, driver.unavailableFailure(), effects);
+    }
+  }
+
+  @Override
+  public void onConnectionRefused(Effects effects) {
+    if (driver.failing()) {
+      failAll(LatchAwaiter::timedOut, driver.unavailableFailure(), effects);
     }
   }
 

@@ -85,7 +85,9 @@ abstract class ModeState {
     }
     waiter.markTimedOut();
     StoreRequest request = waiters.requestOf(waiter);
-    if (request != null && (request.firstResponsePending() || awaitsNewConnection(request))) {
+    if (request != null
+        && (request.firstResponsePending()
+            || (request.state().isWaiting() && request.awaitRepetition()))) {
       waiters.keepTimedOut(waiter);
       return false;
     }
@@ -100,16 +102,6 @@ abstract class ModeState {
       waiter.refuse(effects);
     }
     return true;
-  }
-
-  /**
-   * Whether failures are due to a switch of servers or connections, which should end within the
-   * grace period.
-   */
-  private boolean awaitsNewConnection(StoreRequest request) {
-    return request.state().isWaiting()
-        && request.failing()
-        && queue.client().retryPolicy().repeatsAfterWait(queue.resource());
   }
 
   final void fail(Waiter waiter, Effects effects) {
@@ -310,12 +302,17 @@ abstract class ModeState {
         queue
             .outage()
             .recordFailure(queue.client().retryPolicy(), queue.resource(), nowNanos, failure));
+    failUnlessRepeated(request, effects);
+    onStillDisconnected(request, effects);
+  }
+
+  /** Fails the waiters of a failed request that have no wait time left. */
+  final void failUnlessRepeated(StoreRequest request, Effects effects) {
     for (Waiter waiter : waiters.timedOutOrDedicated(request)) {
-      if (waiter.cannotWaitLonger() && !awaitsNewConnection(request)) {
+      if (waiter.cannotWaitLonger() && !request.awaitRepetition()) {
         fail(waiter, effects);
       }
     }
-    onStillDisconnected(request, effects);
   }
 
   /**

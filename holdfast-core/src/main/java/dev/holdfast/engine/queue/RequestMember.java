@@ -108,6 +108,19 @@ record RequestMember(StoreRequest request) implements SessionMember {
   }
 
   @Override
+  public void onConnectionRefused() {
+    if (request.state().isWaiting()) {
+      queue()
+          .transition(
+              effects -> {
+                if (request.failing() && !request.firstResponsePending()) {
+                  request.modeState().failUnlessRepeated(request, effects);
+                }
+              });
+    }
+  }
+
+  @Override
   public void onConfirmed() {
     RequestState state = request.state();
     // Some stores expire a lock's record unless it is refreshed. Do so after a quarter of its TTL.

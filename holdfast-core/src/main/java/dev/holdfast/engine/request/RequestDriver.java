@@ -125,6 +125,15 @@ public abstract class RequestDriver {
     return failures > 0 || (hasJoinedSession() && !session().connected());
   }
 
+  /** Whether callers without wait time await a repetition. If so, a refusal will be reported. */
+  public final boolean awaitRepetition() {
+    boolean repeats = failing() && client.retryPolicy().repeatsAfterWait(resource());
+    if (repeats && hasJoinedSession()) {
+      session().watchForRefusal();
+    }
+    return repeats;
+  }
+
   /** Whether any completed call may have created state in the store. */
   protected final boolean reachedStore() {
     return delivery != Delivery.NOT_SENT;

@@ -85,7 +85,7 @@ public final class RetryingQuery<T> {
   }
 
   private void onResponse(@Nullable T value, @Nullable Throwable failure) {
-    if (failure != null && lastFailure == null) {
+    if (failure != null && (lastFailure == null || client.retryPolicy().isRefused())) {
       deadlineNanos = startNanos + client.retryPolicy().repeatNanos(limit);
     }
     long remainingNanos = deadlineNanos - client.nanos();

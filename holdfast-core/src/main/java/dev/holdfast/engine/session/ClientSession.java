@@ -72,6 +72,8 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
   private final AtomicReference<@Nullable FinalState> finalState = new AtomicReference<>();
   // Set while a suspect session is being verified, so that verification starts only once.
   private final AtomicBoolean verifying = new AtomicBoolean();
+  // Set while a check for a refusal is scheduled.
+  private final AtomicBoolean watching = new AtomicBoolean();
   // Written by the store's event thread and read anywhere. It only decides when to retry, so a
   // stale value costs one failed attempt.
   private volatile boolean connected = true;
@@ -436,6 +438,26 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
     if (!connected) {
       disconnectTimer.schedule(this::notifyStillDisconnected, STILL_DISCONNECTED_INTERVAL_NANOS);
       members.all().forEach(SessionMember::onStillDisconnected);
+    }
+  }
+
+  /**
+   * Notifies the members if the connection that the store is opening is refused. The SPI has no
+   * event for that, so the timer asks for the few seconds that a replacement lasts.
+   */
+  public void watchForRefusal() {
+    if (watching.compareAndSet(false, true)) {
+      var unused = context.scheduler().schedule(this::checkRefusal, RetryPolicy.DELAY_NANOS);
+    }
+  }
+
+  private void checkRefusal() {
+    watching.set(false);
+    RetryPolicy policy = new RetryPolicy(context.store());
+    if (policy.isReplacing() && finalState.get() == null) {
+      watchForRefusal();
+    } else if (policy.isRefused()) {
+      members.all().forEach(SessionMember::onConnectionRefused);
     }
   }
 

@@ -7,6 +7,7 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.GrantsPausedException;
 import dev.holdfast.store.support.ReplacesConnections;
+import dev.holdfast.store.support.ReplacesConnections.Replacement;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -108,7 +109,12 @@ public record RetryPolicy(LockStore store) {
         : usualNanos;
   }
 
-  private boolean isReplacing() {
-    return ReplacesConnections.isReplacing(store);
+  /** Whether calls that are repeated only for the sake of a new connection must fail now. */
+  public boolean isRefused() {
+    return ReplacesConnections.of(store) == Replacement.REFUSED && !store.isSwitchingServers();
+  }
+
+  boolean isReplacing() {
+    return ReplacesConnections.of(store) == Replacement.IN_PROGRESS;
   }
 }

@@ -29,6 +29,9 @@ public interface SessionMember {
   /** Repeated every few seconds until the session reconnects. */
   void onStillDisconnected();
 
+  /** A new connection was refused: see {@link ClientSession#watchForRefusal}. */
+  default void onConnectionRefused() {}
+
   /**
    * The session reconnected, so failed calls must be retried. Called once for each {@link Phase}.
    *

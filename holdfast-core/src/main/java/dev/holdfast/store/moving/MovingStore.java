@@ -123,8 +123,8 @@ public final class MovingStore implements LockStore, ReplacesConnections {
   }
 
   @Override
-  public boolean isReplacingConnection() {
-    return stores.stream().anyMatch(ReplacesConnections::isReplacing);
+  public Replacement replacement() {
+    return stores.stream().map(ReplacesConnections::of).reduce(Replacement.NONE, Replacement::or);
   }
 
   @Override

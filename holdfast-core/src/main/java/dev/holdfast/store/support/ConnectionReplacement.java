@@ -1,6 +1,7 @@
 package dev.holdfast.store.support;
 
 import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.ReplacesConnections.Replacement;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -13,8 +14,9 @@ public final class ConnectionReplacement {
   private final TimeSource time;
   private final long limitNanos;
 
-  // Written by any thread. Null unless a replacement has begun.
+  // Written by any thread. The start is null unless a replacement has begun.
   private volatile @Nullable Long startNanos;
+  private volatile Replacement state = Replacement.NONE;
 
   /** Creates an instance whose replacements last as long as a caller awaits a late response. */
   public ConnectionReplacement(TimeSource time, Duration commandTimeout) {
@@ -24,16 +26,17 @@ public final class ConnectionReplacement {
 
   /** Records the failure of a connection that used to work. */
   public void begin() {
+    state = Replacement.IN_PROGRESS;
     startNanos = time.nanos();
   }
 
   /** Records that no new connection could be opened, so that calls fail at once again. */
   public void fail() {
-    startNanos = null;
+    state = Replacement.REFUSED;
   }
 
-  public boolean isInProgress() {
+  public Replacement state() {
     Long start = startNanos;
-    return start != null && time.nanos() - start < limitNanos;
+    return start != null && time.nanos() - start < limitNanos ? state : Replacement.NONE;
   }
 }

@@ -8,15 +8,27 @@ import dev.holdfast.spi.LockStore;
  */
 public interface ReplacesConnections {
 
-  /**
-   * Whether a connection that used to work has just failed, and a new one may work. The engine then
-   * repeats failed calls for as long as it would await a slow response. Must be true before those
-   * calls fail, and must not block or call the engine.
-   */
-  boolean isReplacingConnection();
+  /** What follows the recent failure of a connection that used to work. */
+  enum Replacement {
+    NONE,
+    /** No new connection could be opened, so calls without wait time fail at once. */
+    REFUSED,
+    /** A new connection may work, so failed calls are repeated. */
+    IN_PROGRESS;
 
-  /** Like {@link #isReplacingConnection}, for any store. */
-  static boolean isReplacing(LockStore store) {
-    return store instanceof ReplacesConnections replacing && replacing.isReplacingConnection();
+    /** Combines the states of two connections. The later constant takes precedence. */
+    public Replacement or(Replacement other) {
+      return compareTo(other) >= 0 ? this : other;
+    }
+  }
+
+  /** Must change before the connection's calls fail, and must not block or call the engine. */
+  Replacement replacement();
+
+  /** Like {@link #replacement}, for any store. */
+  static Replacement of(LockStore store) {
+    return store instanceof ReplacesConnections replacing
+        ? replacing.replacement()
+        : Replacement.NONE;
   }
 }

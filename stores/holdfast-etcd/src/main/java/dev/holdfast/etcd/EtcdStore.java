@@ -121,8 +121,8 @@ final class EtcdStore implements LockStore, ReplacesConnections {
   }
 
   @Override
-  public boolean isReplacingConnection() {
-    return cluster.isReplacingConnection();
+  public Replacement replacement() {
+    return cluster.replacement();
   }
 
   @Override

@@ -89,8 +89,8 @@ final class JdbcStore implements LockStore, ReplacesConnections {
   }
 
   @Override
-  public boolean isReplacingConnection() {
-    return connector.replacement().isInProgress();
+  public Replacement replacement() {
+    return connector.replacement().state();
   }
 
   @Override

@@ -210,8 +210,10 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections {
   }
 
   @Override
-  public boolean isReplacingConnection() {
-    return connectionManager.reconnectors().stream().anyMatch(ShardReconnector::isReplacing);
+  public Replacement replacement() {
+    return connectionManager.reconnectors().stream()
+        .map(ShardReconnector::replacement)
+        .reduce(Replacement.NONE, Replacement::or);
   }
 
   /**

@@ -124,8 +124,8 @@ final class ZooKeeperStore implements LockStore, ReplacesConnections {
   }
 
   @Override
-  public boolean isReplacingConnection() {
-    return connector.isReplacingConnection();
+  public Replacement replacement() {
+    return connector.replacement().state();
   }
 
   @Override

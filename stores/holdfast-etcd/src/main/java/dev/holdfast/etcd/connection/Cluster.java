@@ -10,6 +10,7 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.CallLimiter;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.ReplacesConnections.Replacement;
 import java.lang.System.Logger;
 import java.time.Duration;
 import java.util.List;
@@ -61,9 +62,15 @@ public final class Cluster {
     this.floor = new FloorKey(this);
   }
 
-  /** Whether a connection that used to work has just failed, and its member may be reachable. */
-  public boolean isReplacingConnection() {
-    return members.all().stream().anyMatch(Member::isReplacingConnection);
+  /** A refusal counts only if no other member can take the calls. */
+  public Replacement replacement() {
+    List<Member> all = members.all();
+    if (all.stream().allMatch(member -> member.connector().hasLastAttemptFailed())) {
+      return Replacement.REFUSED;
+    }
+    return all.stream().anyMatch(Member::isReplacingConnection)
+        ? Replacement.IN_PROGRESS
+        : Replacement.NONE;
   }
 
   /** The key layout that the address selects. */

@@ -7,6 +7,7 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.ConnectionReplacement;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.ReplacesConnections.Replacement;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -119,7 +120,7 @@ final class Member {
   }
 
   boolean isReplacingConnection() {
-    return replacement.isInProgress() && !connector.hasLastAttemptFailed();
+    return replacement.state() == Replacement.IN_PROGRESS && !connector.hasLastAttemptFailed();
   }
 
   /** Whether a timeout is the first sign that the connection is dead. True once per silence. */

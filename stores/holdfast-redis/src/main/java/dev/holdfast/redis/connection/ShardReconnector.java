@@ -9,6 +9,7 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.ConnectionReplacement;
+import dev.holdfast.store.support.ReplacesConnections.Replacement;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -150,12 +151,12 @@ public final class ShardReconnector {
     return state().connection() != null;
   }
 
-  /** Whether a connection has just been lost, and no attempt to replace it has failed. */
-  public boolean isReplacing() {
-    State current = state();
-    ShardConnection connection = current.connection();
+  public Replacement replacement() {
+    ShardConnection connection = state().connection();
     // A connection fails its calls before it reports the loss.
-    return replacement.isInProgress() || (connection != null && !connection.node().isOpen());
+    return connection != null && !connection.node().isOpen()
+        ? Replacement.IN_PROGRESS
+        : replacement.state();
   }
 
   /**

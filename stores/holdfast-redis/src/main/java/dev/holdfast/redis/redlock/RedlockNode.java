@@ -6,6 +6,7 @@ import dev.holdfast.redis.connection.ShardReconnector;
 import dev.holdfast.redis.script.PlainLockScripts.ReleaseReply;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.store.support.CallLimiter;
+import dev.holdfast.store.support.ReplacesConnections.Replacement;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -161,11 +162,13 @@ final class RedlockNode implements ShardReconnector.Listener {
   }
 
   /**
-   * Whether the connection is being replaced, or will be unless it replies. Calls fail after the
-   * node timeout, long before a silent connection is closed.
+   * Also counts a connection that will be replaced unless it replies. Calls fail after the node
+   * timeout, long before a silent connection is closed.
    */
-  boolean isConnectionInDoubt() {
-    return reconnector().isReplacing() || (isConnected() && backlog.get() > 0 && !isResponsive());
+  Replacement replacement() {
+    return isConnected() && backlog.get() > 0 && !isResponsive()
+        ? Replacement.IN_PROGRESS
+        : reconnector().replacement();
   }
 
   ReleaseSubscriptions subscriptions() {

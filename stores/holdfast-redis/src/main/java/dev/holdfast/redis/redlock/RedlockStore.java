@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -142,13 +143,17 @@ final class RedlockStore implements LockStore, ReplacesConnections {
     return "use a redis:// address";
   }
 
-  /** Whether the nodes that still respond and those whose connection is in doubt form a quorum. */
+  /** A replacement can help only if those nodes and the connected ones form a quorum. */
   @Override
-  public boolean isReplacingConnection() {
+  public Replacement replacement() {
     List<RedlockNode> nodes = redlock.nodes();
-    return nodes.stream().anyMatch(RedlockNode::isConnectionInDoubt)
-        && nodes.stream().filter(node -> node.isConnected() || node.isConnectionInDoubt()).count()
-            >= redlock.quorum();
+    Predicate<RedlockNode> replacing = node -> node.replacement() == Replacement.IN_PROGRESS;
+    if (nodes.stream().filter(replacing.or(RedlockNode::isConnected)).count() >= redlock.quorum()) {
+      return nodes.stream().anyMatch(replacing) ? Replacement.IN_PROGRESS : Replacement.NONE;
+    }
+    return nodes.stream().anyMatch(node -> node.replacement() == Replacement.REFUSED)
+        ? Replacement.REFUSED
+        : Replacement.NONE;
   }
 
   @Override

@@ -186,9 +186,8 @@ public final class Connector {
         && handles.stream().anyMatch(SessionHandle::isSwitchingServers);
   }
 
-  /** Whether a session has just lost a connection that used to work. */
-  public boolean isReplacingConnection() {
-    return replacement.isInProgress();
+  public ConnectionReplacement replacement() {
+    return replacement;
   }
 
   /** Checks each server, and that all belong to one ensemble. */
