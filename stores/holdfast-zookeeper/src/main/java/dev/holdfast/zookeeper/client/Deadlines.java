@@ -1,12 +1,12 @@
 package dev.holdfast.zookeeper.client;
 
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.zookeeper.connection.SessionHandle;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongConsumer;
 import org.apache.zookeeper.KeeperException.Code;
 
 /**
@@ -23,23 +23,22 @@ final class Deadlines {
   private final Map<CompletableFuture<?>, Pending> pending = new ConcurrentHashMap<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final long idleTimeoutNanos;
-  private final LongConsumer onTimeout;
+  private final SessionHandle handle;
   private volatile long lastActivityNanos;
 
   /**
    * Creates a tracker. An overdue request times out only once no reply or watch event has arrived
    * for {@code idleTimeout}.
-   *
-   * @param onTimeout receives the time at which a request was sent, just before it times out
    */
-  Deadlines(StoreContext context, Duration idleTimeout, LongConsumer onTimeout) {
-    this.onTimeout = onTimeout;
+  Deadlines(StoreContext context, Duration idleTimeout, SessionHandle handle) {
+    this.handle = handle;
     this.context = context;
     this.idleTimeoutNanos = idleTimeout.toNanos();
     this.lastActivityNanos = context.time().nanos() - idleTimeoutNanos;
   }
 
   void recordActivity() {
+    handle.onActivity();
     lastActivityNanos = context.time().nanos();
   }
 
@@ -67,7 +66,7 @@ final class Deadlines {
           (reply, call) -> {
             if (now - call.deadlineNanos() >= 0) {
               remove(reply);
-              onTimeout.accept(call.sentNanos());
+              handle.onUnanswered(call.sentNanos());
               reply.completeExceptionally(new CallException(Code.OPERATIONTIMEOUT, call.path()));
             }
           });

@@ -85,7 +85,7 @@ public final class SessionCalls {
         new Deadlines(
             context,
             Collections.min(List.of(options.timeout(), handle.sessionTimeout().dividedBy(6))),
-            handle::onUnanswered);
+            handle);
     this.clock = new ServerClock(context.time());
     this.floor = new FloorNode(this);
   }

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import javax.security.auth.login.Configuration;
 import org.apache.zookeeper.Watcher;
@@ -98,7 +99,26 @@ public final class Connector {
       Duration ttl,
       Watcher stateWatcher,
       Consumer<ServerProbe.Reply> onFound) {
-    CompletableFuture<SessionHandle> result = new CompletableFuture<>();
+    return withServer(
+        servers,
+        errors,
+        (reply, result) -> {
+          onFound.accept(reply);
+          checkServer(reply, servers.size(), errors);
+          return createHandle(servers, reply, errors, ttl, result).establish(stateWatcher);
+        });
+  }
+
+  /**
+   * Finds a server that accepts sessions, and continues with it, within the connect timeout.
+   *
+   * @param next receives the server's reply and this method's result; may block
+   */
+  <T> CompletableFuture<T> withServer(
+      List<Endpoint> servers,
+      ZooKeeperErrors errors,
+      BiFunction<ServerProbe.Reply, CompletionStage<T>, CompletionStage<T>> next) {
+    CompletableFuture<T> result = new CompletableFuture<>();
     Runnable abort = () -> result.completeExceptionally(closedFailure());
     pendingOpenAborters.add(abort);
     if (closed) {
@@ -116,7 +136,7 @@ public final class Connector {
                 connectTimeout.toNanos());
     var unused =
         result.whenComplete(
-            (handle, failure) -> {
+            (value, failure) -> {
               timer.cancel();
               probe.close();
               pendingOpenAborters.remove(abort);
@@ -125,19 +145,12 @@ public final class Connector {
         search
             .start(servers)
             .thenComposeAsync(
-                reply -> {
-                  onFound.accept(reply);
-                  checkServer(reply, servers.size(), errors);
-                  ServerRotation rotation =
-                      new ServerRotation(servers, reply.address(), connectTimeout);
-                  return createHandle(rotation, errors, ttl, result).establish(stateWatcher);
-                },
-                blockingExecutor(context.scheduler()))
+                reply -> next.apply(reply, result), blockingExecutor(context.scheduler()))
             .whenComplete(
-                (handle, failure) -> {
+                (value, failure) -> {
                   if (failure == null) {
-                    result.complete(handle);
-                  } else {
+                    result.complete(value);
+                  } else if (!result.isDone()) {
                     replacement.fail();
                     result.completeExceptionally(errors.of(failure, ""));
                   }
@@ -161,14 +174,18 @@ public final class Connector {
 
   /** Creates a handle that is closed if {@code result} fails or is cancelled. */
   private SessionHandle createHandle(
-      ServerRotation servers,
+      List<Endpoint> servers,
+      ServerProbe.Reply first,
       ZooKeeperErrors errors,
       Duration ttl,
       CompletionStage<SessionHandle> result) {
+    ServerRotation rotation =
+        new ServerRotation(servers, first.address(), options.connectTimeout());
+    ConnectionCheck check = new ConnectionCheck(this, servers, rotation);
     try {
       SessionHandle handle =
           new SessionHandle(
-              options, context, errors, ttl, servers, new ClientConfig(options, tls), replacement);
+              options, context, errors, ttl, rotation, new ClientConfig(options, tls), check);
       handles.add(handle);
       handle.stopped().thenRun(() -> handles.remove(handle));
       result.exceptionallyCompose(failure -> handle.close().thenApply(done -> handle));

@@ -33,7 +33,7 @@ final class ServerRotation implements HostProvider {
   private final long attemptTimeoutMillis;
   // Completed by the thread that constructs the client.
   private final CompletableFuture<IntSupplier> sessionTimeoutMillis = new CompletableFuture<>();
-  private InetSocketAddress current;
+  private volatile InetSocketAddress current;
   private boolean started;
 
   ServerRotation(List<Endpoint> endpoints, InetSocketAddress first, Duration attemptTimeout) {
@@ -46,6 +46,11 @@ final class ServerRotation implements HostProvider {
                 .toList());
     current = first;
     attemptTimeoutMillis = attemptTimeout.toMillis();
+  }
+
+  /** Whether the latest attempt went to this server. May be called by any thread. */
+  boolean isCurrent(Endpoint server) {
+    return current.getHostString().equals(server.host()) && current.getPort() == server.port();
   }
 
   /** Supplies the session timeout that the server granted, in milliseconds. */

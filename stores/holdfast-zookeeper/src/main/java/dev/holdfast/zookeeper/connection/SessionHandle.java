@@ -4,7 +4,6 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.support.ConnectionReplacement;
 import dev.holdfast.store.support.Futures;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,7 +63,7 @@ public final class SessionHandle {
   private final LongSupplier clock;
   private final ZooKeeperErrors errors;
   private final long openedAtNanos;
-  private final ConnectionReplacement replacement;
+  private final ConnectionCheck check;
   private final Client client;
   private final AccessControl access;
   private final CompletableFuture<Void> connected = new CompletableFuture<>();
@@ -89,10 +88,10 @@ public final class SessionHandle {
       Duration ttl,
       ServerRotation servers,
       ClientConfig config,
-      ConnectionReplacement replacement)
+      ConnectionCheck check)
       throws IOException {
     this.options = options;
-    this.replacement = replacement;
+    this.check = check;
     this.scheduler = context.scheduler();
     this.clock = context.time()::nanos;
     this.errors = errors;
@@ -117,6 +116,7 @@ public final class SessionHandle {
     if (state == KeeperState.SyncConnected) {
       connectedAtNanos = clock.getAsLong();
       disconnectedAtNanos = null;
+      onActivity();
       connected.complete(null);
     } else if (state == KeeperState.Disconnected) {
       onConnectionLoss();
@@ -134,20 +134,20 @@ public final class SessionHandle {
     if (disconnectedAtNanos == null) {
       disconnectedAtNanos = clock.getAsLong();
       if (watcher != null && !stopping.get()) {
-        replacement.begin();
+        check.onLoss();
       }
     }
   }
 
-  /**
-   * Replaces the connection if a request on it has had no reply for most of the command timeout. A
-   * renewal's shorter timeout does not count, because reconnecting can take a second of a short
-   * session.
-   */
+  /** Records a reply or a watch event. */
+  public void onActivity() {
+    check.onActivity();
+  }
+
+  /** Called just before a request times out. */
   public void onUnanswered(long sentNanos) {
-    if (sentNanos - connectedAtNanos > 0
-        && clock.getAsLong() - sentNanos >= options.timeout().toNanos() * 3 / 4) {
-      reconnect();
+    if (sentNanos - connectedAtNanos > 0 && disconnectedAtNanos == null && !stopping.get()) {
+      check.onSilence(sessionTimeout, this::reconnect);
     }
   }
 
