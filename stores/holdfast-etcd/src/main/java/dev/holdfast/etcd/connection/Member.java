@@ -19,7 +19,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,11 +41,13 @@ final class Member {
   private final TimeSource time;
   private final ScheduledExecutorService eventLoop;
   private final ConnectionReplacement replacement;
-  private final long replacementWaitNanos;
+  private final long pingTimeoutNanos;
   // Whether the connection has not failed since it was opened, or since its last reply.
   private final AtomicBoolean working = new AtomicBoolean(true);
-  // Calls wait for this, so that they are not sent on a silent connection. Written by any thread.
-  private volatile CompletableFuture<?> replaced = CompletableFuture.completedFuture(true);
+  // Pending during a replacement. Completes with the old channel if the new one answers first.
+  // Written by any thread.
+  private volatile CompletableFuture<@Nullable ManagedChannel> outrun =
+      CompletableFuture.completedFuture(null);
   // Written by the network thread.
   private volatile @Nullable Reply lastReply;
   // Written by any thread that completes a call; a stale value costs one failed attempt.
@@ -71,7 +72,7 @@ final class Member {
     this.scheduler = context.scheduler();
     this.time = context.time();
     this.replacement = new ConnectionReplacement(time, timeout);
-    this.replacementWaitNanos = timeout.toNanos() / 4;
+    this.pingTimeoutNanos = timeout.toNanos() * LATE_RESPONSE_TIMEOUT_FACTOR;
   }
 
   /** Returns the member's host and port. */
@@ -125,8 +126,10 @@ final class Member {
 
   /** Whether a timeout is the first sign that the connection is dead. True once per silence. */
   boolean hasFallenSilent(long sentNanos) {
-    // A call may have had only the rest of its deadline.
-    return time.nanos() - sentNanos >= replacementWaitNanos
+    Reply last = lastReply;
+    // A call may have had only the rest of its deadline, and so less than a round trip.
+    return (last == null
+            || time.nanos() - last.receivedNanos() > last.receivedNanos() - last.sentNanos())
         && isSilentSince(sentNanos)
         && working.getAndSet(false);
   }
@@ -138,17 +141,28 @@ final class Member {
   }
 
   /**
-   * Opens a new connection. The old one keeps its calls, and gets further ones if connecting takes
-   * long, because the member may only be slow.
+   * Opens a new connection. The old one gets all calls until then, because it may only be late. If
+   * the new one answers first, those calls time out early, so that their callers can repeat them.
    */
   void replaceConnectionIfSilentSince(long sentNanos) {
-    if (isSilentSince(sentNanos)) {
+    ManagedChannel old = connector.readyChannel();
+    if (old != null && isSilentSince(sentNanos)) {
       replacement.begin();
-      replaced =
-          Futures.within(
-                  connector.replace(), scheduler, replacementWaitNanos, TimeoutException::new)
-              .handle((channel, failure) -> true);
+      CompletableFuture<?> oldPing = ping(old);
+      outrun =
+          connector
+              .replace()
+              .thenCompose(this::ping)
+              .handle(
+                  (answered, failure) ->
+                      failure == null && answered && !oldPing.isDone() ? old : null);
     }
+  }
+
+  /** Completes with whether the member has answered. A demand for a login is an answer too. */
+  private CompletableFuture<Boolean> ping(ManagedChannel channel) {
+    return callWithFixedDeadline(channel, Rpcs.status(), new Metadata(), pingTimeoutNanos)
+        .handle((status, failure) -> failure == null || !CallFailedException.isTimeout(failure));
   }
 
   /**
@@ -175,13 +189,12 @@ final class Member {
   <T> CompletableFuture<T> call(
       Rpc<T> rpc, Metadata headers, long timeoutNanos, @Nullable Consumer<T> onLateResponse) {
     ManagedChannel ready = connector.readyChannel();
-    CompletableFuture<?> awaited = replaced;
-    if (ready != null && awaited.isDone()) {
+    if (ready != null) {
       return callOn(ready, rpc, headers, timeoutNanos, onLateResponse);
     }
     long deadlineNanos = time.nanos() + timeoutNanos;
     return Futures.within(
-            awaited.thenCompose(done -> connector.connect()),
+            connector.connect(),
             scheduler,
             timeoutNanos,
             () -> new CallFailedException(Status.DEADLINE_EXCEEDED))
@@ -203,7 +216,7 @@ final class Member {
     ExtensibleTimeout timeout = new ExtensibleTimeout(reply, timeoutNanos, lateWaitNanos);
     // Unlike reply, this future is not failed by the timeout.
     CompletableFuture<T> received = new CompletableFuture<>();
-    timeout.start(start(channel, rpc, headers, CallOptions.DEFAULT, received));
+    timeout.start(channel, start(channel, rpc, headers, CallOptions.DEFAULT, received));
     var unused =
         received.whenComplete(
             (response, failure) -> {
@@ -278,8 +291,16 @@ final class Member {
       this.lateWaitNanos = lateWaitNanos;
     }
 
-    void start(ClientCall<?, ?> call) {
+    void start(ManagedChannel channel, ClientCall<?, ?> call) {
       schedule(call, sentNanos, timeoutNanos);
+      var unused =
+          outrun.thenAccept(
+              dead -> {
+                if (channel == dead && !reply.isDone()) {
+                  cancel();
+                  expire(call);
+                }
+              });
     }
 
     private void schedule(ClientCall<?, ?> call, long sinceNanos, long delayNanos) {
