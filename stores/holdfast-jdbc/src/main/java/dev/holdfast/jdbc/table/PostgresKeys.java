@@ -25,9 +25,7 @@ public final class PostgresKeys {
 
   private final String table;
 
-  /**
-   * Written by connecting threads. An outdated condition is slower or fails, but is never wrong.
-   */
+  /** Written by any thread. An outdated condition is slower or fails, but is never wrong. */
   private volatile String condition;
 
   public PostgresKeys(TableNames names) {
@@ -39,6 +37,11 @@ public final class PostgresKeys {
     return condition;
   }
 
+  /** Makes writes independent of the names of the indexes. */
+  void forget() {
+    condition = checkAtEachWrite(table);
+  }
+
   /** Looks up the indexes, so that later writes need not. */
   void lookUp(Sql sql) throws SQLException {
     try {
@@ -47,7 +50,7 @@ public final class PostgresKeys {
       if (!INSUFFICIENT_PRIVILEGE.equals(error.getSQLState())) {
         throw error;
       }
-      condition = checkAtEachWrite(table);
+      forget();
     }
   }
 

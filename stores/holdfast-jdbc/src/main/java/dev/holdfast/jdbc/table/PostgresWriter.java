@@ -44,11 +44,8 @@ final class PostgresWriter extends RowWriter {
 
   private static final String UNIQUE_VIOLATION = "23505";
 
-  private final PostgresKeys keys;
-
   PostgresWriter(Tables tables) {
     super(tables);
-    keys = tables.keys();
   }
 
   @Override

@@ -56,9 +56,12 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
 
   private record Shape(Form form, boolean blocked, boolean checksSession, boolean checksFloor) {}
 
+  private static final String UNDEFINED_TABLE = "42P01";
+
   final Sql sql;
   final Dialect dialect;
   final TableNames names;
+  final PostgresKeys keys;
 
   /** Formatting a statement would be the client's most expensive step in a write. */
   private final Map<Shape, String> texts = new HashMap<>();
@@ -67,6 +70,7 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
     sql = tables.sql();
     dialect = tables.dialect();
     names = tables.names();
+    keys = tables.keys();
   }
 
   /**
@@ -93,13 +97,26 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
 
   /** Writes rows in one statement, and returns their outcomes in the same order. */
   public final List<Outcome> write(List<RowWrite> writes, Condition condition) throws SQLException {
-    try {
-      return execute(writes, condition);
-    } catch (SQLException error) {
-      if (!Dialect.isContention(error)) {
-        throw error;
+    return run(
+        writer -> execute(writes, condition), Collections.nCopies(writes.size(), Outcome.BLOCKED));
+  }
+
+  /** Runs one write, and returns {@code blocked} if another transaction is in its way. */
+  private <T> T run(SqlFunction<RowWriter, T> write, T blocked) throws SQLException {
+    for (boolean repeated = false; ; repeated = true) {
+      try {
+        return write.apply(this);
+      } catch (SQLException error) {
+        if (Dialect.isContention(error)) {
+          return blocked;
+        }
+        if (repeated || !UNDEFINED_TABLE.equals(error.getSQLState())) {
+          throw error;
+        }
+        // An index may only have been renamed. The full check still fails if a key is missing.
+        keys.forget();
+        texts.clear();
       }
-      return Collections.nCopies(writes.size(), Outcome.BLOCKED);
     }
   }
 
@@ -132,26 +149,22 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
 
   private Outcome updateAnyVersion(String state, String condition, Object... parameters)
       throws SQLException {
-    try {
-      return sql.update(
-                  "UPDATE %s SET version = GREATEST(version + 1, %s), state = %s WHERE %s AND %s AND %s"
-                      .formatted(
-                          dialect.keyed(names.resource()),
-                          dialect.clock,
-                          state,
-                          condition,
-                          requireKeys(),
-                          dialect.writeSettings(false)),
-                  parameters)
-              == 1
-          ? Outcome.WRITTEN
-          : Outcome.CONFLICT;
-    } catch (SQLException error) {
-      if (!Dialect.isContention(error)) {
-        throw error;
-      }
-      return Outcome.BLOCKED;
-    }
+    return run(
+        writer ->
+            sql.update(
+                        "UPDATE %s SET version = GREATEST(version + 1, %s), state = %s WHERE %s AND %s AND %s"
+                            .formatted(
+                                dialect.keyed(names.resource()),
+                                dialect.clock,
+                                state,
+                                condition,
+                                requireKeys(),
+                                dialect.writeSettings(false)),
+                        parameters)
+                    == 1
+                ? Outcome.WRITTEN
+                : Outcome.CONFLICT,
+        Outcome.BLOCKED);
   }
 
   /** Deletes the given rows if they are unused and older than the given age. */
