@@ -151,6 +151,23 @@ public final class Connector {
     return attempt;
   }
 
+  /** Completes with whether a connection has answered. It belongs to a new thread until then. */
+  CompletableFuture<Boolean> test(Tables tables) {
+    CompletableFuture<Boolean> answered = new CompletableFuture<>();
+    startThread(
+        "test",
+        () -> {
+          try {
+            setTimeout(tables.sql().connection(), options.timeout());
+            tables.sql().queryString("SELECT 1");
+            answered.complete(true);
+          } catch (SQLException | RuntimeException | Error broken) {
+            answered.complete(false);
+          }
+        });
+    return answered;
+  }
+
   /** All of its round trips must fit into {@code connectTimeout}, also on a slow network. */
   private Tables openAndVerify(boolean tablesMissing) throws SQLException {
     Connection connection = source.open(credentials());

@@ -26,7 +26,6 @@ public final class ReconnectingConnection {
   private static final long ATTEMPT_POLL_NANOS = MILLISECONDS.toNanos(5);
 
   private final Connector connector;
-  private final Runnable onLost;
   private final TimeSource time;
   private @Nullable Tables tables;
   private Duration networkTimeout = Duration.ZERO;
@@ -43,9 +42,8 @@ public final class ReconnectingConnection {
   private volatile @Nullable DatabaseFailure lastFailure;
   private volatile boolean down;
 
-  ReconnectingConnection(Connector connector, Runnable onLost) {
+  ReconnectingConnection(Connector connector) {
     this.connector = connector;
-    this.onLost = onLost;
     time = connector.context().time();
     retryNanos = time.nanos();
   }
@@ -85,7 +83,6 @@ public final class ReconnectingConnection {
       if (reused && backoffNanos == 0) {
         // The first failure after a success. The lock client repeats the call.
         connector.replacement().begin();
-        onLost.run();
       }
       throw recordFailure(failure);
     }
@@ -127,14 +124,26 @@ public final class ReconnectingConnection {
     }
   }
 
-  /** Tests the connection, if there is one. After a failure, the next call opens another. */
-  public void dropIfSilentFor(Duration timeout) {
-    try {
-      if (tables != null) {
-        run(tables, timeout, connected -> connected.sql().queryString("SELECT 1"));
-      }
-    } catch (SQLException broken) {
-      disconnect();
+  /**
+   * Tests the connection while another is opened, and keeps the one that answers first. Blocks for
+   * at most one command timeout.
+   */
+  public void replaceIfSilent() {
+    Tables old = tables;
+    if (old == null) {
+      return;
+    }
+    networkTimeout = Duration.ZERO;
+    CompletableFuture<Boolean> test = connector.test(old);
+    CompletableFuture<Boolean> keep = test.copy();
+    CompletableFuture<?> opened = currentAttempt().thenRun(() -> keep.complete(false));
+    if (!keep.join()) {
+      tables = null;
+      // Not during the test: MariaDB's driver would send KILL, possibly to another server.
+      var unused = test.thenRun(() -> connector.abort(old.sql().connection()));
+    }
+    if (tables != null || opened.isCompletedExceptionally()) {
+      abandonAttempt();
     }
   }
 

@@ -42,15 +42,10 @@ public final class Worker {
   // Confined to the worker's thread.
   private boolean running = true;
 
-  /**
-   * Creates a worker, which queues tasks until it is started.
-   *
-   * @param onConnectionLost called on the worker's thread when a connection that used to work has
-   *     failed a call; must not block
-   */
-  public Worker(Connector connector, Runnable onConnectionLost) {
+  /** Creates a worker, which queues tasks until it is started. */
+  public Worker(Connector connector) {
     this.connector = connector;
-    this.connection = new ReconnectingConnection(connector, onConnectionLost);
+    this.connection = new ReconnectingConnection(connector);
   }
 
   public void start(String purpose, Cycle cycle) {

@@ -56,8 +56,8 @@ public final class SessionManager {
   public SessionManager(Connector connector) {
     this.connector = connector;
     context = connector.context();
-    changeWorker = new Worker(connector, () -> {});
-    renewalWorker = new Worker(connector, this::testChangeConnection);
+    changeWorker = new Worker(connector);
+    renewalWorker = new Worker(connector);
     listener = new NotificationListener(connector, changeWorker, clientId, this::assumeWaiters);
     committer =
         new Committer(
@@ -66,15 +66,6 @@ public final class SessionManager {
     changeWorker.start(
         "changes", () -> Math.min(committer.runCycle(), changeWorker.connection().reconnect()));
     renewalWorker.start("renewals", () -> Long.MAX_VALUE);
-  }
-
-  /**
-   * What has dropped one connection has probably dropped the other. A first acquisition needs both,
-   * and has no time for two timeouts.
-   */
-  private void testChangeConnection() {
-    changeWorker.execute(
-        () -> changeWorker.connection().dropIfSilentFor(options().timeout().dividedBy(4)));
   }
 
   /**
@@ -131,6 +122,11 @@ public final class SessionManager {
   public CompletableFuture<StoreSession> open(Duration ttl, SessionListener events) {
     return renewalWorker.submit(
         tables -> {
+          if (renewalWorker.connection().generation() > 1) {
+            // What has dropped one connection may have dropped the other. A first acquisition needs
+            // both, and has no time for two timeouts.
+            changeWorker.execute(changeWorker.connection()::replaceIfSilent);
+          }
           // A retry uses a new id, because the first insert may have been applied.
           String id = NotificationChannels.sessionId(clientId, sessionsOpened.incrementAndGet());
           LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
