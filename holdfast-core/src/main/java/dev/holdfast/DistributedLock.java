@@ -34,7 +34,9 @@ import java.util.concurrent.locks.Lock;
  * neither queues nor overtakes waiters. A negative {@link Duration} is rejected, and waits are
  * capped at 100 years. If the store is unreachable, a timed acquisition fails within its wait plus
  * two command timeouts (2 seconds each by default) and half a second; an untimed one fails after
- * about 30 seconds without contact.
+ * about 30 seconds without contact. A pause of Redis's grants can add 4 seconds to a timed
+ * acquisition. A query takes at most two command timeouts, after waiting up to 3 seconds for this
+ * client's asynchronous releases of the lock.
  *
  * <p><b>Threads.</b> Instances are immutable and thread-safe. Locking and unlocking have the memory
  * effects of {@link Lock} between threads of the same client. Across JVMs, only the store and the
@@ -251,7 +253,8 @@ public interface DistributedLock extends Lock {
    *
    * @return true if the calling thread owns the lock
    * @throws LockLostException as for {@link #lock()}
-   * @throws StoreUnavailableException if the store did not respond within its command timeout
+   * @throws StoreUnavailableException if the store is unreachable: within two command timeouts and
+   *     half a second, which is 4.5 seconds by default. A pause of Redis's grants can add 4 seconds
    */
   @Override
   boolean tryLock();
@@ -410,7 +413,7 @@ public interface DistributedLock extends Lock {
    * free.
    *
    * @return true if it is held at the time of the query
-   * @throws StoreUnavailableException if the store did not respond within its command timeout
+   * @throws StoreUnavailableException if the store did not respond within two command timeouts
    */
   boolean isLocked();
 
@@ -418,7 +421,7 @@ public interface DistributedLock extends Lock {
    * Queries how long the current holder's lease lasts without renewal.
    *
    * @return the remaining time; {@link Duration#ZERO} when the lock is free
-   * @throws StoreUnavailableException if the store did not respond within its command timeout
+   * @throws StoreUnavailableException if the store did not respond within two command timeouts
    */
   Duration remaining();
 
@@ -426,7 +429,7 @@ public interface DistributedLock extends Lock {
    * Queries the holders and waiters.
    *
    * @return the store's view at the time of the query
-   * @throws StoreUnavailableException if the store did not respond within its command timeout
+   * @throws StoreUnavailableException if the store did not respond within two command timeouts
    */
   LockView inspect();
 

@@ -178,7 +178,7 @@ public interface DistributedSemaphore {
    * @return the permit, to be closed; empty if none is free
    * @throws PermitsNotSetException if the semaphore is not initialized
    * @throws CapacityExceededException if the total is zero
-   * @throws StoreUnavailableException if the store did not respond within its command timeout
+   * @throws StoreUnavailableException as for {@link DistributedLock#tryLock()}
    */
   Optional<Permits> tryAcquire();
 
@@ -190,7 +190,7 @@ public interface DistributedSemaphore {
    * @throws PermitsNotSetException if the semaphore is not initialized
    * @throws CapacityExceededException if the request exceeds the total
    * @throws IllegalArgumentException if the number is zero or negative
-   * @throws StoreUnavailableException if the store did not respond within its command timeout
+   * @throws StoreUnavailableException as for {@link DistributedLock#tryLock()}
    */
   Optional<Permits> tryAcquire(int permits);
 
@@ -227,7 +227,7 @@ public interface DistributedSemaphore {
    *
    * @return the permits, to be closed; {@link Permits#count} says how many; empty if none is free
    * @throws PermitsNotSetException if the semaphore is not initialized
-   * @throws StoreUnavailableException if the store did not respond within its command timeout
+   * @throws StoreUnavailableException as for {@link DistributedLock#tryLock()}
    */
   Optional<Permits> drainPermits();
 

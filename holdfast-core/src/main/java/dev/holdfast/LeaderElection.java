@@ -114,7 +114,7 @@ public interface LeaderElection extends AutoCloseable {
    * Queries the current leader.
    *
    * @return the leader at the time of the query; empty if nobody leads
-   * @throws StoreUnavailableException if the store did not respond within its command timeout
+   * @throws StoreUnavailableException if the store did not respond within two command timeouts
    * @throws ClientClosedException if the client is closed
    */
   Optional<Leader> leader();

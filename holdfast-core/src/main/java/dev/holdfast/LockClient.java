@@ -188,7 +188,8 @@ public interface LockClient extends AutoCloseable {
    * @return a view of each lock, semaphore or latch with that name that is in use; empty if there
    *     is none
    * @throws IllegalArgumentException as for {@link #lock}
-   * @throws StoreUnavailableException if the store did not respond within its command timeout
+   * @throws StoreUnavailableException if one of its queries got no response within two command
+   *     timeouts
    */
   List<LockView> inspect(String name);
 
@@ -258,7 +259,8 @@ public interface LockClient extends AutoCloseable {
    *     nevertheless
    * @throws IllegalArgumentException if the name is invalid, the token is not positive, or the wait
    *     is negative
-   * @throws StoreUnavailableException if the store did not respond within its command timeout
+   * @throws StoreUnavailableException if the store is unreachable: within the wait plus two command
+   *     timeouts and half a second
    * @throws StoreRefusedException if the store returns an error
    */
   RevokeOutcome revoke(String name, long fencingToken, RevokeMode mode, Duration wait)
