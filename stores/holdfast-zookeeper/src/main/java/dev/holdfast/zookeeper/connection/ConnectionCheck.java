@@ -41,6 +41,7 @@ final class ConnectionCheck {
   void onLoss() {
     connector.replacement().begin();
     boolean justAnswered = silent.get() && test.isDone() && !test.isCompletedExceptionally();
+    test.cancel(false);
     if (servers.size() == 1 && !justAnswered) {
       var unused =
           connector.withServer(
