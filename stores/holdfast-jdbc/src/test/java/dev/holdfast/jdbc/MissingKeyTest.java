@@ -168,6 +168,28 @@ class MissingKeyTest {
     }
   }
 
+  /** A new connection would verify the tables, which takes too long on a slow network. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void renamedKey_needsNoNewConnection(boolean append) throws Exception {
+    try (StoreFixture database = new StoreFixture(DatabaseProgram.POSTGRESQL)) {
+      Tables tables = database.connectTo(database.server());
+      tables.rememberKeys();
+      insert(tables, "old");
+      database.update(
+          "ALTER INDEX %1$s_pkey RENAME TO %1$s_renamed".formatted(database.resourceTable()));
+
+      Outcome outcome =
+          append
+              ? tables.writer().append(StoreFixture.keyOf("old"), new byte[0])
+              : insert(tables, "new").get(0);
+
+      assertThat(outcome).isEqualTo(Outcome.WRITTEN);
+      dropFenceIndex(database);
+      assertThatThrownBy(() -> insert(tables, "job")).hasMessageContaining("_unique_key");
+    }
+  }
+
   /** As behind a pooler, whose server connections may have different search paths. */
   @Test
   void prefixWithASchema_doesNotDependOnTheSearchPath() throws Exception {

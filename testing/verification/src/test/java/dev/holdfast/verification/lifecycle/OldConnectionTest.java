@@ -4,12 +4,14 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
@@ -25,6 +27,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.LongSupplier;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -102,6 +106,41 @@ class OldConnectionTest {
       assertThatThrownBy(() -> client.lock("a").tryLock())
           .isInstanceOf(StoreUnavailableException.class);
     }
+  }
+
+  /** The command timeout outlasts the test, so only the refusal can end the calls. */
+  @ParameterizedTest
+  @EnumSource
+  @Tag("full")
+  void newConnectionIsRefused_callsWithoutWaitTimeFailAtOnce(Store store) throws Exception {
+    try (Store.Servers servers = store.start();
+        Calls calls = new Calls(servers)) {
+      LockClient client = calls.connectAndLock("ttl=10m&timeout=3m");
+      calls.add("tryLock", () -> isUnavailable(() -> client.lock("a").tryLock()));
+      calls.add("short wait", () -> isUnavailable(() -> client.lock("b").tryLock(1, MILLISECONDS)));
+      if (store != Store.REDLOCK && store != Store.PLAIN_REDIS) {
+        calls.add(
+            "latch", () -> isUnavailable(() -> client.countDownLatch("c").await(Duration.ZERO)));
+        calls.add("highestToken", () -> isUnavailable(client::highestToken));
+      }
+      servers.proxies().forEach(TcpProxy::blackHole);
+      LongSupplier bytes = () -> servers.proxies().stream().mapToLong(TcpProxy::bytes).sum();
+      long before = bytes.getAsLong();
+      calls.add(
+          "outage",
+          () -> {
+            Waits.await("a call").until(() -> bytes.getAsLong() > before);
+            servers.proxies().forEach(TcpProxy::refuse);
+            servers.proxies().forEach(TcpProxy::reset);
+            return true;
+          });
+
+      assertThat(calls.failures()).isEmpty();
+    }
+  }
+
+  private static boolean isUnavailable(ThrowingCallable call) {
+    return catchThrowable(call) instanceof StoreUnavailableException;
   }
 
   @ParameterizedTest
