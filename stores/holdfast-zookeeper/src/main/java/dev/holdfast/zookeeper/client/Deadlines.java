@@ -26,6 +26,9 @@ final class Deadlines {
   private final SessionHandle handle;
   private volatile long lastActivityNanos;
 
+  // Written by the timer thread.
+  private volatile long nextLateReportNanos;
+
   /**
    * Creates a tracker. An overdue request times out only once no reply or watch event has arrived
    * for {@code idleTimeout}.
@@ -35,6 +38,7 @@ final class Deadlines {
     this.context = context;
     this.idleTimeoutNanos = idleTimeout.toNanos();
     this.lastActivityNanos = context.time().nanos() - idleTimeoutNanos;
+    this.nextLateReportNanos = lastActivityNanos;
   }
 
   void recordActivity() {
@@ -61,6 +65,18 @@ final class Deadlines {
   private void check() {
     scheduled.set(false);
     long now = context.time().nanos();
+    long lateNanos = idleTimeoutNanos / 2;
+    if (now - nextLateReportNanos >= 0
+        && now - lastActivityNanos >= lateNanos
+        && pending.values().stream()
+            .anyMatch(
+                call ->
+                    now - call.sentNanos() >= lateNanos
+                        && call.deadlineNanos() - now <= lateNanos)) {
+      // Each report causes a write, and a slow server is late all the time.
+      nextLateReportNanos = now + handle.sessionTimeout().toNanos();
+      handle.onLate();
+    }
     if (now - lastActivityNanos >= idleTimeoutNanos) {
       pending.forEach(
           (reply, call) -> {

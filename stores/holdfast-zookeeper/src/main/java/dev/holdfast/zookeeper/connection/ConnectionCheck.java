@@ -5,7 +5,7 @@ import dev.holdfast.spi.Endpoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Uses new connections to find out whether a session's connection is dead, or its server is late or
@@ -13,14 +13,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class ConnectionCheck {
 
+  private enum State {
+    ANSWERING,
+    LATE,
+    TIMED_OUT
+  }
+
   private final Connector connector;
   private final List<Endpoint> servers;
   private final ServerRotation rotation;
 
-  /**
-   * Whether nothing has arrived since a request timed out. Cleared by the client's event thread.
-   */
-  private final AtomicBoolean silent = new AtomicBoolean();
+  /** Advanced by the timer thread, and reset by the client's event thread. */
+  private final AtomicReference<State> state = new AtomicReference<>(State.ANSWERING);
 
   /** The latest test session. Written by the timer thread. */
   private volatile CompletableFuture<SessionHandle> test = CompletableFuture.completedFuture(null);
@@ -32,7 +36,7 @@ final class ConnectionCheck {
   }
 
   void onActivity() {
-    if (silent.compareAndSet(true, false)) {
+    if (state.getAndSet(State.ANSWERING) != State.ANSWERING) {
       test.cancel(false);
     }
   }
@@ -40,7 +44,8 @@ final class ConnectionCheck {
   /** The Apache client does not report a refusal. With several servers, a switch is awaited. */
   void onLoss() {
     connector.replacement().begin();
-    boolean justAnswered = silent.get() && test.isDone() && !test.isCompletedExceptionally();
+    boolean justAnswered =
+        state.get() == State.TIMED_OUT && test.isDone() && !test.isCompletedExceptionally();
     test.cancel(false);
     if (servers.size() == 1 && !justAnswered) {
       var unused =
@@ -51,32 +56,41 @@ final class ConnectionCheck {
     }
   }
 
-  /**
-   * Opens a test session, and runs {@code reconnect} if that is answered before the old connection.
-   * Opening a session is a write, so unlike the status command, it does not overtake requests that
-   * wait for a slow disk.
-   */
-  void onSilence(Duration ttl, Runnable reconnect) {
-    if (!silent.getAndSet(true)) {
-      connector.replacement().begin();
+  /** Starts the test ahead of a timeout, after which a distant caller has no time for it. */
+  void onLate(Duration ttl) {
+    if (state.compareAndSet(State.ANSWERING, State.LATE)) {
+      startTest(ttl);
     }
-    if (!test.isDone()) {
+  }
+
+  /** Runs {@code reconnect} if a test session is answered before the old connection. */
+  void onTimeout(Duration ttl, Runnable reconnect) {
+    State before = state.getAndSet(State.TIMED_OUT);
+    if (before != State.TIMED_OUT) {
+      connector.replacement().begin();
+    } else if (!test.isDone()) {
       return;
     }
+    if (before != State.LATE || test.isCompletedExceptionally()) {
+      startTest(ttl);
+    }
+    var unused =
+        test.whenComplete(
+            (session, failure) -> {
+              if (state.get() == State.TIMED_OUT
+                  && (failure == null || failure instanceof StoreRefusedException)) {
+                reconnect.run();
+              }
+            });
+  }
+
+  /** Opening a session is a write, so it does not overtake requests that wait for a slow disk. */
+  private void startTest(Duration ttl) {
     // The current server may be cut off from its ensemble.
     List<Endpoint> others = servers.stream().filter(server -> !rotation.isCurrent(server)).toList();
     test =
         connector.open(
             others.isEmpty() ? servers : others, connector.errors(), ttl, event -> {}, reply -> {});
-    var unused =
-        test.whenComplete(
-            (session, failure) -> {
-              if (silent.get() && (session != null || failure instanceof StoreRefusedException)) {
-                reconnect.run();
-              }
-              if (session != null) {
-                var unusedClose = session.close();
-              }
-            });
+    var unused = test.thenCompose(SessionHandle::close);
   }
 }

@@ -144,10 +144,17 @@ public final class SessionHandle {
     check.onActivity();
   }
 
+  /** Called when a request is likely to time out. */
+  public void onLate() {
+    if (disconnectedAtNanos == null && !stopping.get()) {
+      check.onLate(sessionTimeout);
+    }
+  }
+
   /** Called just before a request times out. */
   public void onUnanswered(long sentNanos) {
     if (sentNanos - connectedAtNanos > 0 && disconnectedAtNanos == null && !stopping.get()) {
-      check.onSilence(sessionTimeout, this::reconnect);
+      check.onTimeout(sessionTimeout, this::reconnect);
     }
   }
 
@@ -279,7 +286,8 @@ public final class SessionHandle {
 
   /** Ends the session if a server responds in time, and stops the client. Never fails. */
   public CompletableFuture<Void> close() {
-    return stop(false);
+    // Without a handshake, closing would wait for a server that may never answer.
+    return stop(!connected.isDone());
   }
 
   /** Stops the client and leaves the session to expire. Never fails. */
