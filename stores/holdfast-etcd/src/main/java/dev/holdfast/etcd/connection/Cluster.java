@@ -65,7 +65,7 @@ public final class Cluster {
   /** A refusal counts only if no other member can take the calls. */
   public Replacement replacement() {
     List<Member> all = members.all();
-    if (all.stream().allMatch(member -> member.connector().hasLastAttemptFailed())) {
+    if (all.stream().allMatch(member -> member.connector().wasRefused())) {
       return Replacement.REFUSED;
     }
     return all.stream().anyMatch(Member::isReplacingConnection)

@@ -58,6 +58,7 @@ final class Connector {
   private final Set<ManagedChannel> openChannels = ConcurrentHashMap.newKeySet();
   private volatile @Nullable ManagedChannel currentChannel;
   private volatile boolean lastAttemptFailed;
+  private volatile boolean refused;
   private volatile boolean closed;
 
   // Confined to the serial executor.
@@ -127,8 +128,9 @@ final class Connector {
     return result;
   }
 
-  boolean hasLastAttemptFailed() {
-    return lastAttemptFailed;
+  /** Whether the last attempt has failed, and not by a timeout. */
+  boolean wasRefused() {
+    return refused;
   }
 
   /**
@@ -284,6 +286,7 @@ final class Connector {
       ManagedChannel replaced = currentChannel;
       currentChannel = channel;
       lastAttemptFailed = false;
+      refused = false;
       loggedTlsProblems.clear();
       if (replaced != null) {
         replaced.shutdown();
@@ -301,6 +304,7 @@ final class Connector {
 
     private void fail(Throwable failure) {
       lastAttemptFailed = true;
+      refused = !CallFailedException.isTimeout(failure);
       firstRouteIndex += startedChannels.size();
       end();
       result.completeExceptionally(tlsFailure == null ? failure : tlsFailure);

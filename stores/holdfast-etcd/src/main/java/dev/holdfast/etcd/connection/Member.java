@@ -41,7 +41,7 @@ final class Member {
   private final TimeSource time;
   private final ScheduledExecutorService eventLoop;
   private final ConnectionReplacement replacement;
-  private final long pingTimeoutNanos;
+  private final long commandTimeoutNanos;
   // Whether the connection has not failed since it was opened, or since its last reply.
   private final AtomicBoolean working = new AtomicBoolean(true);
   // Pending during a replacement. Completes with the old channel if the new one answers first.
@@ -72,7 +72,7 @@ final class Member {
     this.scheduler = context.scheduler();
     this.time = context.time();
     this.replacement = new ConnectionReplacement(time, timeout);
-    this.pingTimeoutNanos = timeout.toNanos() * LATE_RESPONSE_TIMEOUT_FACTOR;
+    this.commandTimeoutNanos = timeout.toNanos();
   }
 
   /** Returns the member's host and port. */
@@ -121,7 +121,7 @@ final class Member {
   }
 
   boolean isReplacingConnection() {
-    return replacement.state() == Replacement.IN_PROGRESS && !connector.hasLastAttemptFailed();
+    return replacement.state() == Replacement.IN_PROGRESS && !connector.wasRefused();
   }
 
   /** Whether a timeout is the first sign that the connection is dead. True once per silence. */
@@ -129,7 +129,8 @@ final class Member {
     Reply last = lastReply;
     // A call may have had only the rest of its deadline, and so less than a round trip.
     return (last == null
-            || time.nanos() - last.receivedNanos() > last.receivedNanos() - last.sentNanos())
+            || time.nanos() - last.receivedNanos()
+                > Math.min(last.receivedNanos() - last.sentNanos(), commandTimeoutNanos))
         && isSilentSince(sentNanos)
         && working.getAndSet(false);
   }
@@ -161,8 +162,21 @@ final class Member {
 
   /** Completes with whether the member has answered. A demand for a login is an answer too. */
   private CompletableFuture<Boolean> ping(ManagedChannel channel) {
-    return callWithFixedDeadline(channel, Rpcs.status(), new Metadata(), pingTimeoutNanos)
-        .handle((status, failure) -> failure == null || !CallFailedException.isTimeout(failure));
+    long timeoutNanos = commandTimeoutNanos * LATE_RESPONSE_TIMEOUT_FACTOR;
+    return callWithFixedDeadline(channel, Rpcs.status(), new Metadata(), timeoutNanos)
+        .handle(
+            (status, failure) -> {
+              boolean answered =
+                  failure == null
+                      || !CallFailedException.isTransient(failure)
+                      || CallFailedException.requiresLogin(failure, "");
+              if (answered) {
+                // Ends the silence, so that calls that time out early do not replace the new
+                // connection.
+                lastReply = new Reply(time.nanos(), time.nanos());
+              }
+              return answered;
+            });
   }
 
   /**
