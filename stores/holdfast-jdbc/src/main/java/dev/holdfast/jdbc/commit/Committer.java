@@ -139,10 +139,10 @@ public final class Committer {
    * Invalidates all cached rows, and rereads those in which this client has requests. Reconnects
    * first if the connection does not lead to the given server.
    */
-  public void refreshAll(String serverIdentity) {
+  public void refreshAll(String serverIdentity, long roundTripNanos) {
     worker.execute(
         () -> {
-          connection.revalidate(serverIdentity, timeout);
+          connection.revalidate(serverIdentity, roundTripNanos);
           schedule.activeRows().forEach(this::markOutdated);
         });
   }

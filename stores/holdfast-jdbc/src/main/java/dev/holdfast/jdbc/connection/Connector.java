@@ -151,16 +151,15 @@ public final class Connector {
     return attempt;
   }
 
-  /** Completes with whether a connection has answered. It belongs to a new thread until then. */
-  CompletableFuture<Boolean> test(Tables tables) {
+  /** Asks which server a connection leads to, on a new thread and within the command timeout. */
+  CompletableFuture<Boolean> leadsTo(Tables tables, String serverIdentity) {
     CompletableFuture<Boolean> answered = new CompletableFuture<>();
     startThread(
         "test",
         () -> {
           try {
             setTimeout(tables.sql().connection(), options.timeout());
-            tables.sql().queryString("SELECT 1");
-            answered.complete(true);
+            answered.complete(tables.serverIdentity().equals(serverIdentity));
           } catch (SQLException | RuntimeException | Error broken) {
             answered.complete(false);
           }

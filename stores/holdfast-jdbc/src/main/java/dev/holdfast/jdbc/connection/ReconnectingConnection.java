@@ -24,6 +24,7 @@ public final class ReconnectingConnection {
   private static final long BACKOFF_NANOS_MIN = MILLISECONDS.toNanos(25);
   private static final long BACKOFF_NANOS_MAX = MILLISECONDS.toNanos(1000);
   private static final long ATTEMPT_POLL_NANOS = MILLISECONDS.toNanos(5);
+  private static final long JITTER_NANOS = MILLISECONDS.toNanos(50);
 
   private final Connector connector;
   private final TimeSource time;
@@ -111,39 +112,37 @@ public final class ReconnectingConnection {
   /**
    * Starts a new {@linkplain #generation generation}, and drops the connection unless it leads to
    * the given server. A healthy connection is kept, because a server at its connection limit would
-   * refuse a new one.
+   * refuse a new one. If it is slow to answer, another is opened, and the first to answer is used.
+   *
+   * @param roundTripNanos how long the server took to answer on another connection
    */
-  public void revalidate(String serverIdentity, Duration timeout) {
+  public void revalidate(String serverIdentity, long roundTripNanos) {
     generation++;
-    try {
-      if (tables != null && !run(tables, timeout, Tables::serverIdentity).equals(serverIdentity)) {
-        disconnect();
-      }
-    } catch (SQLException broken) {
-      disconnect();
-    }
-  }
-
-  /**
-   * Tests the connection while another is opened, and keeps the one that answers first. Blocks for
-   * at most one command timeout.
-   */
-  public void replaceIfSilent() {
     Tables old = tables;
     if (old == null) {
       return;
     }
     networkTimeout = Duration.ZERO;
-    CompletableFuture<Boolean> test = connector.test(old);
+    CompletableFuture<Boolean> test = connector.leadsTo(old, serverIdentity);
     CompletableFuture<Boolean> keep = test.copy();
-    CompletableFuture<?> opened = currentAttempt().thenRun(() -> keep.complete(false));
-    if (!keep.join()) {
-      tables = null;
-      // Not during the test: MariaDB's driver would send KILL, possibly to another server.
-      var unused = test.thenRun(() -> connector.abort(old.sql().connection()));
+    try {
+      test.get(2 * roundTripNanos + JITTER_NANOS, NANOSECONDS);
+    } catch (TimeoutException | InterruptedException | ExecutionException late) {
+      var unused = currentAttempt().thenRun(() -> keep.complete(false));
     }
-    if (tables != null || opened.isCompletedExceptionally()) {
+    if (keep.join()) {
       abandonAttempt();
+      return;
+    }
+    tables = null;
+    // Not during the test: MariaDB's driver would send KILL, possibly to another server.
+    var unused = test.thenRun(() -> connector.abort(old.sql().connection()));
+    // A full pool or server has room for the attempt only from now on.
+    attemptStartNanos = time.nanos();
+    if (attempt != null && attempt.isCompletedExceptionally()) {
+      attempt = null;
+    } else if (attempt != null && attempt.isDone()) {
+      connect(Duration.ZERO);
     }
   }
 

@@ -212,11 +212,12 @@ final class Renewer {
    * has changed, committed writes may be lost, so this also starts a {@link Reconciler}.
    */
   private void detectServerChange(Tables tables) throws SQLException {
+    long startNanos = manager.time().nanos();
     String current = tables.serverIdentity();
     int currentGeneration = manager.renewalWorker().connection().generation();
     boolean otherServer = !current.equals(serverIdentity);
     if (otherServer || currentGeneration != generation) {
-      manager.committer().refreshAll(current);
+      manager.committer().refreshAll(current, manager.time().nanos() - startNanos);
     }
     if (otherServer) {
       manager.reconcile(session);

@@ -122,17 +122,19 @@ public final class SessionManager {
   public CompletableFuture<StoreSession> open(Duration ttl, SessionListener events) {
     return renewalWorker.submit(
         tables -> {
+          long startNanos = time().nanos();
+          String server = tables.serverIdentity();
           if (renewalWorker.connection().generation() > 1) {
             // What has dropped one connection may have dropped the other. A first acquisition needs
             // both, and has no time for two timeouts.
-            changeWorker.execute(changeWorker.connection()::replaceIfSilent);
+            committer.refreshAll(server, time().nanos() - startNanos);
           }
           // A retry uses a new id, because the first insert may have been applied.
           String id = NotificationChannels.sessionId(clientId, sessionsOpened.incrementAndGet());
           LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
           // The first connection attempt of a lazy client may have failed.
           var unused = listener.start(tables.dialect(), this::onNotification);
-          Renewer renewer = new Renewer(this, local, tables.serverIdentity());
+          Renewer renewer = new Renewer(this, local, server);
           tables.sessions().insert(id, ttl);
           committer.addSession(local);
           RevocationPoller poller = new RevocationPoller(this, context.scheduler(), local);

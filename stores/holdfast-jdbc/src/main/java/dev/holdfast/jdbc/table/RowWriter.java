@@ -54,6 +54,10 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
     WRITE_MANY
   }
 
+  private interface Write<T> {
+    T run() throws SQLException;
+  }
+
   private record Shape(Form form, boolean blocked, boolean checksSession, boolean checksFloor) {}
 
   private static final String UNDEFINED_TABLE = "42P01";
@@ -98,14 +102,14 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
   /** Writes rows in one statement, and returns their outcomes in the same order. */
   public final List<Outcome> write(List<RowWrite> writes, Condition condition) throws SQLException {
     return run(
-        writer -> execute(writes, condition), Collections.nCopies(writes.size(), Outcome.BLOCKED));
+        () -> execute(writes, condition), Collections.nCopies(writes.size(), Outcome.BLOCKED));
   }
 
   /** Runs one write, and returns {@code blocked} if another transaction is in its way. */
-  private <T> T run(SqlFunction<RowWriter, T> write, T blocked) throws SQLException {
+  private <T> T run(Write<T> write, T blocked) throws SQLException {
     for (boolean repeated = false; ; repeated = true) {
       try {
-        return write.apply(this);
+        return write.run();
       } catch (SQLException error) {
         if (Dialect.isContention(error)) {
           return blocked;
@@ -150,7 +154,7 @@ public abstract sealed class RowWriter permits PostgresWriter, InnoDbWriter {
   private Outcome updateAnyVersion(String state, String condition, Object... parameters)
       throws SQLException {
     return run(
-        writer ->
+        () ->
             sql.update(
                         "UPDATE %s SET version = GREATEST(version + 1, %s), state = %s WHERE %s AND %s AND %s"
                             .formatted(
