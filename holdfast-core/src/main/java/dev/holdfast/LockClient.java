@@ -259,8 +259,8 @@ public interface LockClient extends AutoCloseable {
    *     nevertheless
    * @throws IllegalArgumentException if the name is invalid, the token is not positive, or the wait
    *     is negative
-   * @throws StoreUnavailableException if the store is unreachable: within the wait plus two command
-   *     timeouts and half a second
+   * @throws StoreUnavailableException if one of its calls got no response within the wait plus two
+   *     command timeouts and half a second
    * @throws StoreRefusedException if the store returns an error
    */
   RevokeOutcome revoke(String name, long fencingToken, RevokeMode mode, Duration wait)

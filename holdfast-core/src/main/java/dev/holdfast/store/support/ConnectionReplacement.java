@@ -32,7 +32,12 @@ public final class ConnectionReplacement {
 
   /** Records that no new connection could be opened, so that calls fail at once again. */
   public void fail() {
-    state = Replacement.REFUSED;
+    Long start = startNanos;
+    // A refusal is quick. A later failure may be a timeout in a stall, which callers can outlast.
+    state =
+        start != null && time.nanos() - start < limitNanos / 2
+            ? Replacement.REFUSED
+            : Replacement.NONE;
   }
 
   public Replacement state() {
