@@ -142,8 +142,9 @@ class MixedFencingTest implements UsesReleases {
             bothWays(program, Setup.LOCK_ROW, spring, spring3, fence3),
             bothWays(program, Setup.LOCK_ROW, fence, spring3),
             bothWays(program, Setup.LOCK_ROW_AND_GUARD_TABLE, spring, guard1, spring3),
-            pairsWithRelease(program, Version.V0_4),
-            pairsWithRelease(program, Version.V0_5))
+            Version.testedReleases()
+                .filter(release -> release.compareTo(Version.V0_4) >= 0)
+                .flatMap(release -> pairsWithRelease(program, release)))
         .flatMap(pairs -> pairs);
   }
 

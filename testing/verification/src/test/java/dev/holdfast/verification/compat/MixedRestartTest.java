@@ -1,16 +1,20 @@
 package dev.holdfast.verification.compat;
 
 import static java.time.Duration.ZERO;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
+import dev.holdfast.testing.Depth;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -21,12 +25,19 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Earlier releases ignore the grace period after a crash. A lock that one of them has acquired in
+ * Redis loses data while it has clients of two versions. Releases from 0.6 on share the grace period
+ * with the current version, and earlier ones ignore it. A lock that any release has acquired in
  * between must not be reclaimed, even if it is free again.
  */
-@Tag("full")
+@Tag("slow")
 @Timeout(120)
 class MixedRestartTest implements UsesReleases {
+
+  enum Crash {
+    RESTART,
+    RESTART_WITH_LONGEST_TTL,
+    PROMOTION_WITH_LONGEST_TTL
+  }
 
   private static final Duration WAIT = Duration.ofSeconds(30);
   private static final String GUARANTEED = "?ttl=10s&longestTtl=10s";
@@ -54,8 +65,22 @@ class MixedRestartTest implements UsesReleases {
         .flatMap(old -> Stream.of(Arguments.of(old, ""), Arguments.of(old, GUARANTEED)));
   }
 
+  static Stream<Arguments> releasesThatIgnoreThePause() {
+    return releasesAndOptions().filter(row -> ((Version) row.get()[0]).compareTo(Version.V0_6) < 0);
+  }
+
+  static Stream<Arguments> crashesAndVersionsThatReclaim() {
+    return Version.pairsOn(
+        Depth.isFull() ? List.of(Crash.values()) : List.of(Crash.PROMOTION_WITH_LONGEST_TTL),
+        Version.V0_6);
+  }
+
+  private String holderUri(String options) {
+    return "redis://127.0.0.1:" + holderProxy.port() + options;
+  }
+
   private LockClient connectHolder(String options) {
-    return LockClient.connect("redis://127.0.0.1:" + holderProxy.port() + options);
+    return LockClient.connect(holderUri(options));
   }
 
   private void disconnectHolder() {
@@ -69,6 +94,12 @@ class MixedRestartTest implements UsesReleases {
     }
   }
 
+  private void promoteWithoutTheLock() {
+    command("DEL", "{hf:0}:l:n");
+    command("REPLICAOF", "127.0.0.1", "" + holderProxy.port());
+    command("REPLICAOF", "NO", "ONE");
+  }
+
   private void assertLostAfterUseBy(Version old, Lease lease) throws Exception {
     try (LockClient older = old.connect(server.uri());
         Lease between = older.lock("n").acquire(ZERO)) {
@@ -79,6 +110,41 @@ class MixedRestartTest implements UsesReleases {
     assertThat(lease.lossReason()).contains(LossReason.STORE_SAID);
   }
 
+  @ParameterizedTest
+  @MethodSource("crashesAndVersionsThatReclaim")
+  void pauseThatOneVersionBegins_letsTheOtherReclaim(Crash crash, Version first, Version late)
+      throws Exception {
+    String options = crash == Crash.RESTART ? "" : GUARANTEED;
+    try (LockClient holder = late.connect(holderUri(options));
+        LockClient witness = first.connect(server.uri() + options);
+        Lease other = witness.lock("other").acquire(WAIT)) {
+      Lease lease = holder.lock("n").acquire(WAIT);
+      long token = lease.fencingToken();
+      disconnectHolder();
+      if (crash == Crash.PROMOTION_WITH_LONGEST_TTL) {
+        promoteWithoutTheLock();
+        command("CLIENT", "KILL", "TYPE", "normal");
+        command("CLIENT", "KILL", "TYPE", "pubsub");
+      } else {
+        server.restartWithoutData();
+      }
+      await().atMost(WAIT).until(() -> command("HGET", "{hf:0}:s", "@") != null);
+      Future<Lease> waiting = witness.lock("n").acquireAsync();
+
+      holderProxy.restore();
+
+      await().atMost(WAIT).until(() -> command("HGET", "{hf:0}:s", "@") == null);
+      await().atMost(WAIT).until(() -> command("ZCARD", "{hf:0}:q:n").equals(1L));
+      assertThat(waiting).isNotDone();
+      assertThat(List.of(lease, other)).allMatch(Lease::isHeld);
+      lease.close();
+      try (Lease next = waiting.get(WAIT.toSeconds(), SECONDS)) {
+        assertThat(next.fencingToken()).isGreaterThan(token);
+      }
+    }
+  }
+
+  @Tag("full")
   @ParameterizedTest
   @MethodSource("releasesAndOptions")
   void grantBeforeThePause_endsTheLease(Version old, String options) throws Exception {
@@ -91,8 +157,9 @@ class MixedRestartTest implements UsesReleases {
     }
   }
 
+  @Tag("full")
   @ParameterizedTest
-  @MethodSource("releasesAndOptions")
+  @MethodSource("releasesThatIgnoreThePause")
   void grantDuringThePause_endsTheLease(Version old, String options) throws Exception {
     try (LockClient holder = connectHolder(options);
         LockClient witness = LockClient.connect(server.uri() + options)) {
@@ -111,15 +178,14 @@ class MixedRestartTest implements UsesReleases {
   }
 
   /** The server's start proves nothing after a promotion, so only the counter shows the grant. */
+  @Tag("full")
   @ParameterizedTest
   @MethodSource("dev.holdfast.verification.compat.Version#testedReleases")
   void grantOnAPromotedReplica_endsTheLease(Version old) throws Exception {
     try (LockClient holder = connectHolder(GUARANTEED)) {
       Lease lease = holder.lock("n").acquire(WAIT);
       disconnectHolder();
-      command("DEL", "{hf:0}:l:n");
-      command("REPLICAOF", "127.0.0.1", "" + holderProxy.port());
-      command("REPLICAOF", "NO", "ONE");
+      promoteWithoutTheLock();
 
       assertLostAfterUseBy(old, lease);
     }
