@@ -69,7 +69,12 @@ jobs:
             spring) dev/test "$depth" -pl "$SPRING" ;;
             verification) dev/test "$depth" -pl verification ;;
             others) dev/test "$depth" -pl "!${named//,/,!}" ;;
-            checks) dev/check --workflows && dev/test-dist "${packaging[@]}" ;;
+            checks)
+              status=0
+              dev/check --workflows || status=1
+              dev/test-dist "${packaging[@]}" || status=1
+              exit "$status"
+              ;;
           esac
       - if: failure()
         uses: actions/upload-artifact@v6

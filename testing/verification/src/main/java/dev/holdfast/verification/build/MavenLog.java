@@ -110,7 +110,7 @@ final class MavenLog {
       print("failed: " + failedTest.group(1));
       summary.addFailure(failedTest.group(1), continuedEntry);
     } else if (entry.group(2).equals("ERROR") || isCompilerWarning(text)) {
-      onError(text);
+      onError(thread, text);
     }
   }
 
@@ -136,7 +136,7 @@ final class MavenLog {
     }
     // Maven does not log the end of a module, so dev/test runs this goal last in each.
     if (goal.endsWith(":display-info") && running.remove(module) != null) {
-      printModule(build, build.counts.failed() > 0 ? "FAILED" : "ok");
+      printModule(build, build.failed || build.counts.failed() > 0 ? "FAILED" : "ok");
     }
   }
 
@@ -158,7 +158,12 @@ final class MavenLog {
     }
   }
 
-  private void onError(String text) {
+  private void onError(String thread, String text) {
+    // If failures are ignored, a timeout fails neither a test nor the goal.
+    Build current = buildByThread.get(thread);
+    if (current != null && text.startsWith("There was a timeout in the fork")) {
+      current.failed = true;
+    }
     Matcher failedGoal = FAILED_GOAL.matcher(text);
     Build build = failedGoal.matches() ? builds.get(failedGoal.group(1)) : null;
     if (build != null) {

@@ -161,6 +161,17 @@ class MavenLogTest {
   }
 
   @Test
+  void ignoredTimeoutOfATestJvm_failsOnlyItsModule() {
+    read(
+        """
+        [one] [ERROR] There was a timeout in the fork
+        [one] [INFO] --- enforcer:3.7.0:display-info (default-cli) @ core ---
+        [two] [INFO] --- enforcer:3.7.0:display-info (default-cli) @ redis ---
+        """);
+    assertThat(finish()).contains("FAILED core 0:00 no tests ran", "ok redis 0:00 no tests ran");
+  }
+
+  @Test
   void skipReasons_comeFromModulesAtAnyDepth_andCountEachSuiteOnce() throws IOException {
     String skipped = "<testcase><skipped message='The store lacks [UNITS]'/></testcase>";
     // A suite in another JVM replaces the report, and one in the same JVM adds to it.

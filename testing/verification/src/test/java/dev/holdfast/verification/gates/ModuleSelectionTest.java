@@ -19,6 +19,9 @@ class ModuleSelectionTest {
   private static final String SCRIPT =
       Path.of("../../dev/select-modules").toAbsolutePath().toString();
 
+  private static final String DOCS_TESTS =
+      "-Dtest=dev/holdfast/verification/architecture/*Test,dev/holdfast/verification/docs/*Test";
+
   @TempDir Path root;
 
   private record Result(int exitCode, String output) {}
@@ -27,6 +30,9 @@ class ModuleSelectionTest {
   void createProject() throws Exception {
     write("pom.xml", "");
     write("core/pom.xml", "");
+    write("core/src/test/java/x/PageTest.java", "Path.of(\"../../docs/a\", \"one.md\")");
+    write("core/src/test/java/x/Contract.java", "Path.of(\"../../docs/two.md\")");
+    write("core/src/test/java/x/SubTest.java", "extends Contract");
     write("stores/redis/pom.xml", "<artifactId>core</artifactId>");
     write("stores/redis/Old.java", "");
     write("stores/redis2/pom.xml", "");
@@ -61,13 +67,35 @@ class ModuleSelectionTest {
           ci | core/New.java | core examples/shop stores/redis testing/verification
           quick | stores/redis/Old.java | stores/redis testing/verification
           quick | stores/redis2/New.java | stores/redis2 stores/shared testing/verification
-          ci | README.md | testing/verification
+          ci | dev/chaos | testing/verification
           quick | pom.xml | core stores/redis stores/redis2 stores/shared testing/verification
           """)
   void changedFile_selectsItsModuleAndTheDependents(String depth, String file, String folders)
       throws Exception {
     write(file, "changed");
     assertSelects(folders, depth, "", "HEAD");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PAGE.md", "core/PAGE.md", "docs/b/one.md", "docs/picture.svg"})
+  void changedPage_selectsOnlyTheTestsOfTheDocs(String page) throws Exception {
+    write(page, "changed");
+    assertSelects(DOCS_TESTS + " testing/verification", "ci", "", "HEAD");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"docs/a/one.md, x/PageTest", "docs/two.md, x/SubTest"})
+  void changedPage_selectsTheTestsThatReadIt(String page, String test) throws Exception {
+    write(page, "changed");
+    assertSelects(DOCS_TESTS + "," + test + " core testing/verification", "ci", "", "HEAD");
+  }
+
+  @Test
+  void changedPage_doesNotNarrowAnotherSelection() throws Exception {
+    write("docs/two.md", "changed");
+    assertSelects("core stores/redis testing/verification", "quick", "redis", "HEAD");
+    write("stores/redis/Old.java", "changed");
+    assertSelects("core stores/redis testing/verification", "quick", "", "HEAD");
   }
 
   @Test
