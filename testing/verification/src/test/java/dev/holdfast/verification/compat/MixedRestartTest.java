@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
-import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -25,9 +25,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Redis loses data while it has clients of two versions. Releases from 0.6 on share the grace period
- * with the current version, and earlier ones ignore it. A lock that any release has acquired in
- * between must not be reclaimed, even if it is free again.
+ * Redis loses data while it has clients of two versions. Releases from 0.6 on share the grace
+ * period with the current version, and earlier ones ignore it. A lock that any release has acquired
+ * in between must not be reclaimed, even if it is free again.
  */
 @Tag("slow")
 @Timeout(120)
@@ -70,9 +70,7 @@ class MixedRestartTest implements UsesReleases {
   }
 
   static Stream<Arguments> crashesAndVersionsThatReclaim() {
-    return Version.pairsOn(
-        Depth.isFull() ? List.of(Crash.values()) : List.of(Crash.PROMOTION_WITH_LONGEST_TTL),
-        Version.V0_6);
+    return Version.pairsOn(List.of(Crash.values()), Version.V0_6);
   }
 
   private String holderUri(String options) {
@@ -94,7 +92,9 @@ class MixedRestartTest implements UsesReleases {
     }
   }
 
+  /** Acts as a replica that has missed the last grant, and so also its change of the counter. */
   private void promoteWithoutTheLock() {
+    command("HINCRBY", "{hf:0}:s", "#", "-1");
     command("DEL", "{hf:0}:l:n");
     command("REPLICAOF", "127.0.0.1", "" + holderProxy.port());
     command("REPLICAOF", "NO", "ONE");
@@ -112,6 +112,7 @@ class MixedRestartTest implements UsesReleases {
 
   @ParameterizedTest
   @MethodSource("crashesAndVersionsThatReclaim")
+  @CiCases("PROMOTION_WITH_LONGEST_TTL, CURRENT")
   void pauseThatOneVersionBegins_letsTheOtherReclaim(Crash crash, Version first, Version late)
       throws Exception {
     String options = crash == Crash.RESTART ? "" : GUARANTEED;
