@@ -68,7 +68,11 @@ class FullServerTest {
     "redis-plain, '', reconnect",
     "redis-plain, '', restart"
   })
-  @CiCases({"redis, '', reconnect", "redis, ?layout=redisson, restart", "redis-plain, '', reconnect"})
+  @CiCases({
+    "redis, '', reconnect",
+    "redis, ?layout=redisson, restart",
+    "redis-plain, '', reconnect"
+  })
   void standaloneServer_renewsAndReleases(String scheme, String options, String fault)
       throws Exception {
     try (RedisServer server = start();
