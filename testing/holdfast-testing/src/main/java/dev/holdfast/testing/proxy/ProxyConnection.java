@@ -63,6 +63,9 @@ final class ProxyConnection {
   /** The thread that writes to the server is blocked on a {@link HeldRequest}. */
   private volatile boolean holdingRequest;
 
+  /** The client has sent its end of stream, or its socket is closed. */
+  private volatile boolean clientEnded;
+
   ProxyConnection(long number, Socket client, Socket server, ProxyState state) throws IOException {
     this.number = number;
     this.client = client;
@@ -111,6 +114,7 @@ final class ProxyConnection {
 
   private void readClient() throws InterruptedException {
     reportIfCorrupt(toServer.readAll(this::nextRequest));
+    clientEnded = true;
     if (serverSideKeptOpen) {
       serverSideMayClose.await();
     }
@@ -264,6 +268,10 @@ final class ProxyConnection {
   /** Whether either side is still open. */
   boolean isOpen() {
     return activeWriters.getCount() > 0;
+  }
+
+  boolean hasClientEnded() {
+    return clientEnded;
   }
 
   /** Whether all its threads have terminated. */

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -379,6 +380,16 @@ public final class TcpProxy implements AutoCloseable {
   /** The number of connections with at least one open side. */
   public long connectionsOpen() {
     return connections.stream().filter(ProxyConnection::isOpen).count();
+  }
+
+  /**
+   * Returns a counter of the current connections whose client side is closed from now on. It also
+   * counts during a {@link #blackHole()}, which hides the closing from the server.
+   */
+  public LongSupplier countClosings() {
+    List<ProxyConnection> current =
+        connections.stream().filter(connection -> !connection.hasClientEnded()).toList();
+    return () -> current.stream().filter(ProxyConnection::hasClientEnded).count();
   }
 
   /**

@@ -12,6 +12,7 @@ import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -76,6 +77,23 @@ class TcpProxyTest {
         }
       }
     }
+  }
+
+  @Test
+  void countClosings_duringABlackHole_countsOnlyEarlierConnections() throws IOException {
+    LongSupplier closings;
+    try (RawRedis earlier = connect()) {
+      earlier.command("PING");
+      closings = proxy.countClosings();
+      try (RawRedis later = connect()) {
+        later.command("PING");
+      }
+      await().until(() -> proxy.connectionsOpen() == 1);
+      assertThat(closings.getAsLong()).isZero();
+      proxy.blackHole();
+    }
+
+    await().until(() -> closings.getAsLong() == 1);
   }
 
   @Test
