@@ -24,9 +24,9 @@ class ClosedClientTest {
   private static final Duration WAIT = Duration.ofSeconds(60);
   private static final int CLIENTS = 5;
 
-  /** Threads that a library shares among all its users, and ends when they are idle. */
+  /** Threads that a library shares among all its users. */
   private static final String SHARED_THREADS =
-      "(globalEventExecutor|PostgreSQL-JDBC-|ForkJoinPool).*";
+      "(globalEventExecutor|PostgreSQL-JDBC-|mysql-cj-abandoned-|ForkJoinPool).*";
 
   @ParameterizedTest
   @EnumSource

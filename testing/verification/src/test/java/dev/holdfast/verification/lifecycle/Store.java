@@ -2,6 +2,7 @@ package dev.holdfast.verification.lifecycle;
 
 import static java.util.stream.Collectors.joining;
 
+import dev.holdfast.testing.Prerequisites;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -14,7 +15,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Each kind of store. */
-enum Store {
+public enum Store {
   REDIS,
   POSTGRESQL,
   MARIADB,
@@ -22,15 +23,18 @@ enum Store {
   ZOOKEEPER,
   REDLOCK,
   PLAIN_REDIS,
-  ETCD_CLUSTER;
+  ETCD_CLUSTER,
+  MYSQL;
 
-  Servers start() {
+  public Servers start() {
     return switch (this) {
       case REDIS -> redis("redis://", 1, "?");
       case REDLOCK -> redis("redlock://", 3, "?longestTtl=0s&");
       case PLAIN_REDIS -> redis("redis-plain://", 1, "?");
-      case POSTGRESQL, MARIADB -> {
-        DatabaseServer server = DatabaseServer.start(DatabaseProgram.valueOf(name()));
+      case POSTGRESQL, MARIADB, MYSQL -> {
+        DatabaseProgram program = DatabaseProgram.valueOf(name());
+        Prerequisites.assume(program.isAvailable(), program + " is not installed");
+        DatabaseServer server = DatabaseServer.start(program);
         String url = server.jdbcUrl() + "&createTables=true&";
         yield new Servers(
             List.of(server),
@@ -65,9 +69,10 @@ enum Store {
   }
 
   /** The running servers of a store, each behind a proxy. */
-  static final class Servers implements AutoCloseable {
+  public static final class Servers implements AutoCloseable {
 
     private final List<? extends AutoCloseable> servers;
+    private final List<Integer> ports;
     private final List<TcpProxy> proxies;
     private final UnaryOperator<String> addressOfHosts;
 
@@ -76,18 +81,25 @@ enum Store {
         Stream<Integer> ports,
         UnaryOperator<String> addressOfHosts) {
       this.servers = servers;
-      this.proxies = ports.map(port -> TcpProxy.ofBytes("127.0.0.1", port)).toList();
+      this.ports = ports.toList();
+      this.proxies = this.ports.stream().map(port -> TcpProxy.ofBytes("127.0.0.1", port)).toList();
       this.addressOfHosts = addressOfHosts;
     }
 
-    /** The address through the proxies, with further options. */
-    String uri(String options) {
-      String hosts =
-          proxies.stream().map(proxy -> proxy.host() + ":" + proxy.port()).collect(joining(","));
-      return addressOfHosts.apply(hosts) + "connectTimeout=30s&" + options;
+    /** The same servers behind new proxies. Closing the result closes only these proxies. */
+    public Servers withOwnProxies() {
+      return new Servers(List.of(), ports.stream(), addressOfHosts);
     }
 
-    List<TcpProxy> proxies() {
+    /** The address through the proxies, with further options. */
+    public String uri(String options) {
+      String hosts =
+          proxies.stream().map(proxy -> proxy.host() + ":" + proxy.port()).collect(joining(","));
+      String defaults = options.contains("connectTimeout=") ? "" : "connectTimeout=30s&";
+      return addressOfHosts.apply(hosts) + defaults + options;
+    }
+
+    public List<TcpProxy> proxies() {
       return proxies;
     }
 
