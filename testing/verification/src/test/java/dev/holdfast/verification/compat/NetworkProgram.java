@@ -1,0 +1,73 @@
+package dev.holdfast.verification.compat;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+
+import dev.holdfast.verification.lifecycle.Store;
+import java.time.Duration;
+
+/** The programs of {@link NetworkComparisonTest}. Each starts with a client that holds a lease. */
+enum NetworkProgram {
+  SLOW_LINK(ofSeconds(12), ofSeconds(4)),
+  STALL_AT_RENEWAL(ofSeconds(15), ofSeconds(5)),
+  LONGEST_STALL_AT_RENEWAL(ofSeconds(10), ofSeconds(2)),
+  DISTANT_STALL_AT_RENEWAL(ofSeconds(6), ofSeconds(2)),
+  // With a long TTL, no renewal meets the fault before the program's call does.
+  STALL_AT_CALL(ofSeconds(300), ofSeconds(3)),
+  STALL_AT_RELEASE(ofSeconds(300), ofSeconds(2)),
+  DISTANT_STALL_AT_RELEASE(ofSeconds(300), ofSeconds(2)),
+  DROP_BEFORE_CALL(ofSeconds(300), ofSeconds(4)),
+  DROP_BEFORE_RELEASE(ofSeconds(300), ofMillis(700)),
+  DROP_BEFORE_RENEWAL(ofSeconds(15), ofSeconds(2)),
+  REFUSAL_DURING_CALL(ofSeconds(300), ofSeconds(5)),
+  REFUSAL_BEFORE_CALL(ofSeconds(300), ofSeconds(5)),
+  RENAMED_INDEX(ofSeconds(300), ofSeconds(2));
+
+  final Duration ttl;
+  final Duration timeout;
+
+  NetworkProgram(Duration ttl, Duration timeout) {
+    this.ttl = ttl;
+    this.timeout = timeout;
+  }
+
+  /** Runs the steps, whose times are in milliseconds. */
+  void run(ProxiedClient client) throws Exception {
+    switch (this) {
+      case SLOW_LINK -> client.roundTrip(300).tryLock().awaitRenewal().release();
+      case STALL_AT_RENEWAL -> client.stallRenewal(4200).awaitRenewal().release();
+      // The manual promises that this TTL survives 6.1 s.
+      case LONGEST_STALL_AT_RENEWAL -> client.stallRenewal(5700).awaitRenewal().release();
+      case DISTANT_STALL_AT_RENEWAL -> client.roundTrip(300).stallRenewal(1900).release();
+      case STALL_AT_CALL -> client.stall(4500, client::acquire).release();
+      case STALL_AT_RELEASE -> client.stall(2200, client::release).acquire();
+      case DISTANT_STALL_AT_RELEASE -> client.roundTrip(400).stall(2100, client::release);
+      case DROP_BEFORE_CALL -> client.drop().tryLock().release();
+      case DROP_BEFORE_RELEASE -> client.drop().release();
+      case DROP_BEFORE_RENEWAL -> client.drop().awaitRenewal();
+      case REFUSAL_DURING_CALL -> client.refuseDuring(client::tryLockInOutage).restore().acquire();
+      case REFUSAL_BEFORE_CALL -> client.refuse().pause(1500).tryLockInOutage().restore().acquire();
+      case RENAMED_INDEX -> client.roundTrip(300).renameIndex().tryLock().tryLock().release();
+    }
+  }
+
+  boolean appliesTo(Store store) {
+    // A JDBC driver closes a connection that times out, and these stalls leave no time to open
+    // another. MariaDB and MySQL also poll, so a stall at a renewal affects both connections.
+    boolean polls = store == Store.MARIADB || store == Store.MYSQL;
+    return switch (this) {
+      case LONGEST_STALL_AT_RENEWAL, DISTANT_STALL_AT_RELEASE ->
+          !polls && store != Store.POSTGRESQL;
+      case DISTANT_STALL_AT_RENEWAL -> !polls;
+      case RENAMED_INDEX -> store == Store.POSTGRESQL;
+      default -> true;
+    };
+  }
+
+  String options(Store store) {
+    return "ttl=%dms&timeout=%dms".formatted(ttl.toMillis(), timeout.toMillis())
+        + (this == SLOW_LINK && store == Store.REDLOCK ? "&nodeTimeout=3s" : "")
+        // The fixture's long connectTimeout would hide a slow verification of the tables.
+        + (this == RENAMED_INDEX ? "&connectTimeout=5s" : "");
+  }
+}

@@ -1,0 +1,43 @@
+package dev.holdfast.verification.compat;
+
+import static java.util.Collections.nCopies;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.verification.compat.NetworkComparison.Measure;
+import dev.holdfast.verification.compat.ProxiedClient.Outcome;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The rules by which {@link NetworkComparison} fails a row. */
+class NetworkVerdictTest {
+
+  private static final Outcome GOOD = connections(0, 0);
+  private static final Outcome BAD = new Outcome(List.of("release"), true, 1, 0, 0);
+
+  @Test
+  void mostClientsGetWorse_isARegression() {
+    assertThat(regressions(GOOD, List.of(BAD, BAD, BAD, GOOD)))
+        .containsExactly(Measure.FAILED, Measure.LOST, Measure.TIMEOUTS);
+    assertThat(regressions(GOOD, List.of(BAD, BAD, GOOD, GOOD))).isEmpty();
+  }
+
+  @Test
+  void oneSpareConnection_isAllowed_unlessTheOldOneIsAbandoned() {
+    assertThat(regressions(GOOD, nCopies(4, connections(0, 1)))).isEmpty();
+    assertThat(regressions(GOOD, nCopies(4, connections(0, 2)))).containsExactly(Measure.OPENED);
+    assertThat(regressions(GOOD, nCopies(4, connections(1, 1)))).containsExactly(Measure.ABANDONED);
+  }
+
+  @Test
+  void connectionsThatPreventFailures_areAllowed() {
+    assertThat(regressions(BAD, nCopies(4, connections(0, 2)))).isEmpty();
+  }
+
+  private static Outcome connections(int abandoned, int opened) {
+    return new Outcome(List.of(), false, 0, abandoned, opened);
+  }
+
+  private static List<Measure> regressions(Outcome baseline, List<Outcome> candidate) {
+    return new NetworkComparison(nCopies(candidate.size(), baseline), candidate, 1).regressions();
+  }
+}
