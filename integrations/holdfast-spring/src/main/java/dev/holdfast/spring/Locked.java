@@ -17,7 +17,7 @@ import org.springframework.core.annotation.AliasFor;
  * <pre>{@code
  * @Locked("order:#{#orderId}")
  * @Transactional
- * public void pay(String orderId, Lease lease) { ... lease.fencingToken() ... }
+ * public void pay(long orderId, Lease lease) { ... lease.fencingToken() ... }
  * }</pre>
  *
  * <p>The lock is acquired before the method's transaction begins, and released after it ends. If
@@ -116,7 +116,8 @@ public @interface Locked {
     AFTER_METHOD,
     /**
      * When the caller's transaction has committed or rolled back. If the caller has none, when the
-     * method ends.
+     * method ends. A caller that reads before the lock must run at READ COMMITTED, or its older
+     * snapshot can lose updates.
      */
     AFTER_TRANSACTION
   }

@@ -107,8 +107,9 @@ public final class OpenTransactions {
       return CALLBACK_ADVICE;
     }
     return method.result() == ResultKind.VALUE
-        ? "Declare release = AFTER_TRANSACTION, or acquire the lock outside the transaction."
-            + " Avoid REQUIRES_NEW: waiters can leave the holder no second connection"
+        ? "Acquire the lock outside the transaction, or declare release = AFTER_TRANSACTION and run"
+              + " the caller at READ_COMMITTED. REQUIRES_NEW also works, but needs a second"
+              + " connection"
         : "Acquire the lock outside the transaction";
   }
 
