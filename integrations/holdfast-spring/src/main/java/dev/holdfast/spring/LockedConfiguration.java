@@ -18,6 +18,7 @@ import dev.holdfast.spring.support.Warning;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
@@ -100,8 +101,8 @@ public class LockedConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static EarlyProxyPostProcessor holdfastEarlyProxyPostProcessor(
-      ConfigurableListableBeanFactory factory, ObjectProvider<LockedSettings> settings) {
-    return new EarlyProxyPostProcessor(factory, bypassReporter(settings));
+      ConfigurableApplicationContext context, ObjectProvider<LockedSettings> settings) {
+    return new EarlyProxyPostProcessor(context, bypassReporter(settings));
   }
 
   private static BypassReporter bypassReporter(ObjectProvider<LockedSettings> settings) {

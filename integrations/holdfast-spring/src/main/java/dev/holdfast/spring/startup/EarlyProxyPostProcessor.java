@@ -7,38 +7,44 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
 import org.springframework.beans.factory.support.AbstractBeanFactory;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.Ordered;
 import org.springframework.util.ClassUtils;
 
 /**
- * Gives other post-processors the proxy of a bean in a circular reference, as they would get it
- * without the cycle.
+ * Makes the locked callbacks of a bean in a circular reference take their locks.
  *
  * <p>In a cycle, Spring creates the proxy early and passes the bare target to the post-processors.
  * Those for scheduled methods and message listeners keep it, and would call it without the lock.
- * This processor runs directly after the auto-proxy creator and substitutes the proxy. A second one
- * runs last and restores the target, because Spring refuses any other result for such a bean.
+ * This processor runs directly after the auto-proxy creator and substitutes a {@link
+ * CallbackProxy}. A second one runs last and restores the target, because Spring refuses any other
+ * result for such a bean.
  *
  * <p>Runs on the threads that create beans. Each entry of the map is used by one of them.
  */
 public final class EarlyProxyPostProcessor
     implements SmartInstantiationAwareBeanPostProcessor, Ordered {
 
-  private record EarlyProxy(Object proxy, Object target) {}
+  private record EarlyProxy(Advised proxy, Object target, @Nullable Object substitute) {}
 
+  private final ConfigurableApplicationContext context;
   private final ConfigurableListableBeanFactory beans;
   private final BypassReporter reporter;
   private final BeanPostProcessor restorer = new TargetRestorer();
   // By bean name, until the bean is initialized.
   private final Map<String, EarlyProxy> earlyProxies = new ConcurrentHashMap<>();
 
-  public EarlyProxyPostProcessor(ConfigurableListableBeanFactory beans, BypassReporter reporter) {
-    this.beans = beans;
+  public EarlyProxyPostProcessor(ConfigurableApplicationContext context, BypassReporter reporter) {
+    this.context = context;
+    this.beans = context.getBeanFactory();
     this.reporter = reporter;
   }
 
@@ -51,7 +57,7 @@ public final class EarlyProxyPostProcessor
   public Object getEarlyBeanReference(Object bean, String beanName) {
     Object target = AopProxyUtils.getSingletonTarget(bean);
     if (target != null && !LockedMethods.annotations(ClassUtils.getUserClass(target)).isEmpty()) {
-      earlyProxies.put(beanName, new EarlyProxy(bean, target));
+      earlyProxies.put(beanName, new EarlyProxy((Advised) bean, target, null));
       placeRestorerLast();
     }
     return bean;
@@ -80,7 +86,10 @@ public final class EarlyProxyPostProcessor
 
   @Override
   @SuppressWarnings("ReferenceEquality") // A proxy may equal its target.
-  public Object postProcessAfterInitialization(Object bean, String beanName) {
+  public Object postProcessAfterInitialization(Object bean, @Nullable String beanName) {
+    if (beanName == null) {
+      return bean; // Some Quartz job factories pass no name.
+    }
     EarlyProxy early = earlyProxies.get(beanName);
     if (early == null || early.target() != bean) {
       return bean;
@@ -91,7 +100,9 @@ public final class EarlyProxyPostProcessor
     }
     Member unreachable = callbacks.findUnreachable(early.proxy());
     if (unreachable == null) {
-      return early.proxy();
+      Object substitute = new CallbackProxy(early.proxy(), bean).create();
+      earlyProxies.put(beanName, new EarlyProxy(early.proxy(), bean, substitute));
+      return substitute;
     }
     // A post-processor may fail on the proxy, although no locked method may be its callback.
     // Even a fenced method only causes a warning, because its scheduler or listener may be off.
@@ -108,9 +119,17 @@ public final class EarlyProxyPostProcessor
 
     @Override
     @SuppressWarnings("ReferenceEquality") // A proxy may equal its target.
-    public Object postProcessAfterInitialization(Object bean, String beanName) {
-      EarlyProxy early = earlyProxies.remove(beanName);
-      return early != null && early.proxy() == bean ? early.target() : bean;
+    public Object postProcessAfterInitialization(Object bean, @Nullable String beanName) {
+      EarlyProxy early = beanName == null ? null : earlyProxies.remove(beanName);
+      if (early == null || early.substitute() != bean) {
+        return bean;
+      }
+      if (bean instanceof ApplicationListener<?> listener) {
+        // Spring also finds the proxy by name, and would deliver each event to both.
+        context.removeApplicationListener(listener);
+        context.addApplicationListener((ApplicationListener<?>) early.proxy());
+      }
+      return early.target();
     }
   }
 }

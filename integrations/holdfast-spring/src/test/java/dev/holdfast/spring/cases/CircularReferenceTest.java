@@ -86,6 +86,11 @@ class CircularReferenceTest {
       if (bean instanceof Handler handler) {
         listeners.add(handler::handle);
       }
+      if (bean instanceof GenericHandler<?>) {
+        @SuppressWarnings("unchecked") // There is only one.
+        GenericHandler<String> handler = (GenericHandler<String>) bean;
+        listeners.add(() -> handler.handle("generic"));
+      }
       if (bean instanceof KeptByClass kept) {
         listeners.add(kept::run);
       }
@@ -156,6 +161,33 @@ class CircularReferenceTest {
     @Override
     @Locked("interface")
     public void handle() {
+      calls.add();
+    }
+  }
+
+  static final class FinalHandler extends KeptByInterface {}
+
+  static class HandlerWithFinalMethod extends KeptByInterface {
+    @Override
+    public final void handle() {
+      calls.add();
+    }
+  }
+
+  static class HandlerWithPrivateConstructor extends KeptByInterface {
+    private HandlerWithPrivateConstructor() {}
+  }
+
+  interface GenericHandler<T> {
+    void handle(T message);
+  }
+
+  static class KeptByGenericInterface extends Recording implements GenericHandler<String> {
+    @Autowired GenericHandler<String> self;
+
+    @Override
+    @Locked("#{#p0}")
+    public void handle(String message) {
       calls.add();
     }
   }
@@ -258,6 +290,8 @@ class CircularReferenceTest {
         JobThatLooksItselfUp.class,
         MessageListener.class,
         KeptByInterface.class,
+        KeptByGenericInterface.class,
+        HandlerWithPrivateConstructor.class,
         KeptByClass.class,
         AnnotatedEventListener.class,
         TypedEventListener.class,
@@ -265,6 +299,12 @@ class CircularReferenceTest {
       })
   void beanThatRefersToItself_isCalledUnderItsLock(Class<?> bean) {
     assertOneLockedCall(bean);
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {FinalHandler.class, HandlerWithFinalMethod.class})
+  void beanThatASubclassCannotIntercept_isCalledUnderItsLock(Class<?> bean) {
+    runOneLockedCall(bean);
   }
 
   @Test
