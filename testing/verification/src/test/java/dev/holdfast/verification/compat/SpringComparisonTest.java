@@ -1,0 +1,144 @@
+package dev.holdfast.verification.compat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
+import java.lang.reflect.InvocationTargetException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/** Runs Spring applications on a release and on the candidate, and compares their database rows. */
+@Tag("slow")
+class SpringComparisonTest implements UsesReleases {
+
+  /** An application, and the invoices that it should store. */
+  enum Program {
+    TRANSACTIONAL_SERVICE(SpringApplications.FailingService.class, 1, 2, 4, 5),
+    FENCED_SERVICE(SpringApplications.FencedService.class, 1, 2, 4, 5),
+    READ_ONLY_JOB(SpringApplications.ReadOnlyJob.class, 1, 2, 3, 4, 5),
+    JOB_WITH_FAILING_ITEM(SpringApplications.FailingJob.class, 1, 2, 4, 5),
+    LOCKED_JOB(SpringApplications.LockedJob.class, 1),
+    LOCKED_AND_UNLOCKED_JOBS(SpringApplications.MixedJobs.class, 1, 2, 3, 4, 5, 6),
+    HANDLER_BY_CLASS(SpringApplications.HandlerByClass.class, 1, 2, 3, 4, 5),
+    HANDLER_BY_TARGET_CLASS(SpringApplications.HandlerByTargetClass.class, 1, 2, 3, 4, 5),
+    NULL_BEAN_NAME(SpringApplications.JobFactory.class, 1),
+    UNLOCKED_JOB_BESIDE_ASYNC(SpringApplications.JobWithAsyncMethod.class, 1),
+    UNLOCKED_EVENT_LISTENER(SpringApplications.EventListener.class, 1);
+
+    private final Class<?> bean;
+
+    @SuppressWarnings("ImmutableEnumChecker") // Never changed.
+    private final int[] ids;
+
+    Program(Class<?> bean, int... ids) {
+      this.bean = bean;
+      this.ids = ids;
+    }
+
+    List<Row> correctRows() {
+      boolean locked = this != UNLOCKED_JOB_BESIDE_ASYNC && this != UNLOCKED_EVENT_LISTENER;
+      return Arrays.stream(ids).mapToObj(id -> new Row(id, locked, true)).toList();
+    }
+  }
+
+  record Row(int id, boolean locked, boolean transactional) {}
+
+  record Outcome(Version version, List<Row> rows, @Nullable Throwable failure) {
+    @Override
+    public String toString() {
+      return "%s: %d rows, %d locked%s"
+          .formatted(
+              version,
+              rows.size(),
+              rows.stream().filter(Row::locked).count(),
+              failure == null ? "" : ", " + failure.getClass().getSimpleName());
+    }
+  }
+
+  private static DatabaseServer server;
+
+  @BeforeAll
+  static void start() {
+    server = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+  }
+
+  /** Boot proxies classes by default, and plain Spring proxies interfaces. */
+  static Stream<Arguments> programs() {
+    return (Depth.isFull() ? Stream.of(true, false) : Stream.of(true))
+        .flatMap(classes -> Stream.of(Program.values()).map(it -> Arguments.of(it, classes)));
+  }
+
+  @ParameterizedTest(name = "{0}, class proxies: {1}")
+  @MethodSource("programs")
+  void application_storesNoWorseRowsThanOnARelease(Program program, boolean proxyClasses)
+      throws Exception {
+    Outcome candidate = run(Version.candidate(), program, proxyClasses);
+    for (Version release : Version.baselines().toList()) {
+      Outcome baseline = run(release, program, proxyClasses);
+      System.out.printf("%s | %s | %s%n", program, baseline, candidate);
+      if (baseline.failure == null) {
+        assertThat(candidate.failure).as("%s", baseline).doesNotThrowAnyException();
+      }
+      assertThat(candidate.rows)
+          .as("%s; %s", baseline, candidate)
+          .isIn(baseline.rows, program.correctRows());
+    }
+    // The comparison alone would pass a program that is broken in both versions.
+    if (candidate.version == Version.CURRENT) {
+      assertThat(candidate.failure).doesNotThrowAnyException();
+      assertThat(candidate.rows).isEqualTo(program.correctRows());
+    }
+  }
+
+  private static Outcome run(Version version, Program program, boolean proxyClasses)
+      throws Exception {
+    String schema = "s" + UUID.randomUUID().toString().replace("-", "");
+    String url = server.jdbcUrl() + "&currentSchema=" + schema;
+    String store =
+        program == Program.FENCED_SERVICE
+            ? url + "&createTables=true&ttl=10m&timeout=30s&connectTimeout=1m"
+            : "memory://" + schema;
+    try (var database = new SingleConnectionDataSource(url, /* suppressClose= */ true)) {
+      JdbcTemplate jdbc = new JdbcTemplate(database);
+      jdbc.execute("CREATE SCHEMA " + schema);
+      jdbc.execute("CREATE TABLE invoice (id INT, locked BOOLEAN, transactional BOOLEAN)");
+      Throwable failure = null;
+      Class<?> applications = version.load(SpringApplications.class);
+      Thread thread = Thread.currentThread();
+      ClassLoader originalLoader = thread.getContextClassLoader();
+      thread.setContextClassLoader(applications.getClassLoader());
+      try {
+        applications
+            .getMethod("run", Class.class, boolean.class, String.class, String.class)
+            .invoke(null, version.load(program.bean), proxyClasses, url, store);
+      } catch (InvocationTargetException thrown) {
+        failure = thrown.getCause();
+      } finally {
+        thread.setContextClassLoader(originalLoader);
+      }
+      List<Row> rows =
+          jdbc.query(
+              "SELECT * FROM invoice ORDER BY id",
+              (row, index) -> new Row(row.getInt(1), row.getBoolean(2), row.getBoolean(3)));
+      return new Outcome(version, rows, failure);
+    }
+  }
+}
