@@ -17,7 +17,6 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.h2.tools.Server;
 
 /**
  * The test databases. Each starts on first use, once per test JVM, and stops when the JVM exits.
@@ -48,10 +47,8 @@ public enum TestDatabase {
   /** Runs in this JVM, with a TCP server for child processes. */
   H2(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
     @Override
-    String launch() throws SQLException {
-      Server server = Server.createTcpServer("-tcpPort", "0", "-ifNotExists", "-tcpDaemon");
-      return "jdbc:h2:%s/mem:guard;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=20000"
-          .formatted(server.start().getURL());
+    String launch() {
+      return Database.H2.serverUrl() + "guard;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=20000";
     }
   },
   SQLITE(TRANSACTION_SERIALIZABLE) {
@@ -79,7 +76,7 @@ public enum TestDatabase {
     this.isolationLevels = List.of(isolationLevels);
   }
 
-  abstract String launch() throws IOException, SQLException;
+  abstract String launch() throws IOException;
 
   /** Returns the JDBC URL, which other processes can use too. */
   public synchronized String url() {

@@ -15,6 +15,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.h2.engine.SysProperties;
 import org.h2.tools.Server;
 import org.postgresql.PGConnection;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -109,6 +110,11 @@ public enum Database {
 
   private String start() {
     if (this == H2) {
+      // H2 reads this once, and another test may have used it already. So the POMs set it too.
+      System.setProperty("h2.bindAddress", "127.0.0.1");
+      if (!"127.0.0.1".equals(SysProperties.BIND_ADDRESS)) {
+        throw new IllegalStateException("Run the tests with -Dh2.bindAddress=127.0.0.1");
+      }
       try {
         Server server =
             Server.createTcpServer("-tcpPort", "0", "-ifNotExists", "-tcpDaemon").start();
