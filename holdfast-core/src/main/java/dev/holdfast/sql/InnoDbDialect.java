@@ -53,7 +53,7 @@ abstract class InnoDbDialect extends SqlDialect {
         new Quoting(
             false,
             // The server executes the content of a comment that starts with ! or M!.
-            "/\\*(?!M?!)|(?:#|--(?=\\s))[^\\n]*+",
+            "/\\*(?!M?!)|(?:#|--(?![^ \\p{Cntrl}]))[^\\n]*+",
             // The other mode is NO_BACKSLASH_ESCAPES.
             List.of(Quoting.ESCAPING + "|\"(?:[^\"\\\\]++|\\\\.)*+\"", Quoting.PLAIN)),
         Stream.concat(

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 
 /**
  * What an SQL statement may do. It is harmless only if it has a known form, and a more conservative
- * kind assumes more side effects. Words inside literals and comments are never ignored: at worst
- * they make the classification more conservative. {@link SqlLexer} separates the statements.
+ * kind assumes more side effects. After the first word, literals and comments are never ignored: at
+ * worst they make the classification more conservative. {@link SqlLexer} separates the statements.
  */
 @SuppressWarnings("EnumOrdinal") // The constants are ordered from least to most conservative.
 public enum SqlKind {
@@ -50,10 +50,7 @@ public enum SqlKind {
   /** Ends the transaction, and then commits writes that no check can cover. */
   UNCHECKABLE;
 
-  // Skips leading comments, except those that some databases execute (!, M!) or end elsewhere.
-  private static final Pattern FIRST_WORD =
-      Pattern.compile(
-          "(?:[\\s({?=]++|--[^\\n\\r]*+\\r?\\n|/\\*(?!M?!)(?:[^*/]++|\\*(?!/)|/(?!\\*))*+\\*/)*+(\\w++)");
+  private static final Pattern FIRST_WORD = Pattern.compile("\\w++");
   private static final Pattern TOKEN =
       Pattern.compile("([\\w$.\\P{ASCII}]++)[\"`]?+\\s*+(\\(|/\\*|--)?|'");
 
@@ -118,13 +115,13 @@ public enum SqlKind {
     return setting.find() && setting.group(1) == null;
   }
 
-  /** Classifies one statement. */
+  /** Classifies one statement, as {@link SqlLexer#split} returns it. */
   static SqlKind of(String sql, SqlDialect dialect) {
     Matcher first = FIRST_WORD.matcher(sql);
     if (!first.lookingAt()) {
       return UNKNOWN;
     }
-    String word = first.group(1).toLowerCase(Locale.ROOT);
+    String word = first.group().toLowerCase(Locale.ROOT);
     Predicate<Pattern> follows =
         it -> it.matcher(sql).region(first.end(), sql.length()).lookingAt();
     boolean localSettings = dialect.has(Trait.LOCAL_SETTINGS);
@@ -137,7 +134,7 @@ public enum SqlKind {
           }
           yield local ? LOCAL_SETTING : SETTING;
         }
-        yield ofQuery(sql, first.start(1));
+        yield ofQuery(sql);
       }
       case "set" -> ofSetting(sql, first, dialect, follows);
       case "use" -> SCHEMA_SWITCH;
@@ -169,7 +166,7 @@ public enum SqlKind {
       return UNKNOWN;
     }
     // PostgreSQL accepts only constants here.
-    SqlKind body = localSettings ? READ : ofQuery(sql, first.start(1));
+    SqlKind body = localSettings ? READ : ofQuery(sql);
     if (body != READ || (!localSettings && SUBQUERY.matcher(sql).find())) {
       return body;
     }
@@ -180,12 +177,12 @@ public enum SqlKind {
     return follows.test(LOCAL) ? LOCAL_SETTING : SETTING;
   }
 
-  private static SqlKind ofQuery(String sql, int start) {
+  private static SqlKind ofQuery(String sql) {
     SqlKind kind = READ;
     // A write keyword that seems to be inside a string literal counts only as a possible write, so
     // that such a query is still allowed on a read replica.
     boolean quoted = false;
-    Matcher tokens = TOKEN.matcher(sql).region(start, sql.length());
+    Matcher tokens = TOKEN.matcher(sql);
     String previous = "";
     while (tokens.find()) {
       if (tokens.group().equals("'")) {
@@ -197,7 +194,7 @@ public enum SqlKind {
         // FOR UPDATE is not a definite write. It still counts as a possible write, because it takes
         // row locks that last until the transaction ends.
         boolean lockingClause =
-            (previous.equals("for") || previous.equals("key")) && !isSetStatement(sql, start);
+            (previous.equals("for") || previous.equals("key")) && !isSetStatement(sql);
         if (!quoted && !lockingClause) {
           return WRITE;
         }
@@ -210,8 +207,8 @@ public enum SqlKind {
     return kind;
   }
 
-  private static boolean isSetStatement(String sql, int start) {
-    return sql.regionMatches(true, start, "set", 0, 3);
+  private static boolean isSetStatement(String sql) {
+    return sql.regionMatches(true, 0, "set", 0, 3);
   }
 
   public boolean isSetting() {

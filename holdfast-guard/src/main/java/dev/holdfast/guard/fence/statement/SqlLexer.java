@@ -22,25 +22,28 @@ final class SqlLexer {
   private static final Map<Quoting, List<SqlLexer>> LEXERS = new ConcurrentHashMap<>();
 
   private final boolean nestsComments;
+  private final Pattern prefix;
   private final Pattern tokens;
 
   private SqlLexer(Quoting quoting, String literal) {
     this.nestsComments = quoting.nestsComments();
+    this.prefix = Pattern.compile("[\\p{javaWhitespace}({?=]++|" + quoting.comment());
     this.tokens =
         Pattern.compile(
-            ";|(?<comment>%s)|%s|\"[^\"]*+\"|`[^`]*+`|(?<unclosed>['\"`])|(?<begin>\\bbegin\\b)"
+            ";|(?<comment>(?-i:%s))|%s|\"[^\"]*+\"|`[^`]*+`|(?<unclosed>['\"`])|(?<begin>\\bbegin\\b)"
                 .formatted(quoting.comment(), literal),
             Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
   }
 
+  /** Returns each statement from its first word on. */
   static List<String> split(String sql, SqlDialect dialect) {
-    if (sql.indexOf(';') < 0) {
-      return List.of(sql);
-    }
     List<SqlLexer> modes =
         LEXERS.computeIfAbsent(
             dialect.quoting,
             quoting -> quoting.literals().stream().map(it -> new SqlLexer(quoting, it)).toList());
+    if (sql.indexOf(';') < 0) {
+      return List.of(modes.get(0).fromFirstWord(sql));
+    }
     List<String> usual = modes.get(0).statements(sql, dialect);
     // The meaning of a backslash depends on the session's mode.
     List<String> other =
@@ -65,13 +68,9 @@ final class SqlLexer {
       if (token.start("unclosed") >= 0) {
         return null;
       } else if (token.start("comment") >= 0) {
-        from = token.group().equals("/*") ? endOfComment(sql, from) : from;
-        while (start < token.start() && Character.isWhitespace(sql.charAt(start))) {
-          start++;
-        }
-        start = start == token.start() ? from : start;
+        from = endOf(token, sql);
       } else if (sql.charAt(token.start()) == ';') {
-        String statement = sql.substring(start, token.start());
+        String statement = fromFirstWord(sql.substring(start, token.start()));
         statements.add(statement);
         if (mentionsBegin && SqlKind.of(statement, dialect).mayOpenBlock()) {
           // The statements of a block do not run as they are written.
@@ -84,8 +83,21 @@ final class SqlLexer {
         mentionsBegin |= token.start("begin") >= 0;
       }
     }
-    statements.add(sql.substring(start));
+    statements.add(fromFirstWord(sql.substring(start)));
     return statements;
+  }
+
+  /** Drops leading comments and parentheses, and the start of a JDBC escape. */
+  private String fromFirstWord(String statement) {
+    Matcher skipped = prefix.matcher(statement);
+    while (skipped.lookingAt()) {
+      skipped.region(endOf(skipped, statement), statement.length());
+    }
+    return statement.substring(skipped.regionStart());
+  }
+
+  private int endOf(Matcher token, String sql) {
+    return token.group().equals("/*") ? endOfComment(sql, token.end()) : token.end();
   }
 
   private int endOfComment(String sql, int from) {

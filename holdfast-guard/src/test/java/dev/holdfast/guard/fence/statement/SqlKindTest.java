@@ -57,8 +57,9 @@ class SqlKindTest {
           BEGIN         | START TRANSACTION
           UNKNOWN       | CACHE INDEX account IN hot
           UNKNOWN       | PREPARE TRANSACTION 'a'
-          UNKNOWN       | /*! DELETE FROM account WHERE id IN */ (SELECT 1)
-          UNKNOWN       | /* /* */ SELECT */ COMMIT
+          NONE          | /* ping */ --
+          READ          | /* a */ ( /* b */ (SELECT 1))
+          IMPLICIT_COMMIT | /* a */ { /* b */ call deposit(?)}
           UNKNOWN       | DELETE FROM account; /* done */ RENAME TABLE a TO b
           UNKNOWN       | BEGIN NOT ATOMIC DELETE FROM account; END
           UNKNOWN       | CREATE PROCEDURE p() BEGIN COMMIT; DELETE FROM a; COMMIT; END
@@ -127,22 +128,47 @@ class SqlKindTest {
           MARIADB    | UNCHECKABLE   | START TRANSACTION; UPDATE account SET balance = 0; COMMIT
           POSTGRESQL | COMMIT        | BEGIN; UPDATE account SET balance = 0; COMMIT
           MARIADB    | UNKNOWN       | DELETE FROM account; /*!40000 ALTER TABLE a DISABLE KEYS */
+          MARIADB    | UNKNOWN       | /*! DELETE FROM account WHERE id IN */ (SELECT 1)
+          MARIADB    | UNKNOWN       | /* /* */ /*M!100000 COMMIT */
+          MYSQL      | UNKNOWN       | # a\\n/*!COMMIT*/
           H2         | DDL           | CREATE TEMPORARY TABLE t (id INT)
           H2         | COMMIT        | DELETE FROM account; SET MODE MySQL
           H2         | COMMIT        | DELETE FROM account; // it's done\\nCOMMIT
           SQLITE     | COMMIT        | SELECT [it's] FROM account; COMMIT
           """)
   void sql_hasItsKindInADialect(String product, SqlKind kind, String sql) {
-    SqlDialect dialect =
-        switch (product) {
-          case "POSTGRESQL" -> PostgresqlDialect.INSTANCE;
-          case "MARIADB" -> MariadbDialect.INSTANCE;
-          case "MYSQL" -> MysqlDialect.INSTANCE;
-          case "H2" -> H2Dialect.INSTANCE;
-          case "SQLITE" -> SqliteDialect.INSTANCE;
-          default -> throw new IllegalArgumentException(product);
-        };
-    assertThat(kindOf(sql.replace("\\n", "\n"), dialect)).isEqualTo(kind);
+    assertThat(kindOf(sql.replace("\\n", "\n"), dialect(product))).isEqualTo(kind);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '~',
+      textBlock =
+          """
+          POSTGRESQL MARIADB MYSQL H2 SQLITE | /**//*+ hint *//*/ it's; COMMIT */
+          POSTGRESQL MARIADB MYSQL H2 SQLITE | -- /* autocommit=1 not atomic\\r\\n--\\n
+          POSTGRESQL MARIADB MYSQL H2 SQLITE | /*m! COMMIT */
+          MARIADB MYSQL SQLITE               | /* POST /api/** */
+          MARIADB MYSQL SQLITE               | -- a\\rCOMMIT\\n
+          MARIADB MYSQL                      | #it's /*\\n
+          POSTGRESQL H2                      | /* /* */ SELECT */
+          POSTGRESQL H2                      | --a\\r
+          POSTGRESQL H2 SQLITE               | /*! COMMIT */ /*M! COMMIT */
+          H2                                 | // it's\\n
+          """)
+  void leadingComment_doesNotChangeTheKind(String products, String escaped) {
+    String comment = escaped.replace("\\n", "\n").replace("\\r", "\r");
+    for (String product : products.split(" ", -1)) {
+      for (String form :
+          List.of("~DELETE FROM a", "~(~SELECT 1)", "~SET a = 1", "~COMMIT", "~BEGIN", "~")) {
+        for (String sql : List.of(form, form + ";", "SELECT 1;" + form)) {
+          assertThat(kindOf(sql.replace("~", comment), dialect(product)))
+              .as("%s on %s", sql, product)
+              .isEqualTo(kindOf(sql.replace("~", ""), dialect(product)));
+        }
+      }
+    }
   }
 
   @Test
@@ -158,6 +184,17 @@ class SqlKindTest {
             + "?);"
             + "SELECT 1;".repeat(100_000);
     assertThat(kindOf(sql, PostgresqlDialect.INSTANCE)).isEqualTo(SqlKind.READ);
+  }
+
+  private static SqlDialect dialect(String product) {
+    return switch (product) {
+      case "POSTGRESQL" -> PostgresqlDialect.INSTANCE;
+      case "MARIADB" -> MariadbDialect.INSTANCE;
+      case "MYSQL" -> MysqlDialect.INSTANCE;
+      case "H2" -> H2Dialect.INSTANCE;
+      case "SQLITE" -> SqliteDialect.INSTANCE;
+      default -> throw new IllegalArgumentException(product);
+    };
   }
 
   private static SqlKind kindOf(String sql, SqlDialect dialect) {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.jdbc.core.StatementCallback;
+import org.springframework.transaction.annotation.Propagation;
 
 /** Strings of several statements, and statements that only change the session. */
 @Tag("slow")
@@ -103,6 +104,71 @@ class ScriptsTest {
           .hasMessageContaining("Send them separately");
     }
     assertThat(bank.committedBalance(id)).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          POSTGRESQL | /* a /* b */ c */ /*! d */ --e\\n
+          MARIADB    | /* POST /api/** */
+          MARIADB    | # a\\n-- b\\n/*m! c */
+          MYSQL      | /* POST /api/** */
+          MYSQL      | # a\\n-- b\\n/*+ c */
+          H2         | /* a /* b */ c */ // d\\n
+          """)
+  void leadingComment_isNoCommit(Database database, String comment) {
+    use(database);
+    String other = bank.openAccount();
+    bank.calls.transactional(
+        id,
+        () -> {
+          bank.jdbc.execute(expand(comment + "ADD"));
+          bank.transaction(Propagation.REQUIRES_NEW, false, () -> bank.add(other, 1));
+        });
+    Runnable losing =
+        () -> {
+          bank.jdbc.execute(expand(comment + "ADD"));
+          bank.loseLock();
+        };
+    assertThatThrownBy(() -> bank.calls.transactional(id, losing))
+        .isInstanceOf(FencedRollbackException.class);
+    assertThat(bank.committedBalance(id)).isOne();
+    assertThat(bank.committedBalance(other)).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          POSTGRESQL | /* /* */ SELECT */ COMMIT
+          MARIADB    | /* /* */ COMMIT -- */ SELECT 1
+          MARIADB    | # a\\n/*M!100000 COMMIT */
+          MARIADB    | /*! COMMIT */
+          MYSQL      | /* /* */ COMMIT -- */ SELECT 1
+          MYSQL      | # a\\n/*!50000 COMMIT */
+          H2         | /* /* */ SELECT */ // a\\nCOMMIT
+          """)
+  void commitBehindOrInsideAComment_isChecked(Database database, String commit) {
+    use(database);
+    bank.calls.transactional(
+        id,
+        () -> {
+          bank.add(id, 1);
+          bank.jdbc.execute(expand(commit));
+          assertThat(bank.committedBalance(id)).isOne();
+        });
+    Runnable stale =
+        () -> {
+          bank.add(id, 1);
+          bank.recordHigherToken(id);
+          bank.jdbc.execute(expand(commit));
+        };
+    assertThatThrownBy(() -> bank.calls.transactional(id, stale))
+        .isInstanceOf(FencedRollbackException.class);
+    assertThat(bank.committedBalance(id)).isOne();
   }
 
   @Test
