@@ -261,6 +261,7 @@
           <testExcludes>
             <!-- These tests need libraries that only the Boot 4 starter declares. -->
             <testExclude>dev/holdfast/spring/starter/setups/**</testExclude>
+            <testExclude>dev/holdfast/spring/starter/fenced/PoolIsolationTest.java</testExclude>
           </testExcludes>
         </configuration>
         <executions>

@@ -15,6 +15,11 @@ public enum CallWarning {
       "A transaction under lock ''{0}'' was ended beneath the fencing proxy of {1}, without a"
           + " check. Later transactions there are checked before each write. Commit through the"
           + " connection that the data source returns"),
+  SNAPSHOT_KEPT(
+      "A connection of {0} has an open transaction above READ COMMITTED. Fencing keeps it, so calls"
+          + " can fail with serialization errors. If a wrapper hides the pool, declare the pool as a"
+          + " Spring bean. If the pool runs a validation query, turn its auto-commit on. Otherwise"
+          + " use READ COMMITTED"),
   HELD_LEASE_REJECTED("A fenced method holds its lock, but fails: {0}");
 
   private final String template;

@@ -153,6 +153,10 @@ public final class TransactionOpener {
       call.connections.markSharing(connection.source);
       return new CommitMode.Wrapper();
     }
+    if (open.keepsSnapshot() && !KnownPools.lendsUnprepared(connection.source)) {
+      String type = connection.source.getClass().getName();
+      CallWarning.SNAPSHOT_KEPT.log(call, type, type);
+    }
     if (emulated
         || ((connection.announcedBegin() || managed || pooled) && !open.expectsUnseenEnd())) {
       return new CommitMode.Proxy();

@@ -103,6 +103,11 @@ public final class TransactionFence implements AutoCloseable {
     return session.ownership.isKept();
   }
 
+  /** Whether it {@linkplain #isKept is kept} above READ COMMITTED. */
+  public boolean keepsSnapshot() {
+    return session.ownership.keepsSnapshot();
+  }
+
   /** Whether this transaction may have locked guard rows, for which another would have to wait. */
   public boolean locksGuardRows() {
     return locksGuardRows;
