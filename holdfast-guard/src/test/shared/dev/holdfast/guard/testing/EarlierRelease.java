@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.guard.jdbc.FencedDatabase;
 import dev.holdfast.guard.testing.Examiner.Result;
+import dev.holdfast.guard.testing.Limits.Limit;
 import dev.holdfast.guard.testing.Oracle.Verdict;
+import dev.holdfast.guard.testing.Traits.Trait;
+import dev.holdfast.testing.Depth;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import java.io.ByteArrayOutputStream;
@@ -17,33 +20,49 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.springframework.util.FileSystemUtils;
 
-/**
- * Runs cases in a JVM that has release 0.5, compiled from git history, ahead of today's classes.
- */
-final class EarlierRelease {
-
-  private static final String COMMIT = "df5c95da46a2cf518e92cd2decb624c13faee4c0";
-  private static final Path FOLDER =
-      Path.of("target/compat/0.5", "" + ProcessHandle.current().pid()).toAbsolutePath();
+/** Runs programs in a JVM that has a release, compiled from git history, ahead of today's classes. */
+enum EarlierRelease {
+  V0_5("df5c95da46a2cf518e92cd2decb624c13faee4c0"),
+  V0_6("eb901db857a545b4863fe2e9afe583cc5b182c7b");
 
   /** The Hibernate that its Spring module compiles against. Boot 3 has it on the class path. */
   private static final Path LIBRARIES = Path.of("target/compat/lib");
 
   private static final String CORRECT = "correct: ";
+  private static final String REFUSED = "refused: ";
 
-  // Guarded by EarlierRelease.class.
-  private static String classPath;
+  private static final Map<EarlierRelease, String> CLASS_PATHS = new ConcurrentHashMap<>();
 
-  private EarlierRelease() {}
+  private final String commit;
+
+  EarlierRelease(String commit) {
+    this.commit = commit;
+  }
+
+  /** The last release, or all of them in a full run. */
+  static List<EarlierRelease> compared() {
+    List<EarlierRelease> all = List.of(values());
+    return Depth.isFull() ? all : all.subList(all.size() - 1, all.size());
+  }
+
+  /** Whether docs/compatibility.md lists this failure as a known break since this release. */
+  boolean isKnownBreak(Result failed) {
+    Traits traits = Case.of(failed.program()).traits();
+    boolean hidesPool = traits.has(Trait.AUTO_COMMIT_OFF) && !traits.has(Trait.POOL_IS_BEAN);
+    return this == V0_5
+        && (failed.limit() == Limit.UNCHECKABLE_SCRIPT
+            || (failed.limit() == Limit.KEPT_SNAPSHOT_CONFLICT && hidesPool));
+  }
 
   /** Returns the programs that, with their lock held, behave there as they do unfenced. */
-  static List<String> correctPrograms(Applications applications, List<Case> cases)
-      throws IOException {
+  List<String> correctPrograms(Applications applications, List<Case> cases) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(ChildJvm.SHORT_LIVED);
@@ -54,7 +73,13 @@ final class EarlierRelease {
     command.add(EarlierRelease.class.getName());
     command.add(applications.getClass().getName());
     cases.forEach(it -> command.add(it.path()));
-    return run(command, Duration.ofMinutes(5L * cases.size())).stream()
+    List<String> lines = run(command, Duration.ofMinutes(5L * cases.size()));
+    if (Case.ONLY.isEmpty()) {
+      assertThat(lines)
+          .as("%s has run programs", this)
+          .anyMatch(line -> line.startsWith(CORRECT) || line.startsWith(REFUSED));
+    }
+    return lines.stream()
         .filter(line -> line.startsWith(CORRECT))
         .map(line -> line.substring(CORRECT.length()))
         .toList();
@@ -63,7 +88,7 @@ final class EarlierRelease {
   /** The arguments are the class of the {@link Applications}, and the paths of the cases. */
   public static void main(String[] arguments) throws ReflectiveOperationException {
     assertThat(FencedDatabase.class.getResource("FencedDatabase.class").getPath())
-        .contains("/compat/0.5/");
+        .contains("/target/compat/");
     Applications applications =
         Class.forName(arguments[0]).asSubclass(Applications.class).getConstructor().newInstance();
     try (Sites sites = new Sites(applications)) {
@@ -83,44 +108,45 @@ final class EarlierRelease {
       while (!programs.isEmpty()) {
         Result result = examiner.examine(programs.element(), false).get(0);
         programs.remove();
-        if (result.verdict() == Verdict.EQUAL) {
-          System.out.println(CORRECT + result.program());
-        }
+        String label = result.verdict() == Verdict.EQUAL ? CORRECT : REFUSED;
+        System.out.println(label + result.program());
       }
     } catch (SQLException | RuntimeException | AssertionError wrongThere) {
       programs.poll();
-      if (subject.traits().has(Traits.Trait.REPLICA)) {
+      if (subject.traits().has(Trait.REPLICA)) {
         sites.discard();
       }
     }
   }
 
-  private static synchronized String classPath(List<String> modules) throws IOException {
-    if (classPath == null) {
-      compile(modules);
-      List<String> entries = new ArrayList<>(List.of(FOLDER.resolve("classes").toString()));
-      modules.forEach(it -> entries.add(FOLDER.resolve(it + "/src/main/resources").toString()));
+  private synchronized String classPath(List<String> modules) throws IOException {
+    if (!CLASS_PATHS.containsKey(this)) {
+      Path folder =
+          Path.of("target/compat", name(), "" + ProcessHandle.current().pid()).toAbsolutePath();
+      compile(modules, folder);
+      List<String> entries = new ArrayList<>(List.of(folder.resolve("classes").toString()));
+      modules.forEach(it -> entries.add(folder.resolve(it + "/src/main/resources").toString()));
       entries.add(System.getProperty("java.class.path"));
-      classPath = String.join(File.pathSeparator, entries);
+      CLASS_PATHS.put(this, String.join(File.pathSeparator, entries));
     }
-    return classPath;
+    return CLASS_PATHS.get(this);
   }
 
-  private static void compile(List<String> modules) throws IOException {
-    FileSystemUtils.deleteRecursively(FOLDER);
-    String archive = Files.createDirectories(FOLDER).resolve("sources.tar").toString();
+  private void compile(List<String> modules, Path folder) throws IOException {
+    FileSystemUtils.deleteRecursively(folder);
+    String archive = Files.createDirectories(folder).resolve("sources.tar").toString();
     String root = run(List.of("git", "rev-parse", "--show-toplevel"), Duration.ofMinutes(1)).get(0);
     List<String> git = new ArrayList<>(List.of("git", "-C", root, "archive", "-o", archive));
-    git.add(COMMIT);
+    git.add(commit);
     modules.forEach(it -> git.add(it + "/src/main"));
     run(git, Duration.ofMinutes(1));
-    run(List.of("tar", "-xf", archive, "-C", FOLDER.toString()), Duration.ofMinutes(1));
+    run(List.of("tar", "-xf", archive, "-C", folder.toString()), Duration.ofMinutes(1));
     List<String> libraries = new ArrayList<>(files(LIBRARIES, ".jar"));
     libraries.add(System.getProperty("java.class.path"));
-    List<String> arguments = new ArrayList<>(files(FOLDER, ".java"));
+    List<String> arguments = new ArrayList<>(files(folder, ".java"));
     arguments.addAll(List.of("-proc:none", "-parameters", "-encoding", "UTF-8"));
     arguments.addAll(List.of("-cp", String.join(File.pathSeparator, libraries)));
-    arguments.addAll(List.of("-d", FOLDER.resolve("classes").toString()));
+    arguments.addAll(List.of("-d", folder.resolve("classes").toString()));
     var errors = new ByteArrayOutputStream();
     int status =
         ToolProvider.getSystemJavaCompiler()

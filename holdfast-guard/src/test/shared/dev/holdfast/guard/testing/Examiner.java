@@ -1,6 +1,7 @@
 package dev.holdfast.guard.testing;
 
 import dev.holdfast.guard.jdbc.FencedDatabase;
+import dev.holdfast.guard.testing.Limits.Limit;
 import dev.holdfast.guard.testing.Oracle.Verdict;
 import dev.holdfast.guard.testing.Program.Op;
 import dev.holdfast.guard.testing.Program.Step;
@@ -27,9 +28,15 @@ final class Examiner implements AutoCloseable {
    *
    * @param number the last part of its path
    * @param program its path and its steps
+   * @param limit null unless one explains its failure
    */
   record Result(
-      int number, String program, Verdict verdict, boolean usedReplica, boolean deposited) {}
+      int number,
+      String program,
+      Verdict verdict,
+      Limit limit,
+      boolean usedReplica,
+      boolean deposited) {}
 
   private record Api(
       Invoker unfenced,
@@ -122,7 +129,12 @@ final class Examiner implements AutoCloseable {
             trial.successor == null ? oracle.judgeHeld(trial) : oracle.judgeLost(trial, loss);
         results.add(
             new Result(
-                number, path + " " + program, verdict, trial.reachedReplica(), trial.acknowledged));
+                number,
+                path + " " + program,
+                verdict,
+                Limits.explain(traits, trial),
+                trial.reachedReplica(),
+                trial.acknowledged));
       } catch (RuntimeException | AssertionError e) {
         List<String> facts = facts(path, program);
         facts.addAll(List.of(Objects.toString(loss, "lock held"), "unfenced: " + reference));

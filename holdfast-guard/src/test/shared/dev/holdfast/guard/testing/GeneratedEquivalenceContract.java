@@ -8,12 +8,13 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import dev.holdfast.guard.testing.Examiner.Result;
 import dev.holdfast.guard.testing.Oracle.Verdict;
-import dev.holdfast.testing.Depth;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
@@ -22,8 +23,8 @@ import org.junit.jupiter.api.TestFactory;
 
 /**
  * Runs generated programs through generated wrappers, to show that fencing changes nothing while
- * the lock is held, loses no update when it is lost, and never writes to a replica. A full run also
- * shows that no program is refused that was correct on release 0.5, apart from the {@link Limits}.
+ * the lock is held, loses no update when it is lost, and never writes to a replica. It also shows
+ * that no program fails that was correct on an {@link EarlierRelease}, apart from the known breaks.
  *
  * <p>{@code -Dseed=7 -Dgenerated.case=MYSQL/SQL/2/4} replays program 4 of wrapper 2. A shorter path
  * replays all that is below it, which matters if a failure depends on what Holdfast learned from
@@ -80,8 +81,13 @@ public abstract class GeneratedEquivalenceContract {
     if (Case.ONLY.isEmpty()) {
       tests.add(dynamicTest("the run is not vacuous", this::assertNotVacuous));
     }
-    if (Depth.isFull() && !tests.isEmpty()) {
-      tests.add(dynamicTest("what was correct on 0.5 still is", this::assertNothingNewIsRefused));
+    if (!tests.isEmpty()) {
+      for (EarlierRelease release : EarlierRelease.compared()) {
+        tests.add(
+            dynamicTest(
+                "what was correct on " + release + " still is",
+                () -> assertNothingNewFails(release)));
+      }
     }
     return tests;
   }
@@ -111,27 +117,32 @@ public abstract class GeneratedEquivalenceContract {
 
   /**
    * A program that gives another result than unfenced has already failed its case, so only the
-   * cases with a refusal need the earlier release.
+   * cases with a refusal or one of the {@link Limits} need the earlier release.
    */
-  private void assertNothingNewIsRefused() throws IOException {
-    List<String> refused =
+  private void assertNothingNewFails(EarlierRelease release) throws IOException {
+    List<Result> failed =
         results.stream()
-            .filter(it -> it.verdict() == Verdict.REFUSED)
-            .map(Result::program)
+            .filter(it -> it.verdict() == Verdict.REFUSED || it.verdict() == Verdict.LIMITED)
             .distinct()
             .toList();
-    if (refused.isEmpty()) {
+    if (failed.isEmpty()) {
       return;
     }
     sites.close();
     List<String> correct =
-        EarlierRelease.correctPrograms(
-            applications, refused.stream().map(Case::of).distinct().toList());
-    System.out.printf("Refused: %d; correct on 0.5: %d%n", refused.size(), correct.size());
-    assertThat(refused.stream().filter(correct::contains))
-        .as("correct on 0.5, and refused now; %s", Case.replay("PATH"))
+        release.correctPrograms(
+            applications, failed.stream().map(it -> Case.of(it.program())).distinct().toList());
+    List<Result> broken = failed.stream().filter(it -> correct.contains(it.program())).toList();
+    System.out.printf(
+        "Failing: %s; of these, correct on %s: %s%n", byLimit(failed), release, byLimit(broken));
+    assertThat(broken.stream().filter(it -> !release.isKnownBreak(it)))
+        .as("correct on %s, and failing now; %s", release, Case.replay("PATH"))
         .isEmpty();
-    assertThat(!correct.isEmpty() || !Case.ONLY.isEmpty()).as("0.5 has run programs").isTrue();
+  }
+
+  private static Map<String, Long> byLimit(List<Result> failed) {
+    return failed.stream()
+        .collect(groupingBy(it -> Objects.toString(it.limit(), "REFUSED"), TreeMap::new, counting()));
   }
 
   private void assertNotVacuous() {

@@ -4,11 +4,16 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.testing.Traits.Trait;
 import java.sql.SQLException;
 
-/**
- * The documented limits under which a correct program may fail although it holds its lock. They are
- * the only exemptions from the comparison with the earlier release.
- */
+/** The documented limits under which a correct program may fail although it holds its lock. */
 final class Limits {
+
+  enum Limit {
+    UNCHECKABLE_SCRIPT,
+    OLD_SNAPSHOT,
+    KEPT_SNAPSHOT_ON_REPLICA,
+    KEPT_SNAPSHOT_CONFLICT,
+    COMMIT_HELD_BACK
+  }
 
   private Limits() {}
 
@@ -18,8 +23,8 @@ final class Limits {
             || isSerializationFailure(thrown.getCause()));
   }
 
-  /** Whether a limit explains why the run has failed, possibly after some of its commits. */
-  static boolean explain(Traits traits, Trial trial) {
+  /** The limit that explains why the run has failed, possibly after some commits; else null. */
+  static Limit explain(Traits traits, Trial trial) {
     RuntimeException thrown = trial.run.thrown;
     Throwable reason = trial.claimsPartialCommit() ? thrown.getCause() : thrown;
     // No check can come between the statements of a script.
@@ -38,12 +43,20 @@ final class Limits {
                 || (traits.has(Trait.SETS_SESSION) && traits.has(Trait.AUTO_COMMIT_OFF)));
     // FencedDatabase cannot see its commit reach a pool bean.
     boolean commitIsHeldBack = traits.has(Trait.DEFERS_COMMIT) && traits.has(Trait.POOL_IS_BEAN);
-    return ((script || oldSnapshot || commitIsHeldBack) && Oracle.isUnfenceable(reason))
-        || (oldSnapshot && reason instanceof LockNotAcquiredException)
-        || (keepsSnapshot
-            && traits.has(Trait.SETS_LOCAL)
-            && trial.reachedReplica()
-            && reason instanceof LockNotAcquiredException)
-        || (keepsSnapshot && trial.hasGuardTable() && isSerializationFailure(reason));
+    boolean unfenceable = Oracle.isUnfenceable(reason);
+    boolean retryable = reason instanceof LockNotAcquiredException;
+    if (script && unfenceable) {
+      return Limit.UNCHECKABLE_SCRIPT;
+    }
+    if (oldSnapshot && (unfenceable || retryable)) {
+      return Limit.OLD_SNAPSHOT;
+    }
+    if (keepsSnapshot && traits.has(Trait.SETS_LOCAL) && trial.reachedReplica() && retryable) {
+      return Limit.KEPT_SNAPSHOT_ON_REPLICA;
+    }
+    if (keepsSnapshot && trial.hasGuardTable() && isSerializationFailure(reason)) {
+      return Limit.KEPT_SNAPSHOT_CONFLICT;
+    }
+    return commitIsHeldBack && unfenceable ? Limit.COMMIT_HELD_BACK : null;
   }
 }

@@ -54,7 +54,7 @@ public final class Oracle {
 
   Verdict judgeHeld(Trial trial) {
     checkSettings(trial);
-    if (Limits.explain(traits, trial)) {
+    if (Limits.explain(traits, trial) != null) {
       require(!trial.readStaleRow(), "a row from before the lock was read");
       require(isWhole(trial.rows), "a transaction was split");
       return Verdict.LIMITED;
@@ -79,7 +79,7 @@ public final class Oracle {
       require(isUnchanged(own), "claims a rollback, but the rows are not " + unchanged);
       return Verdict.LOST_AND_ROLLED_BACK;
     }
-    if (Limits.explain(traits, trial)) {
+    if (Limits.explain(traits, trial) != null) {
       require(isWhole(own), "a transaction was split");
       return Verdict.LOST_AND_REFUSED;
     }
