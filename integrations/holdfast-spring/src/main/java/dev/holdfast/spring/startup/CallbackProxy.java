@@ -22,7 +22,7 @@ import org.springframework.cglib.proxy.Factory;
 import org.springframework.cglib.proxy.MethodInterceptor;
 import org.springframework.objenesis.SpringObjenesis;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
+import org.springframework.util.MethodInvoker;
 
 /**
  * Sends the calls of locked methods to a bean's proxy, and all others to its target. Advice on the
@@ -45,19 +45,18 @@ final class CallbackProxy implements InvocationHandler {
   Object create() {
     ClassLoader loader = proxy.getClass().getClassLoader();
     Class<?>[] interfaces = proxy.getClass().getInterfaces();
-    if (!AopUtils.isJdkDynamicProxy(proxy)) {
-      return createSubclass(loader, interfaces);
-    }
+    boolean byClass = !AopUtils.isJdkDynamicProxy(proxy);
     try {
-      if (Stream.of(type.getMethods())
-          .filter(it -> it.getDeclaringClass() != Object.class)
-          .noneMatch(it -> Modifier.isFinal(it.getModifiers()))) {
+      if (byClass
+          || Stream.of(type.getMethods())
+              .filter(it -> it.getDeclaringClass() != Object.class)
+              .noneMatch(it -> Modifier.isFinal(it.getModifiers()))) {
         return createSubclass(loader, interfaces);
       }
     } catch (RuntimeException | LinkageError notExtensible) {
-      // A class that Spring proxies by interface may be final, sealed or inaccessible.
+      // The class may be final, sealed or inaccessible, and Objenesis needs jdk.unsupported.
     }
-    return Proxy.newProxyInstance(loader, interfaces, this);
+    return byClass ? proxy : Proxy.newProxyInstance(loader, interfaces, this);
   }
 
   private Object createSubclass(ClassLoader loader, Class<?>[] interfaces) {
@@ -89,9 +88,18 @@ final class CallbackProxy implements InvocationHandler {
       // Reflection would refuse a method of the class.
       return Proxy.getInvocationHandler(proxy).invoke(proxy, method, arguments);
     }
+    // Spring makes the call, because a module may open the bean's package only to Spring.
+    MethodInvoker invoker =
+        new MethodInvoker() {
+          @Override
+          public Method getPreparedMethod() {
+            return method;
+          }
+        };
+    invoker.setTargetObject(advised ? proxy : target);
+    invoker.setArguments(arguments);
     try {
-      ReflectionUtils.makeAccessible(method);
-      Object result = method.invoke(advised ? proxy : target, arguments);
+      Object result = invoker.invoke();
       return result == target && method.getReturnType().isInstance(self) ? self : result;
     } catch (InvocationTargetException failure) {
       throw failure.getTargetException();
