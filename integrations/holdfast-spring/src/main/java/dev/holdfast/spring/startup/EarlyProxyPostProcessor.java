@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.framework.autoproxy.AbstractAutoProxyCreator;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
@@ -100,7 +101,9 @@ public final class EarlyProxyPostProcessor
     }
     Member unreachable = callbacks.findUnreachable(early.proxy());
     if (unreachable == null) {
-      Object substitute = new CallbackProxy(early.proxy(), bean).create();
+      // Another processor that has wrapped the early proxy expects to see that proxy again.
+      boolean wrapped = beans.getSingleton(beanName) != early.proxy();
+      Object substitute = wrapped ? early.proxy() : createSubstitute(early, beanName);
       earlyProxies.put(beanName, new EarlyProxy(early.proxy(), bean, substitute));
       return substitute;
     }
@@ -114,6 +117,19 @@ public final class EarlyProxyPostProcessor
     return bean;
   }
 
+  private Object createSubstitute(EarlyProxy early, String beanName) {
+    Object substitute = new CallbackProxy(early.proxy(), early.target()).create();
+    if (beans instanceof AbstractBeanFactory factory) {
+      // A later auto-proxy creator may wrap what it has not seen early, which Spring refuses.
+      factory.getBeanPostProcessors().stream()
+          .dropWhile(it -> !equals(it))
+          .filter(AbstractAutoProxyCreator.class::isInstance)
+          .map(AbstractAutoProxyCreator.class::cast)
+          .forEach(it -> it.getEarlyBeanReference(substitute, beanName));
+    }
+    return substitute;
+  }
+
   /** Spring then replaces the target with the early proxy itself. */
   private final class TargetRestorer implements BeanPostProcessor {
 
@@ -124,7 +140,7 @@ public final class EarlyProxyPostProcessor
       if (early == null || early.substitute() != bean) {
         return bean;
       }
-      if (bean instanceof ApplicationListener<?> listener) {
+      if (bean != early.proxy() && bean instanceof ApplicationListener<?> listener) {
         // Spring also finds the proxy by name, and would deliver each event to both.
         context.removeApplicationListener(listener);
         context.addApplicationListener((ApplicationListener<?>) early.proxy());

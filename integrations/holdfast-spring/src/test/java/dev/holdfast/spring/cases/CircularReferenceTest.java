@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.autoproxy.DefaultAdvisorAutoProxyCreator;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.DisposableBean;
@@ -311,6 +312,26 @@ class CircularReferenceTest {
   void jobInACycle_isLockedInEitherOrderOfCreation() {
     assertOneLockedCall(JobInCycle.class, Partner.class);
     assertOneLockedCall(Partner.class, JobInCycle.class);
+  }
+
+  interface LockedHandler extends Handler {
+    @Override
+    @Locked("interface")
+    void handle();
+  }
+
+  /** A second creator finds the interface's annotation on the first proxy. */
+  static class ProxiedTwice extends KeptByInterface implements LockedHandler {}
+
+  @ParameterizedTest
+  @ValueSource(classes = {ProxiedTwice.class, KeptByInterface.class})
+  void beanWithASecondProxyCreator_isCreatedAndLocked(Class<?> bean) {
+    try (var context = start(DefaultAdvisorAutoProxyCreator.class, bean)) {
+      // Spring 6.2 starts without a bean whose circular reference it has refused.
+      assertThat(context.getBeanFactory().getSingletonNames())
+          .anyMatch(it -> it.endsWith(bean.getSimpleName()));
+      assertThat(context.getBean(Calls.class).locked).containsExactly(true);
+    }
   }
 
   @Test
