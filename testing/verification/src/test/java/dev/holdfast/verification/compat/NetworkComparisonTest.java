@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Phaser;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -46,6 +46,9 @@ class NetworkComparisonTest implements UsesReleases {
 
   /** The number of clients of each version in a row. */
   private static final int CLIENTS = Integer.getInteger("compare.clients", Depth.isFull() ? 8 : 4);
+
+  /** If more clients reconnect at once, two cores are too slow for the programs' deadlines. */
+  private static final int FULL_GROUP_ROWS = 3;
 
   private static final Pattern SELECTED = Pattern.compile(System.getProperty("compare.rows", ""));
 
@@ -83,19 +86,28 @@ class NetworkComparisonTest implements UsesReleases {
 
   /** The rows that run at the same time, each on a different store. */
   private static Stream<List<Row>> groups() {
-    Stream<Stream<Row>> groups =
-        Depth.isFull()
-            ? Stream.of(NetworkProgram.values())
-                .map(program -> CI_ROWS.stream().map(row -> new Row(row.store(), program)))
-            : Stream.of(CI_ROWS.stream());
-    return groups.map(rows -> rows.filter(Row::isSelected).toList());
+    if (!Depth.isFull()) {
+      return Stream.of(CI_ROWS.stream().filter(Row::isSelected).toList());
+    }
+    List<List<Row>> groups = new ArrayList<>();
+    for (NetworkProgram program : NetworkProgram.values()) {
+      List<Row> rows =
+          CI_ROWS.stream()
+              .map(row -> new Row(row.store(), program))
+              .filter(Row::isSelected)
+              .toList();
+      for (int from = 0; from < rows.size(); from += FULL_GROUP_ROWS) {
+        groups.add(rows.subList(from, Math.min(from + FULL_GROUP_ROWS, rows.size())));
+      }
+    }
+    return groups.stream();
   }
 
   private List<DynamicTest> start(Version baseline, List<Row> rows) {
-    CountDownLatch setups = new CountDownLatch(rows.size());
+    Phaser phases = new Phaser(rows.size());
     List<DynamicTest> tests = new ArrayList<>();
     for (Row row : rows) {
-      Future<NetworkComparison> result = threads.submit(() -> compare(baseline, row, setups));
+      Future<NetworkComparison> result = threads.submit(() -> compare(baseline, row, phases));
       String name = baseline + ">" + Version.candidate() + " " + row.name();
       tests.add(dynamicTest(name, () -> check(name, row, result.get(5, MINUTES))));
     }
@@ -112,22 +124,16 @@ class NetworkComparisonTest implements UsesReleases {
     }
   }
 
-  private NetworkComparison compare(Version baseline, Row row, CountDownLatch setups)
-      throws Exception {
+  /** The rows of a group set up, run and close together, so that nothing delays a program. */
+  private NetworkComparison compare(Version baseline, Row row, Phaser phases) throws Exception {
     List<ProxiedClient> clients = new ArrayList<>();
     try {
-      try {
-        for (int i = 0; i < 2 * CLIENTS; i++) {
-          Version version = i % 2 == 0 ? baseline : Version.candidate();
-          clients.add(
-              new ProxiedClient(version, row.program(), row.store(), serversOf(row.store())));
-          clients.get(i).warmUp();
-        }
-      } finally {
-        setups.countDown();
+      for (int i = 0; i < 2 * CLIENTS; i++) {
+        Version version = i % 2 == 0 ? baseline : Version.candidate();
+        clients.add(new ProxiedClient(version, row.program(), row.store(), serversOf(row.store())));
+        clients.get(i).warmUp();
       }
-      // Starting servers and loading classes would take the processor from running programs.
-      setups.await();
+      phases.awaitAdvanceInterruptibly(phases.arrive());
       List<Callable<Outcome>> programs = new ArrayList<>();
       for (ProxiedClient client : clients) {
         // The clients start in pairs, so that a pause of the machine affects both versions alike.
@@ -135,6 +141,7 @@ class NetworkComparisonTest implements UsesReleases {
         programs.add(() -> client.runAfter(delayMillis));
       }
       List<Future<Outcome>> outcomes = threads.invokeAll(programs);
+      phases.awaitAdvanceInterruptibly(phases.arrive());
       List<Outcome> ofBaseline = new ArrayList<>();
       List<Outcome> ofCandidate = new ArrayList<>();
       for (int i = 0; i < outcomes.size(); i++) {
@@ -143,6 +150,7 @@ class NetworkComparisonTest implements UsesReleases {
       int servers = serversOf(row.store()).proxies().size();
       return new NetworkComparison(ofBaseline, ofCandidate, servers);
     } finally {
+      phases.arriveAndDeregister();
       var unused =
           threads.invokeAll(clients.stream().map(c -> Executors.callable(c::close)).toList());
     }

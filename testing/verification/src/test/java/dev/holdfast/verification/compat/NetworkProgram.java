@@ -5,6 +5,7 @@ import static java.time.Duration.ofSeconds;
 
 import dev.holdfast.verification.lifecycle.Store;
 import java.time.Duration;
+import java.util.Set;
 
 /** The programs of {@link NetworkComparisonTest}. Each starts with a client that holds a lease. */
 enum NetworkProgram {
@@ -16,6 +17,7 @@ enum NetworkProgram {
   STALL_AT_CALL(ofSeconds(300), ofSeconds(3)),
   STALL_AT_RELEASE(ofSeconds(300), ofSeconds(2)),
   DISTANT_STALL_AT_RELEASE(ofSeconds(300), ofSeconds(2)),
+  VERY_DISTANT_STALL_AT_RELEASE(ofSeconds(300), ofSeconds(2)),
   DROP_BEFORE_CALL(ofSeconds(300), ofSeconds(4)),
   DROP_BEFORE_RELEASE(ofSeconds(300), ofMillis(700)),
   DROP_BEFORE_RENEWAL(ofSeconds(15), ofSeconds(2)),
@@ -42,6 +44,7 @@ enum NetworkProgram {
       case STALL_AT_CALL -> client.stall(4500, client::acquire).release();
       case STALL_AT_RELEASE -> client.stall(2200, client::release).acquire();
       case DISTANT_STALL_AT_RELEASE -> client.roundTrip(400).stall(2100, client::release);
+      case VERY_DISTANT_STALL_AT_RELEASE -> client.roundTrip(600).stall(2100, client::release);
       case DROP_BEFORE_CALL -> client.drop().tryLock().release();
       case DROP_BEFORE_RELEASE -> client.drop().release();
       case DROP_BEFORE_RENEWAL -> client.drop().awaitRenewal();
@@ -51,14 +54,15 @@ enum NetworkProgram {
     }
   }
 
+  /** Leaves out the stores on which a program gives no version enough time to succeed. */
   boolean appliesTo(Store store) {
-    // A JDBC driver closes a connection that times out, and these stalls leave no time to open
-    // another. MariaDB and MySQL also poll, so a stall at a renewal affects both connections.
-    boolean polls = store == Store.MARIADB || store == Store.MYSQL;
     return switch (this) {
-      case LONGEST_STALL_AT_RENEWAL, DISTANT_STALL_AT_RELEASE ->
-          !polls && store != Store.POSTGRESQL;
-      case DISTANT_STALL_AT_RENEWAL -> !polls;
+      case LONGEST_STALL_AT_RENEWAL ->
+          !Set.of(Store.POSTGRESQL, Store.MARIADB, Store.MYSQL).contains(store);
+      case DISTANT_STALL_AT_RENEWAL ->
+          Set.of(Store.PLAIN_REDIS, Store.POSTGRESQL, Store.ETCD).contains(store);
+      case DISTANT_STALL_AT_RELEASE -> store == Store.ETCD || store == Store.ZOOKEEPER;
+      case VERY_DISTANT_STALL_AT_RELEASE -> store == Store.ETCD;
       case RENAMED_INDEX -> store == Store.POSTGRESQL;
       default -> true;
     };
