@@ -16,8 +16,10 @@ import java.util.stream.Stream;
  * than the baseline. It must keep a late connection until a new one has answered, which none can
  * during a stall. So there is no allowance for connections abandoned before the stall ends.
  * Connections are not compared with a baseline that saves them by failing.
+ *
+ * @param spareSockets the sockets that it takes to open one spare connection to each server
  */
-record NetworkComparison(List<Outcome> baseline, List<Outcome> candidate, int servers) {
+record NetworkComparison(List<Outcome> baseline, List<Outcome> candidate, int spareSockets) {
 
   /** The components of an {@link Outcome}. */
   enum Measure {
@@ -54,7 +56,7 @@ record NetworkComparison(List<Outcome> baseline, List<Outcome> candidate, int se
   }
 
   private boolean isWorse(Measure measure) {
-    long spares = measure == Measure.OPENED ? servers : 0;
+    long spares = measure == Measure.OPENED ? spareSockets : 0;
     return measure
         .of(baseline)
         .map(
@@ -64,7 +66,7 @@ record NetworkComparison(List<Outcome> baseline, List<Outcome> candidate, int se
   }
 
   private NetworkComparison reversed() {
-    return new NetworkComparison(candidate, baseline, servers);
+    return new NetworkComparison(candidate, baseline, spareSockets);
   }
 
   /**

@@ -147,8 +147,10 @@ class NetworkComparisonTest implements UsesReleases {
       for (int i = 0; i < outcomes.size(); i++) {
         (i % 2 == 0 ? ofBaseline : ofCandidate).add(outcomes.get(i).get());
       }
-      int servers = serversOf(row.store()).proxies().size();
-      return new NetworkComparison(ofBaseline, ofCandidate, servers);
+      // Connecting to ZooKeeper takes one socket for the server's status, and one for the session.
+      int spareSockets =
+          row.store() == Store.ZOOKEEPER ? 2 : serversOf(row.store()).proxies().size();
+      return new NetworkComparison(ofBaseline, ofCandidate, spareSockets);
     } finally {
       phases.arriveAndDeregister();
       var unused =
