@@ -128,9 +128,11 @@ class NetworkComparisonTest implements UsesReleases {
   private NetworkComparison compare(Version baseline, Row row, Phaser phases) throws Exception {
     List<ProxiedClient> clients = new ArrayList<>();
     try {
+      Store.Servers servers = serversOf(row.store());
+      phases.awaitAdvanceInterruptibly(phases.arrive());
       for (int i = 0; i < 2 * CLIENTS; i++) {
         Version version = i % 2 == 0 ? baseline : Version.candidate();
-        clients.add(new ProxiedClient(version, row.program(), row.store(), serversOf(row.store())));
+        clients.add(new ProxiedClient(version, row.program(), row.store(), servers));
         clients.get(i).warmUp();
       }
       phases.awaitAdvanceInterruptibly(phases.arrive());
@@ -148,8 +150,7 @@ class NetworkComparisonTest implements UsesReleases {
         (i % 2 == 0 ? ofBaseline : ofCandidate).add(outcomes.get(i).get());
       }
       // Connecting to ZooKeeper takes one socket for the server's status, and one for the session.
-      int spareSockets =
-          row.store() == Store.ZOOKEEPER ? 2 : serversOf(row.store()).proxies().size();
+      int spareSockets = row.store() == Store.ZOOKEEPER ? 2 : servers.proxies().size();
       return new NetworkComparison(ofBaseline, ofCandidate, spareSockets);
     } finally {
       phases.arriveAndDeregister();
