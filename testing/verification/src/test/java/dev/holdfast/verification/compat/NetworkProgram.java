@@ -1,6 +1,7 @@
 package dev.holdfast.verification.compat;
 
 import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 
 import dev.holdfast.verification.lifecycle.Store;
@@ -14,16 +15,17 @@ enum NetworkProgram {
   LONGEST_STALL_AT_RENEWAL(ofSeconds(10), ofSeconds(2)),
   DISTANT_STALL_AT_RENEWAL(ofSeconds(6), ofSeconds(2)),
   // With a long TTL, no renewal meets the fault before the program's call does.
-  STALL_AT_CALL(ofSeconds(300), ofSeconds(3)),
-  STALL_AT_RELEASE(ofSeconds(300), ofSeconds(2)),
-  DISTANT_STALL_AT_RELEASE(ofSeconds(300), ofSeconds(2)),
-  VERY_DISTANT_STALL_AT_RELEASE(ofSeconds(300), ofSeconds(2)),
-  DROP_BEFORE_CALL(ofSeconds(300), ofSeconds(4)),
-  DROP_BEFORE_RELEASE(ofSeconds(300), ofMillis(700)),
+  STALL_AT_CALL(ofMinutes(5), ofSeconds(3)),
+  STALL_AT_RELEASE(ofMinutes(5), ofSeconds(2)),
+  DISTANT_STALL_AT_RELEASE(ofMinutes(5), ofSeconds(2)),
+  VERY_DISTANT_STALL_AT_RELEASE(ofMinutes(5), ofSeconds(2)),
+  DROP_BEFORE_CALL(ofMinutes(5), ofSeconds(4)),
+  DISTANT_DROP_BEFORE_CALL(ofMinutes(5), ofSeconds(2)),
+  DROP_BEFORE_RELEASE(ofMinutes(5), ofMillis(700)),
   DROP_BEFORE_RENEWAL(ofSeconds(15), ofSeconds(2)),
-  REFUSAL_DURING_CALL(ofSeconds(300), ofSeconds(5)),
-  REFUSAL_BEFORE_CALL(ofSeconds(300), ofSeconds(5)),
-  RENAMED_INDEX(ofSeconds(300), ofSeconds(2));
+  REFUSAL_DURING_CALL(ofMinutes(5), ofSeconds(5)),
+  REFUSAL_BEFORE_CALL(ofMinutes(5), ofSeconds(5)),
+  RENAMED_INDEX(ofMinutes(5), ofSeconds(2));
 
   final Duration ttl;
   final Duration timeout;
@@ -46,6 +48,7 @@ enum NetworkProgram {
       case DISTANT_STALL_AT_RELEASE -> client.roundTrip(400).stall(2100, client::release);
       case VERY_DISTANT_STALL_AT_RELEASE -> client.roundTrip(600).stall(2100, client::release);
       case DROP_BEFORE_CALL -> client.drop().tryLock().release();
+      case DISTANT_DROP_BEFORE_CALL -> client.roundTrip(200).drop().tryLock();
       case DROP_BEFORE_RELEASE -> client.drop().release();
       case DROP_BEFORE_RENEWAL -> client.drop().awaitRenewal();
       case REFUSAL_DURING_CALL -> client.refuseDuring(client::tryLockInOutage).restore().acquire();
