@@ -27,7 +27,9 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.springframework.util.FileSystemUtils;
 
-/** Runs programs in a JVM that has a release, compiled from git history, ahead of today's classes. */
+/**
+ * Runs programs in a JVM that has a release, compiled from git history, ahead of today's classes.
+ */
 enum EarlierRelease {
   V0_5("df5c95da46a2cf518e92cd2decb624c13faee4c0"),
   V0_6("eb901db857a545b4863fe2e9afe583cc5b182c7b");

@@ -142,7 +142,8 @@ public abstract class GeneratedEquivalenceContract {
 
   private static Map<String, Long> byLimit(List<Result> failed) {
     return failed.stream()
-        .collect(groupingBy(it -> Objects.toString(it.limit(), "REFUSED"), TreeMap::new, counting()));
+        .collect(
+            groupingBy(it -> Objects.toString(it.limit(), "REFUSED"), TreeMap::new, counting()));
   }
 
   private void assertNotVacuous() {

@@ -108,8 +108,8 @@ public final class OpenTransactions {
     }
     return method.result() == ResultKind.VALUE
         ? "Acquire the lock outside the transaction, or declare release = AFTER_TRANSACTION and run"
-              + " the caller at READ_COMMITTED. REQUIRES_NEW also works, but needs a second"
-              + " connection"
+            + " the caller at READ_COMMITTED. REQUIRES_NEW also works, but needs a second"
+            + " connection"
         : "Acquire the lock outside the transaction";
   }
 
