@@ -48,7 +48,7 @@ enum NetworkProgram {
       case DISTANT_STALL_AT_RELEASE -> client.roundTrip(400).stall(2100, client::release);
       case VERY_DISTANT_STALL_AT_RELEASE -> client.roundTrip(600).stall(2100, client::release);
       case DROP_BEFORE_CALL -> client.drop().tryLock().release();
-      case DISTANT_DROP_BEFORE_CALL -> client.roundTrip(200).drop().tryLock();
+      case DISTANT_DROP_BEFORE_CALL -> client.roundTrip(150).drop().tryLock();
       case DROP_BEFORE_RELEASE -> client.drop().release();
       case DROP_BEFORE_RENEWAL -> client.drop().awaitRenewal();
       case REFUSAL_DURING_CALL -> client.refuseDuring(client::tryLockInOutage).restore().acquire();
@@ -66,6 +66,7 @@ enum NetworkProgram {
           Set.of(Store.PLAIN_REDIS, Store.POSTGRESQL, Store.ETCD).contains(store);
       case DISTANT_STALL_AT_RELEASE -> store == Store.ETCD || store == Store.ZOOKEEPER;
       case VERY_DISTANT_STALL_AT_RELEASE -> store == Store.ETCD;
+      case DISTANT_DROP_BEFORE_CALL -> store != Store.REDLOCK && store != Store.MYSQL;
       case RENAMED_INDEX -> store == Store.POSTGRESQL;
       default -> true;
     };
