@@ -171,8 +171,7 @@ final class Member {
                       || !CallFailedException.isTransient(failure)
                       || CallFailedException.requiresLogin(failure, "");
               if (answered) {
-                // Ends the silence, so that calls that time out early do not replace the new
-                // connection.
+                // Otherwise the calls that time out early would replace the new connection too.
                 lastReply = new Reply(time.nanos(), time.nanos());
               }
               return answered;

@@ -139,10 +139,12 @@ public final class ReconnectingConnection {
     var unused = test.thenRun(() -> connector.abort(old.sql().connection()));
     // A full pool or server has room for the attempt only from now on.
     attemptStartNanos = time.nanos();
-    if (attempt != null && attempt.isCompletedExceptionally()) {
-      attempt = null;
-    } else if (attempt != null && attempt.isDone()) {
-      connect(Duration.ZERO);
+    if (attempt != null && attempt.isDone()) {
+      if (attempt.isCompletedExceptionally()) {
+        attempt = null;
+      } else {
+        connect(Duration.ZERO);
+      }
     }
   }
 
