@@ -85,7 +85,7 @@ public final class RetryingQuery<T> {
   }
 
   private void onResponse(@Nullable T value, @Nullable Throwable failure) {
-    if (failure != null && (lastFailure == null || client.retryPolicy().isRefused())) {
+    if (failure != null && (lastFailure == null || client.retryPolicy().endsEarly(limit))) {
       deadlineNanos = startNanos + client.retryPolicy().repeatNanos(limit);
     }
     long remainingNanos = deadlineNanos - client.nanos();

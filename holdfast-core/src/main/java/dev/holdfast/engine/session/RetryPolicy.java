@@ -109,8 +109,13 @@ public record RetryPolicy(LockStore store) {
         : usualNanos;
   }
 
+  /** Whether a refusal ends the repetitions. Other calls use their time to outlast a restart. */
+  public boolean endsEarly(Limit limit) {
+    return limit == Limit.ONLY_ON_NEW_CONNECTION && isRefused();
+  }
+
   /** Whether calls that are repeated only for the sake of a new connection must fail now. */
-  public boolean isRefused() {
+  boolean isRefused() {
     return ReplacesConnections.of(store) == Replacement.REFUSED && !store.isSwitchingServers();
   }
 

@@ -30,6 +30,7 @@ import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -132,6 +133,31 @@ class OldConnectionTest {
             Waits.await("a call").until(() -> bytes.getAsLong() > before);
             servers.proxies().forEach(TcpProxy::refuse);
             servers.proxies().forEach(TcpProxy::reset);
+            return true;
+          });
+
+      assertThat(calls.failures()).isEmpty();
+    }
+  }
+
+  @Test
+  @Tag("full")
+  void connectionsAreRefusedForOverOneTimeout_aQueryOutlastsThat() throws Exception {
+    try (Store.Servers servers = Store.REDIS.start();
+        Calls calls = new Calls(servers)) {
+      LockClient client = calls.connectAndLock("ttl=5m&timeout=6s");
+      TcpProxy proxy = servers.proxies().get(0);
+      proxy.blackHole();
+      long before = proxy.bytes();
+      calls.add("isLocked", () -> !client.lock("a").isLocked());
+      calls.add(
+          "outage",
+          () -> {
+            Waits.await("the query").until(() -> proxy.bytes() > before);
+            proxy.refuse();
+            proxy.reset();
+            SECONDS.sleep(7); // The length of the outage.
+            proxy.restore();
             return true;
           });
 
