@@ -54,6 +54,7 @@ import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.support.CallerObserver;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -70,7 +71,8 @@ import org.jspecify.annotations.Nullable;
  * provides the services that they share. A {@link LocalQueue} tracks this client's holders and
  * waiters of one lock; it exists only while that lock is in use, so idle names use no memory.
  */
-final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
+final class HoldfastClient
+    implements LockClient, QueueServices, LeaseServices, CallerObserver.Source {
 
   private static final int MUTEX_STRIPES = 256;
 
@@ -93,6 +95,7 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   private final GrantCache grantCache = new GrantCache();
   private final LockOptions defaultLockOptions;
   private final ClientLifecycle lifecycle;
+  private volatile @Nullable CallerObserver callerObserver;
 
   HoldfastClient(ClientComponents components) {
     this.components = components;
@@ -446,6 +449,16 @@ final class HoldfastClient implements LockClient, QueueServices, LeaseServices {
   @Override
   public MinimumHoldWriter minimumHoldWriter() {
     return minimumHoldWriter;
+  }
+
+  @Override
+  public void setCallerObserver(CallerObserver observer) {
+    callerObserver = observer;
+  }
+
+  @Override
+  public @Nullable CallerObserver callerObserver() {
+    return callerObserver;
   }
 
   @Override

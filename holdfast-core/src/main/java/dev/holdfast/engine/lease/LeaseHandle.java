@@ -140,6 +140,14 @@ public final class LeaseHandle implements Lease, StoreLease {
         : CloseDeadline.remainingNanos(previous, client.nanos()) > 0;
   }
 
+  private boolean closeByCaller() {
+    boolean first = markClosed();
+    if (first) {
+      LeaseRelease.notifyObserver(client, lease);
+    }
+    return first;
+  }
+
   /** Runs on the timer and does not block. A loss is reported to listeners. */
   private void closeByTimer(CloseDeadline due) {
     if (CLOSE_DEADLINE.compareAndSet(this, due, CloseDeadline.CLOSED)) {
@@ -153,7 +161,7 @@ public final class LeaseHandle implements Lease, StoreLease {
 
   @Override
   public void close() {
-    if (markClosed()) {
+    if (closeByCaller()) {
       lease.queue().yieldToPreviousHolder();
       LeaseRelease.await(client, lease, lease.queue().release(lease), LeaseRelease.TIMEOUT_NANOS);
     }
@@ -169,7 +177,7 @@ public final class LeaseHandle implements Lease, StoreLease {
    * executor.
    */
   public CompletableFuture<Void> startAsyncClose() {
-    return markClosed()
+    return closeByCaller()
         ? LeaseRelease.start(client, lease)
         : CompletableFuture.completedFuture(null);
   }
@@ -244,7 +252,7 @@ public final class LeaseHandle implements Lease, StoreLease {
    * would.
    */
   public Runnable startBlockingClose() {
-    if (!markClosed()) {
+    if (!closeByCaller()) {
       return () -> {};
     }
     TimeSource time = client.context().time();

@@ -8,6 +8,7 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.flight.FlightEvents;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LeaseWarnings;
+import dev.holdfast.engine.queue.MinimumHold;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.time.Blocking;
@@ -16,6 +17,7 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.CallerObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,14 @@ public final class LeaseRelease {
   public static final long TIMEOUT_NANOS = AsyncReleases.TIMEOUT_NANOS;
 
   private LeaseRelease() {}
+
+  /** Reports that the calling thread releases a lock. */
+  public static void notifyObserver(LeaseServices client, EngineLease lease) {
+    CallerObserver observer = client.callerObserver();
+    if (observer != null && observer.observeThread() && !MinimumHold.isSet(lease)) {
+      observer.onRelease(lease.spec().startNanos(), lease.spec().owner() != null);
+    }
+  }
 
   /** Awaits a handle's release, and throws unless it succeeded. */
   public static void await(

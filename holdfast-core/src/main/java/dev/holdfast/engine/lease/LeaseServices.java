@@ -7,6 +7,7 @@ import dev.holdfast.engine.queue.RetryLoops;
 import dev.holdfast.engine.queue.Waiter;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.support.CallerObserver;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,8 @@ public interface LeaseServices extends SessionServices {
   MinimumHoldWriter minimumHoldWriter();
 
   RetryLoops retryLoops();
+
+  @Nullable CallerObserver callerObserver();
 
   Duration defaultWait();
 

@@ -26,6 +26,7 @@ import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.support.CallerObserver;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -280,6 +281,10 @@ public final class EngineLock extends AbstractLock {
   // ---- acquisition parameters -----------------------------------------------------------------
 
   public AcquireSpec spec(long waitNanos, LockOptions effectiveOptions, boolean threadOwned) {
+    CallerObserver observer = client.callerObserver();
+    if (observer != null) {
+      observer.observeThread();
+    }
     int units = mode == LockMode.WRITE ? Request.ALL : READER_UNITS;
     return AcquireSpec.of(units, waitNanos, client.nanos(), effectiveOptions, threadOwned);
   }

@@ -337,6 +337,7 @@ public final class ThreadOwnership {
       }
       return;
     }
+    LeaseRelease.notifyObserver(client, hold.lease());
     if (BackgroundRelease.takeOver(client, hold.lease(), release)) {
       queue.removeEndedHold(hold);
       return;

@@ -91,6 +91,13 @@ public final class MinimumHold {
     discarded = true;
   }
 
+  /** Whether the lease's grant has been given a minimum hold time. Acquires the queue's mutex. */
+  public static boolean isSet(EngineLease lease) {
+    return lease
+        .queue()
+        .transitionAndGet(effects -> lease.request().releaseState().hasMinimumHold());
+  }
+
   boolean isSetBy(EngineLease lease) {
     return endNanos.containsKey(lease);
   }

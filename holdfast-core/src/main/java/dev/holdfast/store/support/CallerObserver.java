@@ -1,0 +1,18 @@
+package dev.holdfast.store.support;
+
+/**
+ * Sees a client's lock calls on the caller's own thread, unlike a listener, so that an integration
+ * can relate them to that thread's transaction. Its methods must neither block nor throw.
+ */
+public interface CallerObserver {
+  /** A client, which has at most one observer. */
+  interface Source {
+    void setCallerObserver(CallerObserver observer);
+  }
+
+  /** Called when a lock is requested or released. Returns whether to report a release now. */
+  boolean observeThread();
+
+  /** The thread ends a lock's lease, which has no minimum hold time. */
+  void onRelease(long requestedNanos, boolean byUnlock);
+}
