@@ -28,6 +28,9 @@ internal interface Request {
     /** Whether to warn if the lock will be released before the caller's transaction commits. */
     val expectsCommitBeforeRelease: Boolean get() = false
 
+    /** Called after that warning, and may refuse the call. */
+    fun onEarlyRelease() {}
+
     /**
      * Asks the store for [missing].
      *

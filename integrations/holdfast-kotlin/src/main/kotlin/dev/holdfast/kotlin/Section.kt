@@ -185,7 +185,7 @@ internal class Section(
                 }
                 work = Work.of(coroutineContext)
                 if (acquisition != null && request.expectsCommitBeforeRelease) {
-                    work.checkCallersTransaction(request.methodName)
+                    if (work.checkCallersTransaction(request.methodName)) request.onEarlyRelease()
                 }
                 if (!isStream) {
                     work.deferDisconnect().await()

@@ -2,6 +2,7 @@ package dev.holdfast.spring;
 
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.DataSourcePostProcessor;
+import dev.holdfast.spring.held.EarlyReleases;
 import dev.holdfast.spring.held.TransactionManagerPostProcessor;
 import dev.holdfast.spring.intercept.ClientShutdown;
 import dev.holdfast.spring.intercept.Coroutines;
@@ -14,13 +15,17 @@ import dev.holdfast.spring.startup.BypassReporter;
 import dev.holdfast.spring.startup.EarlyProxyPostProcessor;
 import dev.holdfast.spring.startup.LockedChecks;
 import dev.holdfast.spring.startup.RetryOrder;
+import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.support.Switches;
 import dev.holdfast.spring.support.Warning;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Role;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -30,6 +35,7 @@ import org.springframework.util.function.SingletonSupplier;
  */
 @Configuration(proxyBeanMethods = false)
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+@Import(HoldfastTemplate.class) // Its full name is its bean name, which collides with no other.
 public class LockedConfiguration {
 
   /** Called by Spring. */
@@ -47,7 +53,16 @@ public class LockedConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static DataSourcePostProcessor holdfastDataSourcePostProcessor(
       ConfigurableListableBeanFactory factory) {
-    return new DataSourcePostProcessor(() -> LockedChecks.findFenced(factory).isPresent());
+    return new DataSourcePostProcessor(
+        () ->
+            Switches.isOn(factory, Switches.FENCED_TEMPLATE)
+                || LockedChecks.findFenced(factory).isPresent());
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static EarlyReleases holdfastEarlyReleases(ConfigurableListableBeanFactory factory) {
+    return new EarlyReleases(StrictMode.of(factory));
   }
 
   @Bean
@@ -95,18 +110,20 @@ public class LockedConfiguration {
       ConfigurableListableBeanFactory factory,
       LockedMethods methods,
       ObjectProvider<LockedSettings> settings) {
-    return new LockedChecks(factory, methods, bypassReporter(settings));
+    return new LockedChecks(factory, methods, bypassReporter(factory, settings));
   }
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static EarlyProxyPostProcessor holdfastEarlyProxyPostProcessor(
       ConfigurableApplicationContext context, ObjectProvider<LockedSettings> settings) {
-    return new EarlyProxyPostProcessor(context, bypassReporter(settings));
+    return new EarlyProxyPostProcessor(context, bypassReporter(context, settings));
   }
 
-  private static BypassReporter bypassReporter(ObjectProvider<LockedSettings> settings) {
-    return new BypassReporter(() -> settings.getIfAvailable(LockedSettings::defaults).warn());
+  private static BypassReporter bypassReporter(
+      BeanFactory beans, ObjectProvider<LockedSettings> settings) {
+    return new BypassReporter(
+        () -> settings.getIfAvailable(LockedSettings::defaults).warn(), StrictMode.of(beans));
   }
 
   @Bean

@@ -36,6 +36,8 @@ internal class LockedRequest(private val call: CoroutineCall, private val observ
     override val methodName: String = call.methodName()
     override val expectsCommitBeforeRelease = call.expectsCommitBeforeRelease()
 
+    override fun onEarlyRelease() = call.onEarlyRelease()
+
     override fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*> {
         val held = reentered.associate { it.claim.resource.name to checkNotNull(it.lease) }
         val narrowed = call.narrow(held)

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.boot;
 
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.boot.store.StoreReport;
 import dev.holdfast.spring.startup.LockedChecks;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -7,6 +8,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 
 /**
  * Fails startup if {@code holdfast.enabled=false} would let a {@code @Locked(fenced = true)} method
@@ -14,6 +16,7 @@ import org.springframework.context.annotation.Bean;
  */
 @AutoConfiguration(after = HoldfastAutoConfiguration.class)
 @ConditionalOnMissingBean(LockedChecks.class)
+@Import(HoldfastTemplate.class)
 public class HoldfastDisabledAutoConfiguration {
 
   /** Called by Spring. */

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.declaration;
 
+import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.Warning;
 import java.util.Arrays;
 import java.util.Set;
@@ -94,9 +95,9 @@ public final class DeferredWork {
         || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
   }
 
-  static void warnIfPossiblyLazy(Class<?> type, String methodName) {
+  static void warnIfPossiblyLazy(Class<?> type, String methodName, StrictMode strict) {
     if (POSSIBLY_LAZY.contains(type.getName())) {
-      Warning.LAZY_RESULT.log(methodName, type.getName());
+      strict.report(Warning.LAZY_RESULT, methodName, methodName, type.getName());
     }
   }
 
@@ -104,9 +105,11 @@ public final class DeferredWork {
    * Warns once if a method returns an asynchronous result behind a general return type, such as
    * {@code Object}.
    */
-  public static void warnIfAsynchronous(@Nullable Object result, String methodName) {
+  public static void warnIfAsynchronous(
+      @Nullable Object result, String methodName, StrictMode strict) {
     if (result != null && IS_ASYNCHRONOUS.get(result.getClass())) {
-      Warning.ASYNCHRONOUS_RESULT.logOnce(methodName, methodName, result.getClass().getName());
+      strict.report(
+          Warning.ASYNCHRONOUS_RESULT, methodName, methodName, result.getClass().getName());
     }
   }
 

@@ -2,10 +2,14 @@ package dev.holdfast.spring.declaration;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.Locked.Release;
+import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.support.Warning;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
@@ -13,10 +17,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parsed and validated {@code @Locked} annotation of one method.
+ * The parsed and validated {@code @Locked} annotation of one method, or the options of a template
+ * call.
  *
  * @param methodName the method, for messages
- * @param names the lock name templates
+ * @param names the lock name templates; empty for a template call
  * @param permits the semaphore's number of permits; 0 if the method uses a lock
  * @param waitFor how long to wait; empty for the default
  * @param lease the fixed lease time; empty for a lease that is renewed
@@ -25,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param fair whether requests are served in strict FIFO order
  * @param skipIfBusy whether to skip the call if the lock is busy
  * @param suspendsTransaction whether the method suspends its caller's transaction
+ * @param transactionUnknown whether that shows only as the work runs, as with a lambda
  * @param release when the lock is released, as declared
  * @param refreshEntities whether an open persistence context is refreshed first
  * @param onLost the policy for a lost lock
@@ -34,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param client the name of the client bean; empty for the only one
  * @param fenced checks the fencing token before each of the method's commits; null unless the
  *     annotation sets {@code fenced}
+ * @param strict reports the mistakes of its calls
  */
 public record LockedMethod(
     String methodName,
@@ -46,6 +53,7 @@ public record LockedMethod(
     boolean fair,
     boolean skipIfBusy,
     boolean suspendsTransaction,
+    boolean transactionUnknown,
     Release release,
     boolean refreshEntities,
     OnLost onLost,
@@ -53,7 +61,58 @@ public record LockedMethod(
     int leaseParameter,
     ResultKind result,
     String client,
-    @Nullable FencedMethod fenced) {
+    @Nullable FencedMethod fenced,
+    StrictMode strict) {
+
+  /** Rejects options that contradict each other. */
+  public LockedMethod {
+    if (lease.isPresent() && lease.get().toMillis() < 1) {
+      throw new LockedDeclarationException(
+          methodName + ": the lease time " + DurationText.of(lease.get()) + " is too short");
+    }
+    if (lease.isPresent() && atLeast.isPresent() && atLeast.get().compareTo(lease.get()) > 0) {
+      throw new LockedDeclarationException(
+          "%s: the lease time %s is shorter than atLeast %s"
+              .formatted(methodName, DurationText.of(lease.get()), DurationText.of(atLeast.get())));
+    }
+    if (permits > 0) {
+      rejectWithPermits(fenced != null, "fenced", methodName);
+      rejectWithPermits(mode != Mode.EXCLUSIVE, "mode", methodName);
+      rejectWithPermits(atLeast.isPresent(), "atLeast", methodName);
+      rejectWithPermits(leaseParameter >= 0, "a Lease parameter", methodName);
+    }
+    if (release == Release.AFTER_TRANSACTION && fenced != null && suspendsTransaction) {
+      throw cannotKeepLock(
+          methodName,
+          "the method suspends its caller's transaction, which it therefore cannot fence");
+    }
+  }
+
+  /** Throws if an option that needs a lock is set. */
+  public static void rejectWithPermits(boolean isSet, String option, String methodName) {
+    if (isSet) {
+      throw new LockedDeclarationException(
+          "%s: permits cannot be combined with %s, which needs a lock"
+              .formatted(methodName, option));
+    }
+  }
+
+  static LockedDeclarationException cannotKeepLock(String methodName, String obstacle) {
+    return new LockedDeclarationException(
+        "%s: release = AFTER_TRANSACTION is not supported, because %s. Put @Locked on the method that begins the transaction"
+            .formatted(methodName, obstacle));
+  }
+
+  public boolean hasMinimumHold() {
+    return atLeast.isPresent() && !atLeast.get().isZero();
+  }
+
+  /** Warns if the default wait makes a minimum hold delay duplicates, instead of rejecting them. */
+  public void checkMinimumHold(Duration defaultWait) {
+    if (hasMinimumHold() && exclusive() && waitFor.isEmpty() && !defaultWait.isZero()) {
+      Warning.DUPLICATES_DELAYED.logOnce(methodName, methodName, DurationText.of(defaultWait));
+    }
+  }
 
   public boolean usesPermits() {
     return permits > 0;
@@ -61,7 +120,15 @@ public record LockedMethod(
 
   /** Whether a release before the commit of the caller's transaction deserves a warning. */
   public boolean expectsCommitBeforeRelease() {
-    return !suspendsTransaction && release != Release.AFTER_METHOD;
+    return !suspendsTransaction
+        && release != Release.AFTER_METHOD
+        && !usesPermits()
+        && !hasMinimumHold();
+  }
+
+  /** Throws in strict mode. */
+  public void onEarlyReactiveRelease() {
+    strict.check(Warning.EARLY_REACTIVE_RELEASE, methodName, methodName);
   }
 
   public boolean exclusive() {

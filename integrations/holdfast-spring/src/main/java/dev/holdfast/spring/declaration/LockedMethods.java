@@ -10,6 +10,9 @@ import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.Fencing;
+import dev.holdfast.spring.support.Caller;
+import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.support.Switches;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
@@ -46,6 +49,13 @@ public final class LockedMethods {
   private final ConfigurableBeanFactory beans;
   private final BooleanSupplier coroutinesSupported;
   private final Supplier<Fencing> fencing;
+  private final StrictMode strict;
+  private final boolean fencesTemplate;
+
+  /** By caller and propagation, so the size of the application's code bounds it. */
+  private final Map<Map.Entry<Caller, Integer>, FencedMethod> fencedCalls =
+      new ConcurrentHashMap<>();
+
   private final Map<MethodClassKey, Optional<LockedMethod>> cache = new ConcurrentHashMap<>();
 
   /**
@@ -58,6 +68,37 @@ public final class LockedMethods {
     this.beans = beans;
     this.coroutinesSupported = coroutinesSupported;
     this.fencing = SingletonSupplier.of(() -> new Fencing((ListableBeanFactory) beans));
+    this.strict = StrictMode.of(beans);
+    this.fencesTemplate = Switches.isOn(beans, Switches.FENCED_TEMPLATE);
+  }
+
+  public StrictMode strict() {
+    return strict;
+  }
+
+  /** The counterpart of a fenced method for the template calls of one caller. */
+  public FencedMethod fencedTemplateCall(Caller caller, int propagation) {
+    if (!fencesTemplate) {
+      throw new LockedDeclarationException(
+          "%s cannot be fenced: set %s=true, so that data sources get their proxies at startup"
+              .formatted(caller.place(), Switches.FENCED_TEMPLATE));
+    }
+    return fencedCalls.computeIfAbsent(
+        Map.entry(caller, propagation),
+        key -> {
+          Fencing attached = fencing(caller.place());
+          return new FencedMethod(attached, caller.type(), propagation, caller.place());
+        });
+  }
+
+  /** Returns the application's fencing, or throws if it lacks the library for that. */
+  public Fencing fencing(String methodName) {
+    if (!ClassUtils.isPresent(
+        "org.springframework.jdbc.core.JdbcTemplate", beans.getBeanClassLoader())) {
+      throw new LockedDeclarationException(
+          methodName + " cannot be fenced: spring-jdbc is not on the class path");
+    }
+    return fencing.get();
   }
 
   /**
@@ -117,7 +158,7 @@ public final class LockedMethods {
             || AnnotatedElementUtils.hasAnnotation(
                 method, org.springframework.scheduling.annotation.Schedules.class);
     ResultKind result =
-        ResultKind.of(method, targetClass, methodName, coroutinesSupported.getAsBoolean());
+        ResultKind.of(method, targetClass, methodName, coroutinesSupported.getAsBoolean(), strict);
     boolean skip = locked.ifBusy() == IfBusy.SKIP || (locked.ifBusy() == IfBusy.AUTO && scheduled);
     Class<?> type = method.getReturnType();
     if (skip && type.isPrimitive() && type != void.class) {
@@ -141,31 +182,18 @@ public final class LockedMethods {
           methodName + ": there is no bean '" + locked.client() + "' for its client");
     }
     Optional<Duration> wait = parseDuration(locked.waitFor(), "waitFor", methodName);
-    Optional<Duration> lease = parseDuration(locked.lease(), "lease", methodName);
-    if (lease.isPresent() && lease.get().toMillis() < 1) {
-      throw new LockedDeclarationException(
-          methodName + ": the lease time " + DurationText.of(lease.get()) + " is too short");
-    }
-    Optional<Duration> atLeast = parseDuration(locked.atLeast(), "atLeast", methodName);
-    if (lease.isPresent() && atLeast.isPresent() && atLeast.get().compareTo(lease.get()) > 0) {
-      throw new LockedDeclarationException(
-          methodName
-              + ": the lease time "
-              + DurationText.of(lease.get())
-              + " is shorter than atLeast "
-              + DurationText.of(atLeast.get()));
-    }
     return new LockedMethod(
         methodName,
         parseNames(locked, method, methodName),
-        parsePermits(locked, method, methodName),
+        parsePermits(locked, methodName),
         wait.isEmpty() && scheduled ? Optional.of(Duration.ZERO) : wait,
-        lease,
-        atLeast,
+        parseDuration(locked.lease(), "lease", methodName),
+        parseDuration(locked.atLeast(), "atLeast", methodName),
         locked.mode(),
         locked.fair(),
         skip,
         DeclaredTransactions.suspendsCallersTransaction(method, targetClass),
+        /* transactionUnknown= */ false,
         parseRelease(locked, method, targetClass, result),
         locked.refreshEntities(),
         locked.onLost(),
@@ -173,7 +201,8 @@ public final class LockedMethods {
         leaseParameter(method, methodName),
         result,
         locked.client(),
-        locked.fenced() ? createFencedMethod(method, targetClass, result) : null);
+        locked.fenced() ? createFencedMethod(method, targetClass, result) : null,
+        strict);
   }
 
   private List<LockName> parseNames(Locked locked, Method method, String methodName) {
@@ -192,7 +221,7 @@ public final class LockedMethods {
         .toList();
   }
 
-  private int parsePermits(Locked locked, Method method, String methodName) {
+  private int parsePermits(Locked locked, String methodName) {
     if (locked.permits().isEmpty()) {
       return 0;
     }
@@ -201,20 +230,7 @@ public final class LockedMethods {
       throw new LockedDeclarationException(
           methodName + ": permits is '" + text + "'; use a number from 1 to 999999999");
     }
-    Stream.of(
-            Map.entry("fenced", locked.fenced()),
-            Map.entry("names", locked.names().length > 0),
-            Map.entry("mode", locked.mode() != Locked.Mode.EXCLUSIVE),
-            Map.entry("atLeast", !locked.atLeast().isEmpty()),
-            Map.entry("a Lease parameter", leaseParameter(method, methodName) >= 0))
-        .filter(Map.Entry::getValue)
-        .findFirst()
-        .ifPresent(
-            option -> {
-              throw new LockedDeclarationException(
-                  "%s: permits cannot be combined with %s, which needs a lock"
-                      .formatted(methodName, option.getKey()));
-            });
+    LockedMethod.rejectWithPermits(locked.names().length > 0, "names", methodName);
     return Integer.parseInt(text);
   }
 
@@ -230,31 +246,22 @@ public final class LockedMethods {
       obstacle = "the method is asynchronous, and can outlast its caller's transaction";
     } else if (DeclaredTransactions.areAllReactive((ListableBeanFactory) beans)) {
       obstacle = "the application has only reactive transactions";
-    } else if (locked.fenced()
-        && DeclaredTransactions.suspendsCallersTransaction(method, targetClass)) {
-      obstacle = "the method suspends its caller's transaction, which it therefore cannot fence";
     } else {
       return Release.AFTER_TRANSACTION;
     }
-    throw new LockedDeclarationException(
-        "%s: release = AFTER_TRANSACTION is not supported, because %s. Put @Locked on the method that begins the transaction"
-            .formatted(describe(method, targetClass), obstacle));
+    throw LockedMethod.cannotKeepLock(describe(method, targetClass), obstacle);
   }
 
   private FencedMethod createFencedMethod(Method method, Class<?> targetClass, ResultKind result) {
     String methodName = describe(method, targetClass);
-    if (!ClassUtils.isPresent(
-        "org.springframework.jdbc.core.JdbcTemplate", beans.getBeanClassLoader())) {
-      throw new LockedDeclarationException(
-          methodName + " cannot be fenced: spring-jdbc is not on the class path");
-    }
+    Fencing attached = fencing(methodName);
     if (result != ResultKind.VALUE) {
       throw FencedMethod.unfenceableError(
           methodName,
           "the work behind a future, Mono, Flux, Flow or suspend function can run on other"
               + " threads. Call a synchronous fenced method from that work");
     }
-    return new FencedMethod(fencing.get(), method, targetClass, methodName);
+    return new FencedMethod(attached, method, targetClass, methodName);
   }
 
   public static String describe(Method method, Class<?> targetClass) {

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.declaration;
 
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.support.StrictMode;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,7 +31,11 @@ public enum ResultKind {
    * @throws LockedDeclarationException if the lock cannot be held until the method's work ends
    */
   static ResultKind of(
-      Method method, Class<?> targetClass, String methodName, boolean coroutinesSupported) {
+      Method method,
+      Class<?> targetClass,
+      String methodName,
+      boolean coroutinesSupported,
+      StrictMode strict) {
     ResultKind kind = classify(method, methodName);
     ResolvableType declared = ResolvableType.forMethodReturnType(method, targetClass);
     // The lock is released when this value is delivered, so it must not represent unfinished work.
@@ -48,7 +53,7 @@ public enum ResultKind {
           "%s: the work behind its %s would run after the lock is released; %s"
               .formatted(methodName, content.getName(), kind.advice()));
     }
-    DeferredWork.warnIfPossiblyLazy(content, methodName);
+    DeferredWork.warnIfPossiblyLazy(content, methodName, strict);
     if (kind == SUSPEND || kind == FLOW) {
       KotlinFunctions.requireLibraries(method, methodName, coroutinesSupported);
     }

@@ -33,7 +33,8 @@ public final class FencedMethod {
   static final String AFTER_COMMIT_MESSAGE =
       "it is called after its caller's transaction has completed, and would join it. A method that"
           + " is called from a commit callback needs @Transactional(propagation = REQUIRES_NEW),"
-          + " which takes a second connection from the pool";
+          + " which takes a second connection from the pool. A template call declares that through"
+          + " inTransaction";
 
   private static final Duration MIN_WAIT = Duration.ofSeconds(1);
 
@@ -47,15 +48,28 @@ public final class FencedMethod {
 
   /** Reads the method's transaction attribute. {@code methodName} is used in messages. */
   public FencedMethod(Fencing fencing, Method method, Class<?> type, String methodName) {
+    this(
+        fencing,
+        AopUtils.getMostSpecificMethod(method, type).getDeclaringClass(),
+        propagation(method, type),
+        methodName);
+  }
+
+  /** For work in {@code declaringClass} that has this transaction propagation. */
+  public FencedMethod(
+      Fencing fencing, Class<?> declaringClass, int propagation, String methodName) {
     this.fencing = fencing;
     this.methodName = methodName;
-    this.declaringClass = AopUtils.getMostSpecificMethod(method, type).getDeclaringClass();
+    this.declaringClass = declaringClass;
+    this.propagation = propagation;
+  }
+
+  private static int propagation(Method method, Class<?> type) {
     TransactionDefinition declared =
         new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, type);
-    this.propagation =
-        declared == null
-            ? TransactionDefinition.PROPAGATION_SUPPORTS
-            : declared.getPropagationBehavior();
+    return declared == null
+        ? TransactionDefinition.PROPAGATION_SUPPORTS
+        : declared.getPropagationBehavior();
   }
 
   /** Creates the exception for a method or configuration that cannot be fenced. */
@@ -83,8 +97,10 @@ public final class FencedMethod {
         throw unfenceableError(
             methodName,
             "its caller's transaction is already open, and would commit after the lock's release."
-                + " Declare release = AFTER_TRANSACTION, or acquire the lock around that"
-                + " transaction. In a @Transactional test, add holdfast-spring-boot-starter-test");
+                + " Declare release = AFTER_TRANSACTION and run the caller at READ_COMMITTED, or"
+                + " acquire the lock around that transaction. REQUIRES_NEW also works, on a @Locked"
+                + " method or through the template's inTransaction. In a @Transactional test, add"
+                + " holdfast-spring-boot-starter-test");
       }
       JoinedTransaction.requireJoinable(fencing.setup(methodName), methodName);
     }

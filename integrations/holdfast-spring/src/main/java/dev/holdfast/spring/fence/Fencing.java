@@ -104,7 +104,7 @@ public final class Fencing {
    * database. If all locks are in the SQL store, {@code initialize-schema=always} leaves that to
    * the first call, which knows whether the table is needed.
    */
-  void prepare(String methodName) {
+  public void prepare(String methodName) {
     Setup known = setup(methodName);
     if (prepared.getAndSet(true)) {
       return;

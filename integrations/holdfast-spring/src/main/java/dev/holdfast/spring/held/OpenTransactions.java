@@ -4,6 +4,7 @@ import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.Snapshots;
+import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.spring.support.Warning;
 import java.util.Objects;
@@ -93,13 +94,34 @@ public final class OpenTransactions {
       // Skip the snapshot warning for permits: their holders run concurrently anyway, so even a
       // fresh snapshot could miss another holder's writes.
       if (!method.usesPermits()) {
-        checkSnapshot(method.methodName());
+        checkSnapshot(method.methodName(), method.strict());
       }
-    } else if (method.release() != Release.AFTER_METHOD
+    } else if (method.transactionUnknown() && ThreadTransaction.isOpen()) {
+      ObservedTransaction.current(method.strict());
+    } else if (!method.transactionUnknown()
+        && method.expectsCommitBeforeRelease()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      Warning.EARLY_RELEASE.logOnce(
-          method.methodName(), method.methodName(), adviceOnEarlyRelease(method));
+      String place = method.methodName();
+      method.strict().report(Warning.EARLY_RELEASE, place, place, adviceOnEarlyRelease(method));
     }
+  }
+
+  /** Checks a template call as it ends: only its work shows whether it has its own transaction. */
+  public static void checkRelease(LockedCall call, long startNanos) {
+    LockedMethod method = call.method();
+    if (method.transactionUnknown()
+        && method.fenced() == null
+        && method.expectsCommitBeforeRelease()
+        && ThreadTransaction.isOpen()) {
+      ObservedTransaction.current(method.strict())
+          .onRelease(
+              startNanos, Warning.EARLY_RELEASE, method.methodName(), adviceOnEarlyRelease(method));
+    }
+  }
+
+  /** For code that has no application context: the mode of the transaction's lock client. */
+  public static StrictMode strictMode() {
+    return ObservedTransaction.currentMode();
   }
 
   private static String adviceOnEarlyRelease(LockedMethod method) {
@@ -128,7 +150,7 @@ public final class OpenTransactions {
   }
 
   /** Warns if the open transaction may not see what the lock's previous holder has written. */
-  public static void checkSnapshot(String caller) {
+  public static void checkSnapshot(String caller, StrictMode strict) {
     Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
     if ((declared == null
             ? !SPRING_JDBC_PRESENT
@@ -136,11 +158,12 @@ public final class OpenTransactions {
         || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())) {
       return;
     }
-    // Asking the connection for its isolation level can take a round trip, so do it only once.
+    // Asking the connection for its isolation level can take a round trip, so do it only once,
+    // unless every call has to fail.
     if (declared != null
-        || (Warning.STALE_SNAPSHOT.isFirst("isolation of " + caller)
+        || ((strict.appliesTo(caller) || Warning.STALE_SNAPSHOT.isFirst("isolation of " + caller))
             && Snapshots.isolationKeepsSnapshot())) {
-      Warning.STALE_SNAPSHOT.logOnce(caller, caller, Snapshots.ADVICE);
+      strict.report(Warning.STALE_SNAPSHOT, caller, caller);
     }
   }
 }

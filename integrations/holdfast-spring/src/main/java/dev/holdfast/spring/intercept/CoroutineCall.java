@@ -62,6 +62,10 @@ public final class CoroutineCall {
     return call.method().expectsCommitBeforeRelease();
   }
 
+  public void onEarlyRelease() {
+    call.method().onEarlyReactiveRelease();
+  }
+
   public Object target() {
     return call.target();
   }

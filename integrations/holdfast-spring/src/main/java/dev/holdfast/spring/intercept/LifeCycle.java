@@ -158,6 +158,7 @@ final class LifeCycle {
   @Nullable Object onBusy(Supplier<LockNotAcquiredException> busy) throws Throwable {
     Method fallback = method.fallback();
     if (fallback == null && method.skipIfBusy()) {
+      LOGGER.log(Level.DEBUG, "{0} is skipped: ''{1}'' is busy", method.methodName(), call.name());
       Class<?> type = call.invocation().getMethod().getReturnType();
       return type == Optional.class ? Optional.empty() : null;
     }
@@ -257,7 +258,10 @@ final class LifeCycle {
     }
     AfterCall afterCall =
         PersistenceContexts.refresh(
-            method.methodName(), invocation.getArguments(), method.suspendsTransaction());
+            method.methodName(),
+            invocation.getArguments(),
+            method.suspendsTransaction(),
+            method.strict());
     boolean returned = false;
     try {
       Object result = invocation.proceed();
@@ -273,6 +277,10 @@ final class LifeCycle {
   /** Releases the lease now, unless this call or a nested call has handed it to a transaction. */
   private void releaseUnlessKept(Lease lease, @Nullable Throwable failure) {
     if (!KeptLocks.takeOver(call, lease, () -> release(lease, null))) {
+      RunningCall begun = running;
+      if (begun != null) {
+        OpenTransactions.checkRelease(call, begun.startNanos());
+      }
       release(lease, failure);
     }
   }

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -25,12 +26,12 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ContextClosedEvent;
 
-/** Resolves the client and the names of each annotated call, and starts its {@link LifeCycle}. */
+/** Resolves the client and the names of each call, and starts its {@link LifeCycle}. */
 public final class LockedInterceptor
     implements MethodInterceptor, ApplicationListener<ContextClosedEvent> {
 
   private final ConfigurableListableBeanFactory beans;
-  private final LockedMethods methods;
+  final LockedMethods methods;
   private final LifeCycle.Services services;
   private final Supplier<LockedSettings> settings;
   private final Supplier<ReleaseSettings> releaseSettings;
@@ -78,6 +79,22 @@ public final class LockedInterceptor
     return start(new LockedCall(invocation, target, method, client, names, Map.of(), wait, false));
   }
 
+  /** Runs a call of the template, whose names need no evaluation. */
+  @Nullable Object invoke(TemplateCall call, LockedMethod method, List<String> names)
+      throws Throwable {
+    method.checkMinimumHold(settings.get().defaultWait());
+    LockClient client = call.client == null ? client("") : call.client;
+    Duration wait = method.waitFor().orElseGet(() -> settings.get().defaultWait());
+    return start(
+        new LockedCall(
+            call, call, method, client, withPrefix(names.stream()), Map.of(), wait, false));
+  }
+
+  private List<String> withPrefix(Stream<String> names) {
+    String prefix = settings.get().keyPrefix();
+    return names.map(name -> prefix + name).distinct().sorted().toList();
+  }
+
   private @Nullable Object start(LockedCall call) throws Throwable {
     LockedMethod method = call.method();
     Release defaultRelease = releaseSettings.get().defaultRelease();
@@ -86,7 +103,7 @@ public final class LockedInterceptor
       LockedCall nested =
           call.within(HeldLocks.find(call), OpenTransactions.keepsLocks(call, defaultRelease));
       Object result = new LifeCycle(services, nested).runBlocking();
-      DeferredWork.warnIfAsynchronous(result, method.methodName());
+      DeferredWork.warnIfAsynchronous(result, method.methodName(), method.strict());
       return result;
     }
     OpenTransactions.checkAsynchronous(method, defaultRelease);
@@ -141,14 +158,10 @@ public final class LockedInterceptor
 
   private List<String> evaluateNames(
       LockedMethod method, Object target, @Nullable Object[] args, Class<?> targetClass) {
-    String prefix = settings.get().keyPrefix();
     List<String> names =
-        method.names().stream()
-            .flatMap(template -> template.evaluate(target, args, targetClass).stream())
-            .map(name -> prefix + name)
-            .distinct()
-            .sorted()
-            .toList();
+        withPrefix(
+            method.names().stream()
+                .flatMap(template -> template.evaluate(target, args, targetClass).stream()));
     if (names.isEmpty()) {
       throw new IllegalArgumentException(
           "%s: the collections in the names %s are empty, so there is nothing to lock"

@@ -48,8 +48,9 @@ final class ReactiveCalls {
 
   private Flux<Object> execute(ContextView context) {
     LockedMethod method = cycle.call.method();
-    if (method.expectsCommitBeforeRelease()) {
-      CallersTransaction.check(context, method.methodName());
+    if (method.expectsCommitBeforeRelease()
+        && CallersTransaction.check(context, method.methodName())) {
+      method.onEarlyReactiveRelease();
     }
     // The resource is the request rather than the lease, so that a subscription that is cancelled
     // just as the lock is granted still releases it. It comes from a callable, so that a

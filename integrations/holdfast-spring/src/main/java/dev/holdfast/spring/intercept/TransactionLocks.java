@@ -34,10 +34,12 @@ public final class TransactionLocks {
       Lease acquired = lock.acquire(wait);
       kept.releaseAtEnd(acquired::close);
       grant = new Grant(acquired, true);
-      OpenTransactions.checkSnapshot(OpenTransactions.currentName());
+      OpenTransactions.checkSnapshot(OpenTransactions.currentName(), OpenTransactions.strictMode());
     }
     KeptLocks.handOver(Map.of(key, grant), true, true);
-    PersistenceContexts.refresh(OpenTransactions.currentName(), new Object[0], false).run(true);
+    PersistenceContexts.refresh(
+            OpenTransactions.currentName(), new Object[0], false, OpenTransactions.strictMode())
+        .run(true);
     return grant.lease();
   }
 
@@ -71,7 +73,7 @@ public final class TransactionLocks {
     KeptLocks kept = KeptLocks.ofCurrentTransaction();
     kept.releaseAtEnd(release);
     kept.requireAtCommit(lease);
-    OpenTransactions.checkSnapshot(OpenTransactions.currentName());
+    OpenTransactions.checkSnapshot(OpenTransactions.currentName(), OpenTransactions.strictMode());
   }
 
   private static IllegalStateException noTransaction(String name, String outcome) {

@@ -2,6 +2,7 @@ package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
+import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.Warning;
 import jakarta.persistence.EntityManager;
 import java.util.ArrayList;
@@ -27,7 +28,10 @@ final class BoundContexts {
   private BoundContexts() {}
 
   static AfterCall refresh(
-      String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {
+      String methodName,
+      @Nullable Object[] arguments,
+      boolean suspendsTransaction,
+      StrictMode strict) {
     boolean suspends = suspendsTransaction && OpenTransactions.isOpenOrInCallback();
     List<EntityManager> contexts = new ArrayList<>();
     List<AfterCall> actions = new ArrayList<>();
@@ -42,7 +46,7 @@ final class BoundContexts {
           actions.add(refresh(resource.getKey(), manager, methodName, arguments));
         }
       }
-      DetachedArguments.warn(methodName, arguments, contexts);
+      DetachedArguments.warn(methodName, arguments, contexts, strict);
     } catch (RuntimeException | Error failure) {
       afterCall.run(false);
       throw failure;

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.jpa;
 
+import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.Warning;
 import jakarta.persistence.EmbeddedId;
 import jakarta.persistence.Entity;
@@ -43,7 +44,11 @@ final class DetachedArguments {
 
   private DetachedArguments() {}
 
-  static void warn(String methodName, @Nullable Object[] arguments, List<EntityManager> contexts) {
+  static void warn(
+      String methodName,
+      @Nullable Object[] arguments,
+      List<EntityManager> contexts,
+      StrictMode strict) {
     for (Object argument : arguments) {
       if (argument != null
           && UNVERSIONED_ID
@@ -53,6 +58,7 @@ final class DetachedArguments {
           && contexts.stream().noneMatch(context -> contains(context, argument))) {
         Class<?> type = argument.getClass();
         Warning.DETACHED_ARGUMENT.logOnce(methodName + type, methodName, type.getSimpleName());
+        strict.check(Warning.DETACHED_ARGUMENT, methodName, methodName, type.getSimpleName());
       }
     }
   }

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.jpa;
 
+import dev.holdfast.spring.support.StrictMode;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.mybatis.spring.SqlSessionHolder;
@@ -62,14 +63,17 @@ public final class PersistenceContexts {
    *     conflicts with the current database state
    */
   public static AfterCall refresh(
-      String methodName, @Nullable Object[] arguments, boolean suspendsTransaction) {
+      String methodName,
+      @Nullable Object[] arguments,
+      boolean suspendsTransaction,
+      StrictMode strict) {
     // A lock that is tied to a transaction by hand has no annotation to announce it.
     observeIf(() -> true);
     if (MYBATIS_PRESENT) {
       MyBatisSessions.clearCaches();
     }
     return JPA_PRESENT
-        ? BoundContexts.refresh(methodName, arguments, suspendsTransaction)
+        ? BoundContexts.refresh(methodName, arguments, suspendsTransaction, strict)
         : returned -> {};
   }
 

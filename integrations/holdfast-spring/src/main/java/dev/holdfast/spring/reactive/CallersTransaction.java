@@ -24,14 +24,15 @@ public final class CallersTransaction {
    * @param caller the Reactor context of the call's subscriber
    * @param methodName the annotated method; null for a Kotlin {@code withLock} block, which is
    *     reported once per transaction name
+   * @return whether the release is early
    */
-  public static void check(ContextView caller, @Nullable String methodName) {
+  public static boolean check(ContextView caller, @Nullable String methodName) {
     TransactionContext transaction =
         SPRING_TX_PRESENT ? caller.getOrDefault(TransactionContext.class, null) : null;
     if (transaction == null
         || !transaction.isActualTransactionActive()
         || transaction.isCurrentTransactionReadOnly()) {
-      return;
+      return false;
     }
     String subject =
         methodName != null
@@ -40,5 +41,6 @@ public final class CallersTransaction {
                 + Objects.requireNonNullElse(
                     transaction.getCurrentTransactionName(), "a coroutine");
     Warning.EARLY_REACTIVE_RELEASE.logOnce(subject, subject);
+    return true;
   }
 }

@@ -112,7 +112,12 @@ public final class EarlyProxyPostProcessor
     for (Method method : callbacks.lockedCallbacks().keySet()) {
       String name = LockedMethods.describe(method, ClassUtils.getUserClass(bean));
       reporter.report(
-          /* fenced= */ false, Warning.TARGET_IN_CYCLE, name, beanName, unreachable.getName());
+          /* fenced= */ false,
+          Warning.TARGET_IN_CYCLE,
+          name,
+          name,
+          beanName,
+          unreachable.getName());
     }
     return bean;
   }

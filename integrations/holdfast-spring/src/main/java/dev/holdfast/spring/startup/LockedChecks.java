@@ -3,10 +3,13 @@ package dev.holdfast.spring.startup;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.intercept.LockedAdvisor;
+import dev.holdfast.spring.support.Caller;
+import dev.holdfast.spring.support.Switches;
 import dev.holdfast.spring.support.Warning;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -36,6 +39,7 @@ import org.springframework.util.ReflectionUtils;
  */
 public final class LockedChecks implements SmartInitializingSingleton {
 
+  private static final String TEMPLATE = "dev.holdfast.spring.HoldfastTemplate";
   private static final String TRANSACTION_INTERCEPTOR =
       "org.springframework.transaction.interceptor.TransactionInterceptor";
 
@@ -64,6 +68,10 @@ public final class LockedChecks implements SmartInitializingSingleton {
       if (targetClass != null) {
         check(name, ClassUtils.getUserClass(targetClass));
       }
+    }
+    // The template is lazy, so a test slice that does not use it needs no database.
+    if (Switches.isOn(beans, Switches.FENCED_TEMPLATE) && beans.containsSingleton(TEMPLATE)) {
+      methods.fencing(TEMPLATE).prepare(TEMPLATE);
     }
   }
 
@@ -141,6 +149,11 @@ public final class LockedChecks implements SmartInitializingSingleton {
       checkModifiers(method, type, AopUtils.isJdkDynamicProxy(instance), fencedMethod != null);
       checkLifecycle(beanName, method, type);
       checkSchedule(method, locked);
+      locked.checkMinimumHold(
+          beans
+              .getBeanProvider(LockedSettings.class)
+              .getIfAvailable(LockedSettings::defaults)
+              .defaultWait());
       checkPermits(locked);
     }
     checkSelfCalls(type, unfenced, false);
@@ -183,8 +196,8 @@ public final class LockedChecks implements SmartInitializingSingleton {
   private void checkLifecycle(String beanName, Method method, Class<?> type) {
     if (CallbackMethods.isLifecycleCallback(
         method, type, beans.getMergedBeanDefinition(beanName))) {
-      reporter.report(
-          /* fenced= */ false, Warning.LIFECYCLE_CALLBACK, LockedMethods.describe(method, type));
+      String place = LockedMethods.describe(method, type);
+      reporter.report(/* fenced= */ false, Warning.LIFECYCLE_CALLBACK, place, place);
     }
   }
 
@@ -195,7 +208,11 @@ public final class LockedChecks implements SmartInitializingSingleton {
     new SelfCalls(
             type,
             signatures,
-            (problem, detail) -> reporter.report(fenced, problem, type.getName(), detail))
+            (problem, detail) -> {
+              // The description of a self-invocation begins with the calling method.
+              String place = new Caller(type, detail.split(" ", 2)[0]).place();
+              reporter.report(fenced, problem, place, type.getName(), detail);
+            })
         .scanHierarchy(type);
   }
 
@@ -208,8 +225,8 @@ public final class LockedChecks implements SmartInitializingSingleton {
                 ? "private"
                 : !jdkProxy && Modifier.isFinal(modifiers | type.getModifiers()) ? "final" : "";
     if (!modifier.isEmpty()) {
-      reporter.report(
-          fenced, Warning.UNPROXYABLE_METHOD, LockedMethods.describe(method, type), modifier);
+      String place = LockedMethods.describe(method, type);
+      reporter.report(fenced, Warning.UNPROXYABLE_METHOD, place, place, modifier);
     }
   }
 
@@ -263,12 +280,12 @@ public final class LockedChecks implements SmartInitializingSingleton {
           locked = true;
         } else if (!locked
             && advisor.getAdvice().getClass().getName().equals(TRANSACTION_INTERCEPTOR)) {
-          reporter.report(fenced, Warning.TRANSACTION_OUTSIDE_LOCK, type.getName());
+          reporter.report(fenced, Warning.TRANSACTION_OUTSIDE_LOCK, type.getName(), type.getName());
         }
       }
     }
     if (!locked) {
-      reporter.report(fenced, Warning.UNPROXIED_BEAN, beanName, type.getName());
+      reporter.report(fenced, Warning.UNPROXIED_BEAN, type.getName(), beanName, type.getName());
     }
   }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only {@link #SELF_INVOCATION}, {@link #UNREADABLE_CLASS}, {@link #UNPROXYABLE_METHOD}, {@link
  * #UNPROXIED_BEAN}, {@link #TARGET_IN_CYCLE} and {@link #LIFECYCLE_CALLBACK} can be turned off,
- * with {@code holdfast.spring.warn-on-unproxied}.
+ * with {@code holdfast.spring.warn-on-unproxied}. {@link StrictMode} turns some into failures.
  */
 public enum Warning {
 
@@ -56,6 +56,15 @@ public enum Warning {
       "{0} is scheduled with fixedRate or fixedDelay and has no atLeast, so every instance runs it"
           + " in each period. Set atLeast to slightly less than the period, or to 0 if the lock"
           + " should only prevent overlapping runs"),
+  DUPLICATES_DELAYED(
+      "intercept.LockedChecks",
+      "{0} has atLeast and no waitFor, so a duplicate call waits up to {1} for the minimum hold to"
+          + " end, and then runs too. Set waitFor to 0 to reject duplicates, or to another time to"
+          + " confirm that they should wait"),
+  /** Other advice that does not do what its annotation suggests. */
+  ADVICE_ORDER("intercept.RetryOrder", "{0} {1}"),
+  /** Other advice that can lose or repeat an update, or run work without the lock. */
+  UNSAFE_ADVICE("intercept.RetryOrder", "{0} {1}"),
   RETRY_INSIDE_LOCK(
       "intercept.RetryOrder",
       "{0} is retried inside its lock, so a busy lock is not retried and a lost one is not acquired"
@@ -67,7 +76,7 @@ public enum Warning {
   ASYNCHRONOUS_RESULT(
       "intercept.DeferredWork",
       "{0} has returned a {1}, whose work runs after the lock is released; declare a"
-          + " CompletableFuture, Mono, Flux or Flow as its return type"),
+          + " CompletableFuture, Mono, Flux or Flow as the return type of a @Locked method"),
   COLLECTION_IN_NAME(
       "intercept.LockName",
       "{0}is a collection, which forms one name, so calls with overlapping collections do not"
@@ -80,6 +89,12 @@ public enum Warning {
       "intercept.OpenTransactions",
       "{0} is called within a transaction, and its lock is released before that is committed: the"
           + " next holder may not see what was written. {1}"),
+  EARLY_UNLOCK(
+      "intercept.OpenTransactions",
+      "{0} releases a lock before its transaction is committed ({2}): the next holder may not see"
+          + " what was written. Acquire the lock outside the transaction, with HoldfastTemplate. Or"
+          + " replace the release with {1}, run the transaction at READ_COMMITTED, and load its"
+          + " entities after locking"),
   RELEASE_IN_CALLBACK(
       "intercept.OpenTransactions",
       "{0} has a commit callback whose lock is released before its writes are committed. {1}"),
@@ -92,7 +107,8 @@ public enum Warning {
       "intercept.OpenTransactions",
       "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that has"
           + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
-          + " wrote. {1}"),
+          + " wrote. Acquire the lock outside the transaction, or give the caller"
+          + " @Transactional(isolation = READ_COMMITTED)"),
 
   // Fencing.
 
@@ -167,6 +183,10 @@ public enum Warning {
       "jpa.PersistenceContexts",
       "A query under a lock rereads {1} entities, such as {0}, that were loaded before the lock. In"
           + " a loop, pass the entity, find it by id, or load only ids beforehand"),
+  UNSAVED_ENTITY(
+      "jpa.PersistenceContexts",
+      "{0} has changed {1} outside a transaction, and has not saved it under its lock. Add"
+          + " @Transactional to a @Locked method, or inTransaction to a HoldfastTemplate call"),
   DETACHED_ARGUMENT(
       "jpa.PersistenceContexts",
       "{0} receives a {1} that is not managed and has no @Version. If it was loaded before the"
@@ -197,6 +217,7 @@ public enum Warning {
       "No host is configured for the lock store, so Holdfast uses localhost ({0}), which instances"
           + " on other hosts do not share. Name the host in holdfast.url or spring.data.redis.host;"
           + " spring.redis.* and Redisson''s settings do not apply."),
+  REDIS_DATABASE_IGNORED("boot.StoreReport", "{0}"),
   REDISSON_NOT_EXCLUDED(
       "boot.RedissonCheck",
       "Holdfast and the RedissonClient ''{0}'' can hold the same lock at once: {1}. If no process"

@@ -60,6 +60,8 @@ final class Exemptions {
   /** Class name to reason. */
   static final Map<String, String> MAY_USE_STORE_INTERNALS =
       Map.of(
+          "dev.holdfast.spring.held.EarlyReleases",
+          "It observes a client on the caller's thread, which no public listener can.",
           "dev.holdfast.spring.boot.sql.LockTables",
           "It reads the session table before a move.",
           "dev.holdfast.cli.admin.GuardCheck",
@@ -74,6 +76,8 @@ final class Exemptions {
           "It is public API, and creates the infrastructure beans.",
           "dev.holdfast.spring.ReactiveSupport",
           "It creates the reactive beans, and the names of its nested classes are bean names.",
+          "dev.holdfast.spring.HoldfastTemplate",
+          "It is public API, and passes its calls to the interceptor.",
           "dev.holdfast.spring.Locks",
           "It is public API, and reads and changes the locks that the thread holds.",
           "dev.holdfast.spring.boot.HoldfastAutoConfiguration",

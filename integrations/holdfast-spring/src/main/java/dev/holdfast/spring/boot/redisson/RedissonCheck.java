@@ -7,6 +7,7 @@ import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.HoldfastProperties.Layout;
 import dev.holdfast.spring.boot.store.StoreChoice;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
+import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.Warning;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -105,7 +106,7 @@ public final class RedissonCheck implements SmartInitializingSingleton {
         location.optionsKnown()
             ? "set holdfast.redis.layout=redisson"
             : "add layout=redisson to the address of your LockClient";
-    Warning.REDISSON_NOT_EXCLUDED.log(
+    warn(
         bean,
         location.usesServer(server)
             ? "Holdfast uses its native layout. To share locks, " + layoutAdvice
@@ -116,6 +117,11 @@ public final class RedissonCheck implements SmartInitializingSingleton {
                     location.redissonLayout() ? "" : " and " + layoutAdvice));
   }
 
+  private void warn(String bean, String problem) {
+    Warning.REDISSON_NOT_EXCLUDED.log(bean, problem);
+    StrictMode.of(beans).check(Warning.REDISSON_NOT_EXCLUDED, bean, bean, problem);
+  }
+
   private void report(String bean, RedissonNameMapper mapper) {
     if (mapper.isCoveredBy(properties.keyPrefix())) {
       LOGGER.log(
@@ -123,7 +129,7 @@ public final class RedissonCheck implements SmartInitializingSingleton {
           "{0}. holdfast.key-prefix adds that prefix only for annotated methods: give LockClient the mapped names",
           mapper.describe());
     } else {
-      Warning.REDISSON_NOT_EXCLUDED.log(
+      warn(
           bean,
           mapper.describe()
               + ". To share locks, give Holdfast the mapped names; holdfast.key-prefix adds a prefix for annotated methods");

@@ -1,0 +1,50 @@
+package dev.holdfast.spring.held;
+
+import dev.holdfast.spring.support.Caller;
+import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.support.ThreadTransaction;
+import dev.holdfast.spring.support.Warning;
+import dev.holdfast.store.support.CallerObserver;
+import java.util.regex.Pattern;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+
+/**
+ * Reports a client bean's locks that the application itself releases before its commit. Stateless.
+ */
+public record EarlyReleases(StrictMode strict) implements BeanPostProcessor, CallerObserver {
+  /** The classes that only pass on the application's release. */
+  private static final Pattern FORWARDS =
+      Pattern.compile(
+          "(java|jdk|kotlin|org\\.springframework)\\..*|dev\\.holdfast\\."
+              + "(engine\\.(lock|lease|multilock)\\.|spring\\.(held|integration)\\.)?[^.]*");
+
+  /** The classes that have their own rules for transactions. */
+  private static final Pattern MANAGES_LOCK =
+      Pattern.compile(
+          "dev\\.holdfast\\.(engine.*|guard\\.jdbc|kotlin|shedlock|spring\\.intercept)\\.[^.]*");
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if (bean instanceof Source client) {
+      client.setCallerObserver(this);
+    }
+    return bean;
+  }
+
+  @Override
+  public boolean observeThread() {
+    return ThreadTransaction.isOpen() && ObservedTransaction.current(strict).mayStillCommit();
+  }
+
+  @Override
+  public void onRelease(long requestedNanos, boolean byUnlock) {
+    String remedy =
+        byUnlock ? "Locks.unlockAfterTransaction(lock)" : "Locks.releaseAfterTransaction(lease)";
+    Caller.find(type -> !FORWARDS.matcher(type).matches())
+        .filter(caller -> !MANAGES_LOCK.matcher(caller.type().getName()).matches())
+        .ifPresent(
+            caller ->
+                ObservedTransaction.current(strict)
+                    .onRelease(requestedNanos, Warning.EARLY_UNLOCK, caller.place(), remedy));
+  }
+}
