@@ -8,9 +8,9 @@ import java.lang.annotation.Target;
 import org.springframework.context.annotation.Import;
 
 /**
- * Enables {@link Locked} without Spring Boot. Requires a {@link dev.holdfast.LockClient} bean.
- * Beans of the types {@link LockedSettings}, {@link ReleaseSettings}, {@link FencingSettings} and
- * {@link FencingTimeouts} override the defaults.
+ * Enables {@link Locked} and {@link HoldfastTemplate} without Spring Boot. Requires a {@link
+ * dev.holdfast.LockClient} bean. Beans of the types {@link LockedSettings}, {@link
+ * ReleaseSettings}, {@link FencingSettings} and {@link FencingTimeouts} override the defaults.
  *
  * <p>Lazy initialization and ahead-of-time processing on the JVM are supported. The hints for a
  * native image cover fallbacks, parameters that names refer to, Redis scripts and the tables' SQL,

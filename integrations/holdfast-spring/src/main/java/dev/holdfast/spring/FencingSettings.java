@@ -9,7 +9,7 @@ package dev.holdfast.spring;
  */
 public record FencingSettings(InitializeSchema initializeSchema) {
 
-  /** When to create the guard table. Only applications with a fenced method create it. */
+  /** When to create the guard table. Only applications that fence create it. */
   public enum InitializeSchema {
     /** In every database in which fenced methods need it. */
     ALWAYS,

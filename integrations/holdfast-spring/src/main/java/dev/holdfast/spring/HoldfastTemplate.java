@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -35,12 +34,9 @@ public class HoldfastTemplate {
   /** Null if Holdfast is disabled. */
   private final @Nullable LockedInterceptor interceptor;
 
-  HoldfastTemplate(ApplicationContext context) {
-    var provider = context.getBeanProvider(LockedInterceptor.class);
-    boolean disabled =
-        "false".equalsIgnoreCase(context.getEnvironment().getProperty("holdfast.enabled"));
-    interceptor = disabled ? provider.getIfAvailable() : provider.getObject();
-    PersistenceContexts.observeIf(() -> interceptor != null);
+  HoldfastTemplate(Optional<LockedInterceptor> interceptor) {
+    this.interceptor = interceptor.orElse(null);
+    PersistenceContexts.observeIf(interceptor::isPresent);
   }
 
   /**

@@ -30,7 +30,10 @@ class OptionalLibrariesTest {
         context.registerBean(LockClient.class, () -> LockClient.connect("memory:"));
         context.register(Application.class, Job.class);
         context.refresh();
-        return context.getBean(Job.class).run();
+        return context
+            .getBean(HoldfastTemplate.class)
+            .lock("outer")
+            .call(context.getBean(Job.class)::run);
       }
     }
   }
@@ -43,7 +46,7 @@ class OptionalLibrariesTest {
   }
 
   @Test
-  void lockedMethod_needsNoTransactionLibrary() throws Exception {
+  void lockedMethodAndTemplate_needNoTransactionLibrary() throws Exception {
     List<URL> requiredClassPath = new ArrayList<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       File file = new File(entry);

@@ -44,6 +44,9 @@ import org.springframework.util.function.SingletonSupplier;
 /** Finds, parses and validates the annotations of methods, and caches the results. */
 public final class LockedMethods {
 
+  /** The name of the template's class and bean. */
+  public static final String TEMPLATE = "dev.holdfast.spring.HoldfastTemplate";
+
   private static final Pattern POSITIVE_NUMBER = Pattern.compile("0*[1-9][0-9]{0,8}");
 
   private final ConfigurableBeanFactory beans;

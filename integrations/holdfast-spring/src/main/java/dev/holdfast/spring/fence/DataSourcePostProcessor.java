@@ -9,7 +9,8 @@ import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Proxies the application's data sources so that commits can be checked against fencing tokens, but
- * only if the application has a {@code @Locked(fenced = true)} method. Thread-safe.
+ * only if the application has a {@code @Locked(fenced = true)} method, or enables fenced template
+ * calls. Thread-safe.
  */
 public final class DataSourcePostProcessor implements BeanPostProcessor {
 

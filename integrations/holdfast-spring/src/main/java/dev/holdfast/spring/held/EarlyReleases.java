@@ -6,12 +6,16 @@ import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.spring.support.Warning;
 import dev.holdfast.store.support.CallerObserver;
 import java.util.regex.Pattern;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.SingletonBeanRegistry;
 
 /**
  * Reports a client bean's locks that the application itself releases before its commit. Stateless.
  */
-public record EarlyReleases(StrictMode strict) implements BeanPostProcessor, CallerObserver {
+public record EarlyReleases(StrictMode strict)
+    implements BeanFactoryAware, BeanPostProcessor, CallerObserver {
   /** The classes that only pass on the application's release. */
   private static final Pattern FORWARDS =
       Pattern.compile(
@@ -22,6 +26,18 @@ public record EarlyReleases(StrictMode strict) implements BeanPostProcessor, Cal
   private static final Pattern MANAGES_LOCK =
       Pattern.compile(
           "dev\\.holdfast\\.(engine.*|guard\\.jdbc|kotlin|shedlock|spring\\.intercept)\\.[^.]*");
+
+  /** Finds the clients that no post-processor will see. */
+  @Override
+  public void setBeanFactory(BeanFactory beans) {
+    if (beans instanceof SingletonBeanRegistry registry) {
+      for (String name : registry.getSingletonNames()) {
+        if (registry.getSingleton(name) instanceof Source client) {
+          client.setCallerObserver(this);
+        }
+      }
+    }
+  }
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {

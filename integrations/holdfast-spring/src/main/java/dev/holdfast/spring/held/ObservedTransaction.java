@@ -86,7 +86,7 @@ final class ObservedTransaction implements TransactionSynchronization {
   /** Also logs the releases in other callbacks that ran before the commit. */
   @Override
   public void afterCommit() {
-    releases.forEach(it -> it.warning.logOnce(it.place, it.place, it.remedy, name));
+    releases.forEach(it -> it.warning.logOnce(it.place + name, it.place, it.remedy, name));
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockListener;
+import dev.holdfast.spring.declaration.LockedMethods;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
@@ -95,11 +96,12 @@ public final class ClientShutdown
   }
 
   /**
-   * Whether the bean has {@code @Locked} or {@code @PreDestroy} methods. Spring destroys the beans
-   * that depend on it even earlier, which covers their destroy methods too.
+   * Whether the bean is the template, or has {@code @Locked} or {@code @PreDestroy} methods. Spring
+   * destroys the beans that depend on it even earlier, which covers their destroy methods too.
    */
   private boolean mayLockLate(String name) {
-    return (factory.getSingleton(name) instanceof Advised proxy
+    return name.equals(LockedMethods.TEMPLATE)
+        || (factory.getSingleton(name) instanceof Advised proxy
             && Stream.of(proxy.getAdvisors()).anyMatch(LockedAdvisor.class::isInstance))
         || (factory.containsBeanDefinition(name)
             && factory.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition

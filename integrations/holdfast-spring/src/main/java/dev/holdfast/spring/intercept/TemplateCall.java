@@ -57,7 +57,7 @@ public final class TemplateCall implements MethodInvocation {
       Body work, @Nullable Body ifBusy) throws E {
     this.work = work;
     if (interceptor == null && fenced) {
-      throw new LockedDeclarationException("A call cannot be fenced with holdfast.enabled=false");
+      throw new LockedDeclarationException("A call cannot be fenced: Holdfast is disabled");
     }
     try {
       Object result =
@@ -75,7 +75,7 @@ public final class TemplateCall implements MethodInvocation {
         Caller.find(
                 type ->
                     !type.equals(TemplateCall.class.getName())
-                        && !type.equals("dev.holdfast.spring.HoldfastTemplate$Call"))
+                        && !type.equals(LockedMethods.TEMPLATE + "$Call"))
             .orElseThrow();
     String place = caller.place();
     LockedMethod.rejectWithPermits(permits > 0 && names.size() > 1, "names", place);

@@ -1,5 +1,7 @@
 package dev.holdfast.spring.startup;
 
+import static dev.holdfast.spring.declaration.LockedMethods.TEMPLATE;
+
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
@@ -39,7 +41,6 @@ import org.springframework.util.ReflectionUtils;
  */
 public final class LockedChecks implements SmartInitializingSingleton {
 
-  private static final String TEMPLATE = "dev.holdfast.spring.HoldfastTemplate";
   private static final String TRANSACTION_INTERCEPTOR =
       "org.springframework.transaction.interceptor.TransactionInterceptor";
 

@@ -1,0 +1,223 @@
+package dev.holdfast.spring.starter.calls;
+
+import static java.time.Duration.ZERO;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.Locks;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** A lock that is released before the commit, and the correct programs that resemble that. */
+class EarlyReleaseTest extends CallsFixture {
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  enum Mistake {
+    UNLOCK,
+    CLOSE,
+    CLOSE_ASYNC,
+    MULTI_UNLOCK,
+    MULTI_CLOSE,
+    TWO_LOCKS,
+    AFTER_ANOTHER_TRANSACTION,
+    TEMPLATE,
+    JOINING_TEMPLATE
+  }
+
+  enum Twin {
+    OUTSIDE,
+    REENTRANT,
+    REENTRANT_TEMPLATE,
+    COOLDOWN,
+    LATE_COOLDOWN,
+    TEMPLATE_COOLDOWN,
+    PERMIT,
+    TEMPLATE_PERMIT,
+    READ_ONLY,
+    ROLLED_BACK,
+    REQUIRES_NEW,
+    TEMPLATE_REQUIRES_NEW,
+    DEFERRED,
+    AFTER_COMMIT,
+    TEMPLATE_KEPT,
+    TEMPLATE_CONFIRMED,
+    ELECTION
+  }
+
+  private static void locked(DistributedLock lock, Runnable work) {
+    lock.lock();
+    try {
+      work.run();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private Lease sellUnder(DistributedLock lock) throws InterruptedException {
+    Lease lease = lock.acquire(ZERO);
+    sell();
+    return lease;
+  }
+
+  private void sellSeparately() {
+    newTransaction.executeWithoutResult(status -> sell());
+  }
+
+  private void make(Mistake mistake) {
+    DistributedLock lock = locks().lock("a");
+    DistributedLock both = locks().multiLock(List.of(lock, locks().lock("b")));
+    inTransaction(
+        () -> {
+          switch (mistake) {
+            case UNLOCK -> locked(lock, this::sell);
+            case CLOSE -> sellUnder(lock).close();
+            case CLOSE_ASYNC -> sellUnder(lock).closeAsync().join();
+            case MULTI_UNLOCK -> locked(both, this::sell);
+            case MULTI_CLOSE -> sellUnder(both).close();
+            case TWO_LOCKS -> {
+              Lease outer = locks().lock("b").acquire(ZERO);
+              sellUnder(lock).close();
+              outer.close();
+            }
+            case AFTER_ANOTHER_TRANSACTION -> {
+              locked(lock, () -> newTransaction.executeWithoutResult(status -> {}));
+              locked(lock, this::sell);
+            }
+            case TEMPLATE -> holdfast.lock("a").run(this::sell);
+            case JOINING_TEMPLATE -> holdfast.lock("a").inTransaction(transaction).run(this::sell);
+          }
+        });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void mistake_isLoggedOnce_andCommits(Mistake mistake) {
+    start();
+    make(mistake);
+    make(mistake);
+    assertThat(sales()).isEqualTo(2);
+    assertThat(log.lines())
+        .singleElement()
+        .asString()
+        .containsPattern("EarlyReleaseTest\\.(make|locked) .* before .* READ_COMMITTED");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void mistakeInStrictMode_failsEveryTime_andLeavesNoRowOrLock(Mistake mistake) {
+    start(STRICT);
+    assertStrictFailure(() -> make(mistake), "committed");
+    assertStrictFailure(() -> make(mistake), "committed");
+    assertThat(sales()).isZero();
+    assertThat(held()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void applicationsOwnClient_isObserved_andStaysTheSameObject(boolean singleton) {
+    if (singleton) {
+      context.getBeanFactory().registerSingleton("own", other);
+    } else {
+      context.registerBean(LockClient.class, () -> other);
+    }
+    start();
+    make(Mistake.UNLOCK);
+    assertThat(locks()).isSameAs(other);
+    assertThat(log.lines()).singleElement().asString().contains("Locks.unlockAfterTransaction");
+  }
+
+  @Test
+  void sharedHelper_isReportedAndExemptedForEachTransaction() {
+    start(STRICT, "holdfast.spring.strict-exempt=Orders.pay");
+    transaction.setName("com.shop.Orders.pay");
+    make(Mistake.UNLOCK);
+    transaction.setName("com.shop.Orders.payLater");
+    assertStrictFailure(() -> make(Mistake.UNLOCK), "Orders.payLater");
+    assertThat(log.lines()).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void correctProgram_isSilent(Twin twin) {
+    start(STRICT);
+    DistributedLock lock = locks().lock("a");
+    var call = holdfast.lock("a");
+    switch (twin) {
+      case OUTSIDE -> locked(lock, () -> inTransaction(this::sell));
+      case REENTRANT -> locked(lock, () -> inTransaction(() -> locked(lock, this::sell)));
+      case REENTRANT_TEMPLATE -> call.inTransaction(transaction).run(() -> call.run(this::sell));
+      case COOLDOWN -> inTransaction(() -> locked(lock.atLeast(HOUR), this::sell));
+      case LATE_COOLDOWN ->
+          inTransaction(
+              () -> {
+                try (Lease lease = sellUnder(lock)) {
+                  lease.holdAtLeast(HOUR);
+                }
+              });
+      case TEMPLATE_COOLDOWN ->
+          inTransaction(() -> call.atLeast(HOUR).waitFor(ZERO).run(this::sell));
+      case PERMIT ->
+          inTransaction(
+              () -> {
+                locks().semaphore("s").trySetPermits(2);
+                locks().semaphore("s").acquire().close();
+                sell();
+              });
+      case TEMPLATE_PERMIT -> {
+        other.semaphore("a").trySetPermits(1);
+        inTransaction(() -> call.permits(2).run(this::sell));
+      }
+      case READ_ONLY -> {
+        sell();
+        transaction.setReadOnly(true);
+        inTransaction(() -> locked(lock, () -> {}));
+      }
+      case ROLLED_BACK -> {
+        sell();
+        transaction.executeWithoutResult(status -> locked(lock, status::setRollbackOnly));
+      }
+      case REQUIRES_NEW -> inTransaction(() -> locked(lock, this::sellSeparately));
+      case TEMPLATE_REQUIRES_NEW -> inTransaction(() -> call.run(this::sellSeparately));
+      case DEFERRED -> inTransaction(() -> Locks.releaseAfterTransaction(sellUnder(lock)));
+      case AFTER_COMMIT -> inTransaction(() -> closeAfterCommit(sellUnder(lock)));
+      case TEMPLATE_KEPT ->
+          inTransaction(() -> call.release(Locked.Release.AFTER_TRANSACTION).run(this::sell));
+      case TEMPLATE_CONFIRMED ->
+          inTransaction(() -> call.release(Locked.Release.AFTER_METHOD).run(this::sell));
+      case ELECTION ->
+          inTransaction(
+              () -> {
+                try (var election = locks().election("e")) {
+                  assertThat(election.campaign().isHeld()).isTrue();
+                  sell();
+                }
+              });
+    }
+    assertThat(sales()).isOne();
+    assertThat(log.lines()).noneMatch(it -> it.startsWith("WARNING"));
+  }
+
+  private static void closeAfterCommit(Lease lease) {
+    TransactionSynchronizationManager.registerSynchronization(
+        new TransactionSynchronization() {
+          @Override
+          public int getOrder() {
+            return 0;
+          }
+
+          @Override
+          public void afterCommit() {
+            lease.close();
+          }
+        });
+  }
+}

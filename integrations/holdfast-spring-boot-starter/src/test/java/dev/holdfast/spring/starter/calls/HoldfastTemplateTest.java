@@ -1,0 +1,237 @@
+package dev.holdfast.spring.starter.calls;
+
+import static java.time.Duration.ZERO;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.HoldfastTemplate;
+import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.Locks;
+import dev.holdfast.spring.intercept.LockAcquirer;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.function.LongSupplier;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+class HoldfastTemplateTest extends CallsFixture {
+  static class Annotated {
+    @Locked(name = "a", waitFor = "0")
+    public long call(LongSupplier work) {
+      return work.getAsLong();
+    }
+  }
+
+  private static long token() {
+    return Locks.currentLease().orElseThrow().fencingToken();
+  }
+
+  private void sellAndLose() {
+    sell();
+    Lease lease = Locks.currentLease().orElseThrow();
+    other.lock("a").forceUnlock();
+    await().pollInSameThread().until(() -> lease.lossReason().isPresent());
+  }
+
+  @Test
+  void names_getThePrefix_andAreNotExpressions() {
+    start("holdfast.key-prefix=p:");
+    assertThat(holdfast.lock("b", "#{1+1}${x}", "b").call(this::held))
+        .containsExactly("p:#{1+1}${x}", "p:b");
+    assertThat(held()).isEmpty();
+  }
+
+  @Test
+  void templateAndAnnotation_reenterEachOther() {
+    context.register(Annotated.class);
+    start("holdfast.key-prefix=p:", "holdfast.default-wait=0");
+    Annotated bean = context.getBean(Annotated.class);
+    assertThat(holdfast.lock("a").call(() -> token() - bean.call(() -> token()))).isZero();
+    assertThat(bean.call(() -> token() - holdfast.lock("a").call(() -> token()))).isZero();
+  }
+
+  @Test
+  void busyLock_throwsOrIsReported_andTheWorkDoesNotRun() {
+    start();
+    var call = holdfast.lock("a").waitFor(ZERO);
+    assertThat(call.<String>callOrElse(() -> null, () -> "busy")).isNull();
+    assertThat(other.lock("a").tryLock()).isTrue();
+    assertThatThrownBy(() -> call.run(this::sell)).isInstanceOf(LockNotAcquiredException.class);
+    assertThat(call.tryRun(this::sell)).isFalse();
+    assertThat(call.callOrElse(() -> "ran", () -> "busy")).isEqualTo("busy");
+    // The outer work has begun, so it must not count as skipped.
+    assertThatThrownBy(() -> holdfast.lock("b").tryRun(() -> call.run(this::sell)))
+        .isInstanceOf(LockNotAcquiredException.class);
+    assertThat(sales()).isZero();
+  }
+
+  @Test
+  void interruptedWait_keepsTheInterrupt() {
+    start();
+    assertThat(other.lock("a").tryLock()).isTrue();
+    Thread.currentThread().interrupt();
+    assertThatThrownBy(() -> holdfast.lock("a").tryRun(this::sell))
+        .isInstanceOf(CancellationException.class);
+    assertThat(Thread.interrupted()).isTrue();
+  }
+
+  @Test
+  void options_apply_andLeaveTheOriginalCallUnchanged() {
+    start("holdfast.default-wait=0");
+    var call = holdfast.lock("a");
+    var elsewhere = call.client(other);
+    assertThat(
+            call.mode(Locked.Mode.READ)
+                .call(() -> elsewhere.mode(Locked.Mode.READ).tryRun(this::sell)))
+        .isTrue();
+    assertThat(call.permits(2).call(() -> elsewhere.permits(2).tryRun(this::sell))).isTrue();
+    assertThat(call.fair().call(() -> elsewhere.tryRun(this::sell))).isFalse();
+    assertThat(
+            call.lease(Duration.ofSeconds(15))
+                .call(() -> Locks.currentLease().orElseThrow().remaining()))
+        .isLessThanOrEqualTo(Duration.ofSeconds(15));
+    call.atLeast(Duration.ofHours(1)).run(this::sell);
+    assertThat(call.tryRun(this::sell)).isFalse();
+  }
+
+  @Test
+  void invalidNamesAndOptions_areRefusedBeforeTheWork() {
+    start(FENCING);
+    var call = holdfast.lock("a");
+    for (List<String> names : List.of(List.<String>of(), List.of(" "), Arrays.asList("a", null))) {
+      assertThatIllegalArgumentException().isThrownBy(() -> holdfast.lock(names));
+    }
+    assertThatIllegalArgumentException().isThrownBy(() -> call.permits(0));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> call.waitFor(Duration.ofSeconds(-1)).run(this::sell));
+    for (var invalid :
+        List.of(
+            call.permits(2).fenced(),
+            holdfast.lock("a", "b").permits(2),
+            call.lease(ZERO),
+            call.lease(Duration.ofSeconds(1)).atLeast(Duration.ofSeconds(2)),
+            call.fenced()
+                .release(Locked.Release.AFTER_TRANSACTION)
+                .inTransaction(newTransaction))) {
+      assertThatThrownBy(() -> invalid.run(this::sell))
+          .isInstanceOf(LockedDeclarationException.class)
+          .hasMessageContaining(
+              "HoldfastTemplateTest.invalidNamesAndOptions_areRefusedBeforeTheWork:");
+    }
+    assertThat(sales()).isZero();
+  }
+
+  @Test
+  void checkedException_passesUnchanged_andRollsBack() {
+    start();
+    IOException failure = new IOException();
+    var call = holdfast.lock("a").inTransaction(transaction);
+    assertThatThrownBy(
+            () ->
+                call.callChecked(
+                    () -> {
+                      sell();
+                      throw failure;
+                    }))
+        .isSameAs(failure);
+    assertThat(sales()).isZero();
+    assertThat(held()).isEmpty();
+  }
+
+  @Test
+  void lostLock_rollsBackOnlyAFencedCall() {
+    start(FENCING);
+    var call = holdfast.lock("a").inTransaction(transaction);
+    assertThatThrownBy(() -> call.fenced().tryRun(this::sellAndLose))
+        .isInstanceOf(FencedRollbackException.class);
+    assertThat(sales()).isZero();
+    assertThatThrownBy(() -> call.run(this::sellAndLose)).isInstanceOf(LockLostException.class);
+    call.onLost(Locked.OnLost.LOG).run(this::sellAndLose);
+    assertThat(sales()).isEqualTo(2);
+  }
+
+  @Test
+  void withoutTheProperty_thereIsNoProxy_andAFencedCallIsRefused() {
+    start();
+    assertThat(context.getBean(DataSource.class))
+        .isExactlyInstanceOf(DriverManagerDataSource.class);
+    assertThatThrownBy(() -> holdfast.lock("a").fenced().run(this::sell))
+        .isInstanceOf(LockedDeclarationException.class)
+        .hasMessageContaining(FENCING);
+    assertThat(sales()).isZero();
+  }
+
+  @Test
+  void injectedTemplate_hasTheGuardTableCreatedAtStartup() {
+    context.register(LastWork.class);
+    start(FENCING);
+    assertThat(new JdbcTemplate(database).queryForList("SELECT * FROM holdfast_guard")).isEmpty();
+  }
+
+  @Test
+  void holdfastDisabled_workRunsUnlocked_unlessItIsFenced() {
+    start("holdfast.enabled=false", FENCING);
+    assertThat(holdfast.lock("a").call(this::held)).isEmpty();
+    assertThatThrownBy(() -> holdfast.lock("a").fenced().run(this::sell))
+        .hasMessageContaining("disabled");
+    assertThat(sales()).isZero();
+  }
+
+  @Test
+  void beansOfTheApplication_keepTheirNames() {
+    context.setAllowBeanDefinitionOverriding(false);
+    context.registerBean("lockTemplate", String.class, () -> "lock4j");
+    context.registerBean("holdfastTemplate", String.class, () -> "own");
+    start();
+    assertThat(context.getBeansOfType(String.class).values()).containsExactly("lock4j", "own");
+  }
+
+  @Test
+  void wait_isObservedAsThatOfAnAnnotatedMethod() {
+    List<String> waits = new ArrayList<>();
+    context.registerBean(
+        LockAcquirer.class,
+        () ->
+            (client, lock, wait) -> {
+              waits.add(lock.name() + " " + wait);
+              return lock.tryAcquire(wait);
+            });
+    start("holdfast.default-wait=7s");
+    holdfast.lock("a").run(this::sell);
+    assertThat(waits).containsExactly("a PT7S");
+  }
+
+  static class LastWork implements DisposableBean {
+    @Autowired HoldfastTemplate holdfast;
+    boolean ran;
+
+    @Override
+    public void destroy() {
+      holdfast.lock("a").run(() -> ran = true);
+    }
+  }
+
+  @Test
+  void destroyMethod_canStillLock() {
+    context.register(LastWork.class);
+    start();
+    LastWork work = context.getBean(LastWork.class);
+    context.close();
+    assertThat(work.ran).isTrue();
+  }
+}
