@@ -260,6 +260,7 @@
         <configuration>
           <testExcludes>
             <!-- These tests need libraries that only the Boot 4 starter declares. -->
+            <testExclude>dev/holdfast/spring/starter/advice/**</testExclude>
             <testExclude>dev/holdfast/spring/starter/setups/**</testExclude>
             <testExclude>dev/holdfast/spring/starter/fenced/PoolIsolationTest.java</testExclude>
           </testExcludes>

@@ -128,8 +128,8 @@ public class LockedConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static RetryOrder holdfastRetryOrder() {
-    return new RetryOrder();
+  static RetryOrder holdfastRetryOrder(ConfigurableListableBeanFactory factory) {
+    return new RetryOrder(factory);
   }
 
   @Bean

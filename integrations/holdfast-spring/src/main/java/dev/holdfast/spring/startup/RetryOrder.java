@@ -11,22 +11,26 @@ import dev.holdfast.spring.support.Warning;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
 import org.springframework.core.Ordered;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Moves Spring Retry's advice outside the lock advice, so that each attempt acquires the lock. It
  * reorders the advisors of each proxy, because order values cannot achieve this: the lock advice
  * must run between the retry advice and the transaction advice, and their default orders are
- * consecutive integers.
+ * consecutive integers. It then applies the {@link AdviceChecks} to the resulting order.
  */
-public final class RetryOrder implements SmartInstantiationAwareBeanPostProcessor, Ordered {
+public final class RetryOrder
+    implements SmartInstantiationAwareBeanPostProcessor, SmartInitializingSingleton, Ordered {
 
-  private static final String RETRY_INTERCEPTOR =
-      "org.springframework.retry.annotation.AnnotationAwareRetryOperationsInterceptor";
   private static final int DEFAULT_RETRY_ORDER = Ordered.LOWEST_PRECEDENCE - 1;
 
   /** A method that is both locked and retryable. */
@@ -51,8 +55,25 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
     }
   }
 
+  private final BeanFactory beans;
+
+  /** Checks need other beans, which must not be created early. */
+  private final Queue<AdviceChecks> pending = new ConcurrentLinkedQueue<>();
+
+  private volatile boolean started;
+
   /** Called by Spring. */
-  public RetryOrder() {}
+  public RetryOrder(BeanFactory beans) {
+    this.beans = beans;
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    started = true;
+    for (AdviceChecks next = pending.poll(); next != null; next = pending.poll()) {
+      next.run();
+    }
+  }
 
   /**
    * Runs after the auto-proxy creator. If this post-processor had no order, creating it would make
@@ -80,20 +101,30 @@ public final class RetryOrder implements SmartInstantiationAwareBeanPostProcesso
         if (advisor instanceof LockedAdvisor locked) {
           lock = locked;
         } else if (lock != null
-            && advisor.getAdvice().getClass().getName().equals(RETRY_INTERCEPTOR)) {
+            && AdviceChecks.annotationOf(advisor).equals(AdviceChecks.SPRING_RETRY)) {
           moveOrWarn(proxy, advisor, lock);
+        }
+      }
+      if (lock != null) {
+        var methods = SingletonSupplier.of(() -> beans.getBean(LockedMethods.class));
+        AdviceChecks checks = new AdviceChecks(proxy, lock, beans, methods);
+        Attempts.observe(proxy, lock, checks);
+        pending.add(checks);
+        if (started) {
+          afterSingletonsInstantiated();
         }
       }
     }
     return bean;
   }
 
-  private static void moveOrWarn(Advised proxy, Advisor retry, LockedAdvisor lock) {
+  private void moveOrWarn(Advised proxy, Advisor retry, LockedAdvisor lock) {
     Class<?> type = AopUtils.getTargetClass(proxy);
     List<RetryableMethod> methods = new ArrayList<>();
     for (var locked : LockedMethods.annotations(type).entrySet()) {
-      RetryPolicy policy = RetryPolicy.of(locked.getKey(), type);
-      if (policy != null) {
+      var retryable = RetryPolicy.annotation(locked.getKey(), type, AdviceChecks.SPRING_RETRY);
+      if (retryable.isPresent()) {
+        RetryPolicy policy = RetryPolicy.of(retryable, beans);
         methods.add(new RetryableMethod(locked.getKey(), locked.getValue(), policy));
       }
     }

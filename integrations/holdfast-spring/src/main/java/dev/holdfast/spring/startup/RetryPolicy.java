@@ -1,41 +1,74 @@
 package dev.holdfast.spring.startup;
 
 import dev.holdfast.LockFailure;
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The exceptions that a method's {@code @Retryable} lists. The annotations are found by name,
- * because Spring Retry is optional.
+ * The exceptions that a method's retry advice lists. The retry libraries are optional, so their
+ * types are accessed by name.
+ *
+ * @param hasPredicate whether the application's code has a say too
  */
-record RetryPolicy(List<Class<?>> retryFor, List<Class<?>> noRetryFor) {
+record RetryPolicy(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boolean hasPredicate) {
 
-  /** Null unless the method or its class is retryable. */
-  static @Nullable RetryPolicy of(Method method, Class<?> type) {
-    MergedAnnotation<?> onMethod = annotation(method, "Retryable");
-    MergedAnnotation<?> retryable = onMethod.isPresent() ? onMethod : annotation(type, "Retryable");
-    return retryable.isPresent()
-        ? new RetryPolicy(
-            classes(retryable, "value", "include", "retryFor"),
-            classes(retryable, "exclude", "noRetryFor"))
-        : null;
+  /** Reads either {@code @Retryable}, or the configuration that a {@code @Retry} names. */
+  static RetryPolicy of(MergedAnnotation<?> retry, BeanFactory beans) {
+    if (retry.getValue("name").isEmpty()) {
+      return new RetryPolicy(
+          classes(retry, "value", "include", "retryFor"),
+          classes(retry, "exclude", "excludes", "noRetryFor"),
+          retry.getValue("predicate").isPresent() && retry.hasNonDefaultValue("predicate"));
+    }
+    try {
+      Class<?> type =
+          retry.getType().getClassLoader().loadClass("io.github.resilience4j.retry.RetryRegistry");
+      Object registry = beans.getBean(type);
+      String name = retry.getString("name");
+      Object shared = retry.getValue("configuration").filter(it -> !it.equals("")).orElse(name);
+      var instance = (Optional<?>) type.getMethod("find", String.class).invoke(registry, name);
+      var named =
+          (Optional<?>) type.getMethod("getConfiguration", String.class).invoke(registry, shared);
+      Object config =
+          instance.isPresent()
+              ? field(instance.get(), "config").orElseThrow()
+              : named.isPresent()
+                  ? named.get()
+                  : type.getMethod("getDefaultConfig").invoke(registry);
+      return new RetryPolicy(
+          List.of((Class<?>[]) field(config, "retryExceptions").orElseThrow()),
+          List.of((Class<?>[]) field(config, "ignoreExceptions").orElseThrow()),
+          field(config, "retryOnExceptionPredicate").isPresent());
+    } catch (ReflectiveOperationException | RuntimeException unreadable) {
+      return new RetryPolicy(List.of(), List.of(), /* hasPredicate= */ true);
+    }
+  }
+
+  private static Optional<Object> field(Object owner, String name) {
+    return Optional.ofNullable(new DirectFieldAccessor(owner).getPropertyValue(name));
   }
 
   static boolean hasRecoverMethod(Class<?> type) {
     return Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type))
-        .anyMatch(it -> annotation(it, "Recover").isPresent());
+        .anyMatch(
+            it -> annotation(it, type, "org.springframework.retry.annotation.Recover").isPresent());
   }
 
-  private static MergedAnnotation<?> annotation(AnnotatedElement element, String name) {
-    return MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY)
-        .get("org.springframework.retry.annotation." + name);
+  /** The annotation of a method, or else of its class. */
+  static MergedAnnotation<?> annotation(Method method, Class<?> type, String name) {
+    MergedAnnotation<?> own =
+        MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY).get(name);
+    return own.isPresent()
+        ? own
+        : MergedAnnotations.from(type, SearchStrategy.TYPE_HIERARCHY).get(name);
   }
 
   private static List<Class<?>> classes(MergedAnnotation<?> annotation, String... attributes) {
