@@ -15,7 +15,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
@@ -106,6 +108,7 @@ public final class RetryOrder
         }
       }
       if (lock != null) {
+        exposeInvocation(proxy, lock);
         var methods = SingletonSupplier.of(() -> beans.getBean(LockedMethods.class));
         AdviceChecks checks = new AdviceChecks(proxy, lock, beans, methods);
         Attempts.observe(proxy, lock, checks);
@@ -116,6 +119,18 @@ public final class RetryOrder
       }
     }
     return bean;
+  }
+
+  /**
+   * Aspects find their invocation in a thread-local variable. Spring has cleared that by the time a
+   * reactive call has its lock, so it is set again inside the lock.
+   */
+  private static void exposeInvocation(Advised proxy, LockedAdvisor lock) {
+    var advice = ExposeInvocationInterceptor.INSTANCE;
+    Advisor again = new DefaultPointcutAdvisor(lock.getPointcut(), advice);
+    if (!proxy.isFrozen() && proxy.indexOf(advice) >= 0 && proxy.indexOf(again) < 0) {
+      proxy.addAdvisor(proxy.indexOf(lock) + 1, again);
+    }
   }
 
   private void moveOrWarn(Advised proxy, Advisor retry, LockedAdvisor lock) {

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.transaction.annotation.Transactional;
+import reactor.core.publisher.Mono;
 
 /** Resilience4j's annotations on {@code @Locked} methods, and on their callers. */
 class Resilience4jTest extends AdviceFixture {
@@ -60,6 +61,11 @@ class Resilience4jTest extends AdviceFixture {
       work.run();
     }
 
+    @CircuitBreaker(name = "any")
+    public Mono<String> quote() {
+      return Mono.just("quoted");
+    }
+
     void ignore(Throwable failure) {}
   }
 
@@ -84,6 +90,14 @@ class Resilience4jTest extends AdviceFixture {
     public CompletableFuture<String> limited(CompletableFuture<String> work) {
       return orders.ship(work);
     }
+  }
+
+  @Test
+  void aspectInsideAReactiveLock_runs() {
+    strict(Resilience4j.class, Orders.class)
+        .run(
+            context ->
+                assertThat(context.getBean(Orders.class).quote().block()).isEqualTo("quoted"));
   }
 
   @Test
