@@ -3,6 +3,7 @@ package dev.holdfast.spring.starter.advice;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked;
@@ -239,8 +240,10 @@ class FrameworkRetryTest extends AdviceFixture {
     strict(ExceptLoss.class, Backoff.class)
         .run(
             context -> {
-              context.getBean(Backoff.class).action = () -> occupy(context);
+              var other = new CompletableFuture<Lease>();
+              context.getBean(Backoff.class).action = () -> other.complete(occupy(context));
               call(context, this::failTwice);
+              other.join().close();
             });
     assertThat(attempts).hasValue(1);
     assertThat(log.lines()).singleElement().asString().contains("ExceptLoss.run", "failed");
