@@ -1,11 +1,13 @@
 package dev.holdfast.spring.declaration;
 
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.Warning;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +36,7 @@ import org.springframework.util.ObjectUtils;
 /** A lock name template of literal text and SpEL expressions, validated when it is parsed. */
 public final class LockName {
 
-  private static final ParameterNameDiscoverer PARAMETER_NAMES =
-      new DefaultParameterNameDiscoverer();
+  static final ParameterNameDiscoverer PARAMETER_NAMES = new DefaultParameterNameDiscoverer();
   private static final SpelExpressionParser PARSER = new SpelExpressionParser();
   private static final Pattern VARIABLE = Pattern.compile("#([A-Za-z_][A-Za-z0-9_]*)");
   private static final Pattern POSITIONAL_VARIABLE = Pattern.compile("[pa](\\d+)");
@@ -47,6 +48,7 @@ public final class LockName {
   private final BeanFactory beans;
   private final List<Expression> parts;
   private final Use use;
+  private final StrictMode strict;
 
   /**
    * Where the template is declared. This determines how collections and ambiguous values are
@@ -77,6 +79,7 @@ public final class LockName {
     this.methodName = methodName;
     this.method = method;
     this.beans = beans;
+    this.strict = StrictMode.of(beans);
     this.parts = parse();
   }
 
@@ -178,12 +181,8 @@ public final class LockName {
    * @throws IllegalArgumentException if a part is null or empty, or its evaluation fails
    */
   public List<String> evaluate(Object target, @Nullable Object[] args, Class<?> targetClass) {
-    MethodBasedEvaluationContext context =
-        new MethodBasedEvaluationContext(
-            new Root(target, method, Arrays.asList(args), targetClass),
-            method,
-            args,
-            PARAMETER_NAMES);
+    NameContext context =
+        new NameContext(new Root(target, method, Arrays.asList(args), targetClass), args);
     context.setBeanResolver(new BeanFactoryResolver(beans));
     List<String> names = List.of("");
     boolean expanded = false;
@@ -204,8 +203,30 @@ public final class LockName {
                 .map(it -> prefix + validate(part, ELEMENT_MESSAGE_PREFIX, it))
                 .toList();
       }
+      context.printed.addAll(elements == null ? Collections.singleton(value) : elements);
+      checkRecordedValues(part, context);
     }
     return names;
+  }
+
+  /** Only warns, whatever the use, because programs whose callers agree on a form work. */
+  private void checkRecordedValues(Expression part, NameContext context) {
+    Consumer<String> warn =
+        problem -> strict.report(Warning.AMBIGUOUS_NAME, methodName, messagePrefix(part), problem);
+    Consumer<String> warnOfOperand = problem -> warn.accept("uses a value that " + problem);
+    context.printed.removeIf(CharSequence.class::isInstance);
+    for (Object value : context.printed) {
+      Collection<?> elements = elementsOf(value);
+      new NameValueValidator(warnOfOperand, warnOfOperand).checkOperand(value, List.of());
+      context.varying.find(elements == null ? value : elements, false).ifPresent(warn);
+      if (elements != null || value instanceof Map) {
+        strict.report(
+            Warning.COLLECTION_IN_NAME, methodName, messagePrefix(part) + "uses a value that ");
+      }
+    }
+    context.hashed.forEach(value -> context.varying.find(value, true).ifPresent(warn));
+    context.printed.clear();
+    context.hashed.clear();
   }
 
   private @Nullable Object valueOf(Expression part, MethodBasedEvaluationContext context) {
@@ -220,7 +241,7 @@ public final class LockName {
   /**
    * Null unless the value is a collection or an array. Byte and char arrays count as single values.
    */
-  private static @Nullable Collection<?> elementsOf(@Nullable Object value) {
+  static @Nullable Collection<?> elementsOf(@Nullable Object value) {
     if (ObjectUtils.isArray(value) && !(value instanceof byte[] || value instanceof char[])) {
       return Arrays.asList(ObjectUtils.toObjectArray(value));
     }
@@ -271,7 +292,7 @@ public final class LockName {
     if (use == Use.ONE_OF_SEVERAL) {
       throw new IllegalArgumentException(Warning.COLLECTION_IN_NAME.format(subject));
     }
-    Warning.COLLECTION_IN_NAME.logOnce(methodName, subject);
+    strict.report(Warning.COLLECTION_IN_NAME, methodName, subject);
   }
 
   private NameValueValidator validator(Expression part, String operandPrefix) {
@@ -283,8 +304,8 @@ public final class LockName {
     // lock's name, so old and new instances would use different locks during a rolling deploy.
     Consumer<String> warn =
         problem ->
-            Warning.AMBIGUOUS_NAME.logOnce(
-                methodName, messagePrefix(part) + operandPrefix, problem);
+            strict.report(
+                Warning.AMBIGUOUS_NAME, methodName, messagePrefix(part) + operandPrefix, problem);
     return new NameValueValidator(reject, use == Use.SINGLE ? warn : reject);
   }
 

@@ -109,14 +109,10 @@ final class NameValueValidator {
   private void checkContainer(Object value, String messagePrefix) {
     if (value instanceof Collection<?> elements) {
       elements.forEach(element -> checkPart(element, elements, "has an element that is "));
-      if (value instanceof Set<?> && elements.size() > 1) {
-        checkOrder(value, messagePrefix);
-      }
+      checkOrder(value, messagePrefix);
     } else if (value instanceof Map<?, ?> map) {
       map.forEach((key, element) -> check(Arrays.asList(key, element)));
-      if (map.size() > 1) {
-        checkOrder(value, messagePrefix);
-      }
+      checkOrder(value, messagePrefix);
     } else if (value.getClass().getName().startsWith("java.util.Optional")) {
       if (value instanceof Optional<?> optional) {
         check(optional.orElse(null), "has an element that is ");
@@ -127,11 +123,16 @@ final class NameValueValidator {
     }
   }
 
+  static boolean isUnsorted(Object value) {
+    return value instanceof Map<?, ?> map
+        ? map.size() > 1 && !(map instanceof SortedMap || map instanceof EnumMap)
+        : value instanceof Set<?> set
+            && set.size() > 1
+            && !(set instanceof SortedSet || set instanceof EnumSet);
+  }
+
   private void checkOrder(Object value, String messagePrefix) {
-    if (!(value instanceof SortedSet
-        || value instanceof SortedMap
-        || value instanceof EnumSet
-        || value instanceof EnumMap)) {
+    if (isUnsorted(value)) {
       // Set.of and Map.of iterate in a different order in each JVM, so they are always invalid.
       // Other unsorted collections work if all callers build them alike.
       boolean shuffled = value.getClass().getName().startsWith("java.util.ImmutableCollections");
