@@ -3,6 +3,7 @@ package dev.holdfast.spring.starter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.spring.boot.HoldfastConnectionDetails;
 import dev.holdfast.spring.boot.RedisDetails;
 import dev.holdfast.testing.server.RedisServer;
 import java.util.List;
@@ -12,6 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.ImportCandidates;
@@ -20,6 +23,12 @@ import org.springframework.util.ClassUtils;
 
 /** Tests what startup logs about the store, with Spring Data Redis on the class path. */
 class StoreReportTest {
+
+  private static final String HOST =
+      "spring.data.redis.host=localhost spring.data.redis.port=PORT spring.data.redis.password=s3cret";
+  private static final String URL = "spring.data.redis.url=redis://:s3cret@localhost:PORT";
+  private static final String DATABASE = " spring.data.redis.database=";
+  private static final String STRICT = " holdfast.spring.strict=true";
 
   private static RedisServer redis;
 
@@ -88,6 +97,91 @@ class StoreReportTest {
     assertThat(log.lines()).singleElement().asString().startsWith("INFO");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    // URL path, property; then the database and the ignored setting before Boot 3.5, and since.
+    ", 3, 3, , 3, ",
+    "/3, , 0, url, 3, ",
+    "'', 3, 3, , 0, database",
+    "/3, 0, 0, url, 3, database",
+    "/3, 4, 4, url, 3, database",
+    "/3, 3, 3, , 3, ",
+    "'', 0, 0, , 0, "
+  })
+  void ignoredDatabase_isReported_andTheRemediesKeepTheLocks(
+      String path,
+      String property,
+      int oldUsed,
+      String oldIgnored,
+      int newUsed,
+      String newIgnored) {
+    String properties =
+        (path == null ? HOST : URL + path) + (property == null ? "" : DATABASE + property);
+    for (boolean springData : List.of(true, false)) {
+      boolean old = springData && SpringBootVersion.getVersion().matches("3[.][2-4][.].*");
+      int used = old ? oldUsed : newUsed;
+      String ignored = old ? oldIgnored : newIgnored;
+      if (ignored == null) {
+        assertThat(warnings(runner(properties + STRICT, springData), used)).isEmpty();
+        continue;
+      }
+      assertThat(warnings(runner(properties, springData), used))
+          .singleElement()
+          .asString()
+          .contains("redis." + ignored + " names database", "are in database " + used)
+          .doesNotContain("s3cret");
+      runner(properties + STRICT, springData)
+          .run(it -> assertThat(it).getFailure().hasMessageContaining("strict-exempt"));
+      for (String remedy :
+          List.of(
+              URL + "/" + used + DATABASE + used,
+              properties + " holdfast.url=" + redis.uri() + "/" + used)) {
+        assertThat(warnings(runner(remedy + STRICT, springData), used)).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void ignoredDatabase_canBeExempted() {
+    String exempt = STRICT + " holdfast.spring.strict-exempt=spring.data.redis";
+    assertThat(warnings(runner(URL + DATABASE + 3 + exempt, false), 0)).hasSize(1);
+  }
+
+  @Test
+  void databaseBesideConnectionDetails_isNotReported() {
+    ApplicationContextRunner runner = runner(URL + "/3" + DATABASE + 4 + STRICT);
+    assertThat(warnings(runner.withBean(HoldfastConnectionDetails.class, () -> redis::uri), 0))
+        .isEmpty();
+    // A proxy of another context's details stands for a container's, on either Boot line.
+    runner(HOST)
+        .run(
+            source -> {
+              Object details =
+                  new ProxyFactory(source.getBean("redisConnectionDetails")).getProxy();
+              assertThat(
+                      warnings(
+                          runner.withInitializer(
+                              it ->
+                                  it.getBeanFactory()
+                                      .registerSingleton("redisConnectionDetails", details)),
+                          0))
+                  .isEmpty();
+            });
+  }
+
+  /** Also checks which database holds the locks. */
+  private List<String> warnings(ApplicationContextRunner runner, int database) {
+    log.lines().clear();
+    runner.run(
+        context -> {
+          try (LockClient other = LockClient.connect(redis.uri() + "/" + database);
+              var lease = context.getBean(LockClient.class).lock("job").acquire()) {
+            assertThat(other.lock(lease.name()).isLocked()).isTrue();
+          }
+        });
+    return log.lines().stream().filter(it -> it.startsWith("WARNING")).toList();
+  }
+
   @Test
   void disabledLocks_areReported() {
     runner("holdfast.enabled=false").run(it -> assertThat(it).doesNotHaveBean(LockClient.class));
@@ -104,6 +198,10 @@ class StoreReportTest {
   }
 
   private static ApplicationContextRunner runner(String properties) {
+    return runner(properties, true);
+  }
+
+  private static ApplicationContextRunner runner(String properties, boolean springData) {
     List<String> prefixes =
         List.of(
             "dev.holdfast.",
@@ -113,6 +211,7 @@ class StoreReportTest {
     Class<?>[] configurations =
         ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
             .filter(name -> prefixes.stream().anyMatch(name::startsWith))
+            .filter(name -> springData || name.startsWith("dev.holdfast."))
             .map(name -> ClassUtils.resolveClassName(name, null))
             .toArray(Class<?>[]::new);
     return new ApplicationContextRunner()

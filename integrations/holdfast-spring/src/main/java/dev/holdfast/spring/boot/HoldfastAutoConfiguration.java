@@ -198,6 +198,7 @@ public class HoldfastAutoConfiguration {
         ObjectProvider<SslBundles> bundles,
         ObjectProvider<LockListener> listeners,
         ObjectProvider<LockClientCustomizer> customizers,
+        ConfigurableListableBeanFactory beans,
         Environment environment) {
       Duration longestTtl = reclaim.longestTtl();
       Store chosen = choice.get();
@@ -207,6 +208,7 @@ public class HoldfastAutoConfiguration {
               longestTtl == null ? null : requireNonNegative("redis.longest-ttl", longestTtl));
       new OverriddenOptions(chosen).report(properties, release, longestTtl);
       Store previous = choice.previous(move);
+      choice.checkDatabase(store, beans);
       if (choice.defaultsToLocalhost(store)) {
         StoreReport.defaultedToLocalhost(store);
       }

@@ -1,9 +1,12 @@
 package dev.holdfast.spring.boot.store;
 
+import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.boot.RedisAddress;
 import dev.holdfast.spring.boot.RedisAddress.Kind;
 import dev.holdfast.spring.boot.properties.PropertyBinding;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
+import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.support.Warning;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +64,33 @@ final class RedisSettings {
     }
     String node = RedisAddress.node(host == null ? "localhost" : host, port == null ? 6379 : port);
     return Optional.of(storeAt(Kind.STANDALONE, List.of(node), ""));
+  }
+
+  /** Warns of a database number that is not the store's. Boot reads the URL's only from 3.5. */
+  void checkDatabase(Store store, StrictMode strict) {
+    String used = databaseIn(store.url(), "0");
+    for (String name : List.of("url", "database")) {
+      String value = String.valueOf(stringProperty(name));
+      String named = name.equals("url") ? databaseIn(value, used) : value.strip();
+      if (named.matches("\\d+") && !named.matches("0*" + used)) {
+        String message =
+            "%1$s.%2$s names database %3$s, but the locks are in database %4$s, so instances that"
+                + " use this number do not share them. To keep them there, name database %4$s in"
+                + " both %1$s.database and any %1$s.url, or in holdfast.url";
+        strict.report(
+            Warning.REDIS_DATABASE_IGNORED, PREFIX, message.formatted(PREFIX, name, named, used));
+      }
+    }
+  }
+
+  private static String databaseIn(String url, String fallback) {
+    try {
+      StoreAddress address = StoreAddress.parse(url);
+      String path = address.scheme().endsWith("-sentinel") ? "" : address.path();
+      return Integer.toString(Integer.parseInt(address.options().getOrDefault("db", path)));
+    } catch (IllegalArgumentException noNumber) {
+      return fallback;
+    }
   }
 
   private Store storeAt(Kind kind, List<String> nodes, String master) {

@@ -10,11 +10,13 @@ import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.HoldfastProperties.Layout;
 import dev.holdfast.spring.boot.RedisAddress;
 import dev.holdfast.spring.boot.RedisDetails;
+import dev.holdfast.spring.support.StrictMode;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
@@ -207,6 +209,23 @@ public final class StoreChoice {
         && redisProperty("host", "").isEmpty()
         && address.scheme().matches("rediss?")
         && address.hosts().equals("localhost:" + redisProperty("port", "6379"));
+  }
+
+  /** Checks the database number, if the store comes from {@code spring.data.redis.*}. */
+  public void checkDatabase(Store store, BeanFactory beans) {
+    if (!store.isRedis() || details.getIfAvailable() != null || hasText(properties.url())) {
+      return;
+    }
+    // Other details, such as those of Testcontainers, replace Boot's package-private class.
+    boolean fromProperties =
+        redis.getIfAvailable() == null
+            || (beans.containsBean("holdfastRedisDetails")
+                && beans.containsBean("redisConnectionDetails")
+                && String.valueOf(beans.getType("redisConnectionDetails"))
+                    .matches(".*[.]Properties(Data)?RedisConnectionDetails"));
+    if (fromProperties) {
+      new RedisSettings(environment, bundles).checkDatabase(store, StrictMode.of(beans));
+    }
   }
 
   private String redisProperty(String name, String fallback) {
