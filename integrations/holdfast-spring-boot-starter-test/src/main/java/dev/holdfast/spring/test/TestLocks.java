@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
-/** Makes the code under test lose its lock. */
+/** Makes the code under test lose its lock, and ends minimum holds between tests. */
 public final class TestLocks {
 
   private static final Duration RELEASE_WAIT = Duration.ofSeconds(30);
@@ -47,6 +47,23 @@ public final class TestLocks {
       // NOT_HELD means that an earlier iteration revoked a reader that shared the grant.
       if (outcome != RevokeOutcome.RELEASED && outcome != RevokeOutcome.NOT_HELD) {
         throw new AssertionError("'%s' was not released: %s".formatted(name, outcome));
+      }
+    }
+  }
+
+  /**
+   * Frees every lock in the store that only its {@code atLeast} time keeps busy, whichever client
+   * set it. A lease that the store still sees in use is left alone, and keeps its minimum hold.
+   *
+   * @param client any client of the store
+   */
+  public static void endMinimumHolds(LockClient client) {
+    try (Stream<LockSummary> locks = client.list("*")) {
+      for (String name : locks.map(LockSummary::name).toList()) {
+        client.inspect(name).stream()
+            .flatMap(view -> view.holders().stream())
+            .filter(LockView.Holder::minimumHoldOnly)
+            .forEach(holder -> revokeFromOutside(client, name, holder.fencingToken()));
       }
     }
   }

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
+import dev.holdfast.LockSummary;
 import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -59,6 +61,20 @@ class TestLocksTest {
 
     assertThat(readers).noneMatch(Lease::isHeld);
     assertThat(permits).noneMatch(Permits::isHeld);
+  }
+
+  @Test
+  void endMinimumHolds_freesReleasedLocks_andSparesLeasesInUse() throws InterruptedException {
+    Duration hour = Duration.ofHours(1);
+    locks.lock("job").atLeast(hour).acquire().close();
+    locks.readWriteLock("read").readLock().atLeast(hour).acquire().close();
+    try (Lease reader = locks.readWriteLock("read").readLock().acquire();
+        Lease running = locks.lock("running").atLeast(hour).acquire()) {
+      TestLocks.endMinimumHolds(locks);
+
+      assertThat(List.of(reader, running)).allMatch(Lease::isHeld);
+    }
+    assertThat(locks.list("*").map(LockSummary::name)).containsExactly("running");
   }
 
   @Test
