@@ -1,5 +1,6 @@
 package dev.holdfast.spring.jpa;
 
+import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import dev.holdfast.spring.support.StrictMode;
@@ -24,6 +25,8 @@ final class BoundContexts {
 
   private static final boolean HIBERNATE_PRESENT =
       PersistenceContexts.isPresent("org.hibernate.Session");
+  private static final boolean HIBERNATE_SUPPORTED =
+      HIBERNATE_PRESENT && HibernateIntegrator.isSupported(Version.getVersionString());
 
   private BoundContexts() {}
 
@@ -35,7 +38,18 @@ final class BoundContexts {
     boolean suspends = suspendsTransaction && OpenTransactions.isOpenOrInCallback();
     List<EntityManager> contexts = new ArrayList<>();
     List<AfterCall> actions = new ArrayList<>();
-    AfterCall afterCall = returned -> actions.forEach(it -> it.run(returned));
+    AfterCall unsaved =
+        HIBERNATE_SUPPORTED && !OpenTransactions.isOpenOrInCallback()
+            ? new UnsavedEntities(methodName, strict)
+            : returned -> {};
+    AfterCall afterCall =
+        returned -> {
+          try {
+            actions.forEach(it -> it.run(returned));
+          } finally {
+            unsaved.run(returned);
+          }
+        };
     try {
       // A copy, because entity listeners may bind resources during the refresh.
       for (Map.Entry<Object, Object> resource :
@@ -43,7 +57,7 @@ final class BoundContexts {
         EntityManager manager = entityManager(resource, suspends);
         if (manager != null && manager.isOpen()) {
           contexts.add(manager);
-          actions.add(refresh(resource.getKey(), manager, methodName, arguments));
+          actions.add(refresh(resource.getKey(), manager, methodName, arguments, strict));
         }
       }
       DetachedArguments.warn(methodName, arguments, contexts, strict);
@@ -70,19 +84,24 @@ final class BoundContexts {
   }
 
   private static AfterCall refresh(
-      Object factory, EntityManager manager, String methodName, @Nullable Object[] arguments) {
+      Object factory,
+      EntityManager manager,
+      String methodName,
+      @Nullable Object[] arguments,
+      StrictMode strict) {
     // Unlike unwrap, getDelegate does not fail with another provider.
     Object provider = manager.getDelegate();
     boolean hibernate = HIBERNATE_PRESENT && provider instanceof SessionImplementor;
-    if (!hibernate || !HibernateIntegrator.isSupported(Version.getVersionString())) {
+    if (!hibernate || !HIBERNATE_SUPPORTED) {
       // The JPA API can neither list a context's entities nor tell which of them are dirty.
       String name =
           hibernate ? "Hibernate " + Version.getVersionString() : provider.getClass().getName();
-      Warning.UNSUPPORTED_JPA_PROVIDER.logOnce(methodName, methodName, name);
+      strict.report(Warning.UNSUPPORTED_JPA_PROVIDER, methodName, methodName, name);
       return returned -> {};
     }
     try {
-      return SessionRefresh.of((SessionImplementor) provider).afterLock(methodName, arguments);
+      return SessionRefresh.of((SessionImplementor) provider)
+          .afterLock(methodName, arguments, strict);
     } catch (LinkageError incompatible) {
       throw new IllegalStateException(
           Warning.UNSUPPORTED_JPA_PROVIDER.format(
@@ -95,6 +114,8 @@ final class BoundContexts {
           "%s was not run: %s. Load and change the entity inside the locked method"
               .formatted(methodName, conflict.getMessage()),
           null);
+    } catch (LockedDeclarationException strictFailure) {
+      throw strictFailure;
     } catch (RuntimeException failure) {
       throw DataAccessUtils.translateIfNecessary(failure, translator(factory));
     }

@@ -53,7 +53,7 @@ final class DetachedArguments {
       if (argument != null
           && UNVERSIONED_ID
               .get(argument.getClass())
-              .map(id -> ReflectionUtils.getField(id, argument))
+              .filter(id -> isAssigned(id, ReflectionUtils.getField(id, argument)))
               .isPresent()
           && contexts.stream().noneMatch(context -> contains(context, argument))) {
         Class<?> type = argument.getClass();
@@ -61,6 +61,12 @@ final class DetachedArguments {
         strict.check(Warning.DETACHED_ARGUMENT, methodName, methodName, type.getSimpleName());
       }
     }
+  }
+
+  private static boolean isAssigned(Field id, @Nullable Object value) {
+    return id.getType().isPrimitive() && value instanceof Number number
+        ? number.longValue() != 0
+        : value != null;
   }
 
   private static boolean contains(EntityManager context, Object entity) {

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
+import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.spring.support.Warning;
 import java.io.Serializable;
@@ -101,6 +102,7 @@ final class SessionRefresh implements Serializable {
         .getEventListenerGroup(EventType.FLUSH)
         .prependListener(
             event -> onUse(() -> find(event.getSession()), SessionRefresh::beforeFlush));
+    UnsavedEntities.observe(factory);
   }
 
   private static void onUse(
@@ -122,7 +124,7 @@ final class SessionRefresh implements Serializable {
     computed.add(entry);
   }
 
-  AfterCall afterLock(String methodName, @Nullable Object[] arguments) {
+  AfterCall afterLock(String methodName, @Nullable Object[] arguments, StrictMode strict) {
     if (refreshing) {
       return returned -> {};
     }
@@ -130,7 +132,8 @@ final class SessionRefresh implements Serializable {
     Set<Object> passed = Values.identitySet();
     Arrays.stream(arguments).flatMap(Values::flatten).forEach(passed::add);
     unverified = Values.identitySet();
-    entities(entry -> true).forEach(unverified::add);
+    List<Object> loaded = entities(entry -> true);
+    unverified.addAll(loaded);
     boolean mayDefer = !HibernateIntegrator.hasFailed();
     if (!mayDefer) {
       computed.clear();
@@ -138,7 +141,7 @@ final class SessionRefresh implements Serializable {
     locks++;
     try {
       if (isHibernateBusy()) {
-        Warning.LOCKED_IN_ENTITY_LISTENER.logOnce(methodName, methodName);
+        strict.report(Warning.LOCKED_IN_ENTITY_LISTENER, methodName, methodName);
       } else if (refreshedBefore && mayDefer && unverified.size() > BUDGET) {
         // A collection is refreshed with its owner.
         verifyWithAssociations(
@@ -150,6 +153,7 @@ final class SessionRefresh implements Serializable {
         refreshedBefore |= unverified.size() > BUDGET;
         verify(merges(entities(entry -> true), entity -> true), passed, false);
       }
+      UnsavedEntities.tell(call -> loaded.forEach(entity -> call.add(session, entity)));
       AfterCall afterCall = rolledBack.replaceAndTrack(arguments);
       return returned -> {
         unlockAfterTransaction();

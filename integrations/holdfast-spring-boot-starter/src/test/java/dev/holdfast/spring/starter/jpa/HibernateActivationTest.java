@@ -183,8 +183,9 @@ class HibernateActivationTest {
     assertThat(AopUtils.isAopProxy(factory.getQueryEngine().getNativeQueryInterpreter()))
         .isEqualTo(observed);
     var listeners = factory.getEventEngine().getListenerRegistry();
-    for (EventType<?> type : List.of(EventType.LOAD, EventType.AUTO_FLUSH, EventType.FLUSH)) {
-      assertThat(listeners.getEventListenerGroup(type).count()).isEqualTo(observed ? 2 : 1);
+    for (EventType<?> type :
+        List.of(EventType.LOAD, EventType.AUTO_FLUSH, EventType.FLUSH, EventType.POST_LOAD)) {
+      assertThat(listeners.getEventListenerGroup(type).count() > 1).isEqualTo(observed);
     }
   }
 
