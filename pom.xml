@@ -507,6 +507,7 @@
                 <include>src/test/shared/**/*.java</include>
                 <!-- Matches in the root module, so formatting needs no download of Quarkus. -->
                 <include>examples/quarkus/src/**/*.java</include>
+                <include>examples/coupons/src/**/*.java</include>
               </includes>
               <googleJavaFormat>
                 <version>${google-java-format.version}</version>
@@ -925,6 +926,7 @@
         <module>examples/new-spring-project</module>
         <module>examples/database-only</module>
         <module>examples/shop</module>
+        <module>examples/coupons</module>
         <module>examples/plain-java</module>
       </modules>
     </profile>

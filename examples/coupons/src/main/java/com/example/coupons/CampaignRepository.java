@@ -1,0 +1,5 @@
+package com.example.coupons;
+
+import org.springframework.data.repository.CrudRepository;
+
+interface CampaignRepository extends CrudRepository<Campaign, Long> {}

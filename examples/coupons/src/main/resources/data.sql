@@ -1,0 +1,1 @@
+INSERT IGNORE INTO campaign (id, stock) VALUES (1, 100);

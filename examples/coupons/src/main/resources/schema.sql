@@ -1,0 +1,11 @@
+CREATE TABLE IF NOT EXISTS campaign (
+  id BIGINT PRIMARY KEY,
+  stock INT NOT NULL
+);
+
+CREATE TABLE IF NOT EXISTS coupon (
+  id BIGINT AUTO_INCREMENT PRIMARY KEY,
+  campaign_id BIGINT NOT NULL,
+  customer VARCHAR(255) NOT NULL,
+  FOREIGN KEY (campaign_id) REFERENCES campaign (id)
+);
