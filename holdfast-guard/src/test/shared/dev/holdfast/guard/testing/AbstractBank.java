@@ -15,6 +15,7 @@ import dev.holdfast.spi.Token;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -67,6 +68,19 @@ public abstract class AbstractBank implements AutoCloseable {
 
   /** Runs work under a lock, through the API with which this application fences. */
   protected abstract Invoker fenced();
+
+  /** Runs work in a locked method that declares a transaction, if this application has those. */
+  protected Invoker transactional(boolean fenced) {
+    throw new UnsupportedOperationException();
+  }
+
+  /**
+   * Other APIs, by name, that must give the results of a fenced method. Never called on an earlier
+   * release.
+   */
+  protected Map<String, Invoker> alternatives(boolean transactional) {
+    return Map.of();
+  }
 
   /** Runs fenced work under a lock, in one transaction or with auto-commit. */
   protected abstract void runFenced(

@@ -19,6 +19,6 @@ public interface Applications {
   List<String> modules();
 
   default List<Integer> programs(Case subject) {
-    return Case.programs().stream().filter(it -> runs(subject, it)).toList();
+    return subject.programs().stream().filter(it -> runs(subject, it)).toList();
   }
 }

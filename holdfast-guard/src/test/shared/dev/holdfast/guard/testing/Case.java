@@ -21,6 +21,9 @@ public record Case(Database database, Store store, int index) {
   static final int WRAPPERS =
       Traits.FAMILIES * Integer.getInteger("generated.scale", Depth.isFull() ? 2 : 1);
 
+  /** The calls of programs from this number on declare a transaction. */
+  static final int FIRST_TRANSACTIONAL = 50;
+
   /** Programs from this number on run through {@code FencedDatabase}, and not the annotation. */
   public static final int FIRST_OF_DATABASE = 100;
 
@@ -65,11 +68,23 @@ public record Case(Database database, Store store, int index) {
     return Traits.draw(index, database, random(path()));
   }
 
-  static List<Integer> programs() {
+  /** To save time, only one program of a case also runs through the template below full depth. */
+  boolean comparesAlternatives(int program) {
+    return Depth.isFull() || program == sample();
+  }
+
+  private int sample() {
+    return index % 3 == 0 ? FIRST_TRANSACTIONAL : 0;
+  }
+
+  List<Integer> programs() {
+    IntStream transactional =
+        IntStream.range(FIRST_TRANSACTIONAL, FIRST_TRANSACTIONAL + PROGRAMS / 4)
+            .filter(this::comparesAlternatives);
     return replayedOr(
         3,
         IntStream.concat(
-            IntStream.range(0, PROGRAMS),
+            IntStream.concat(IntStream.range(0, PROGRAMS), transactional),
             IntStream.range(FIRST_OF_DATABASE, FIRST_OF_DATABASE + PROGRAMS / 2)));
   }
 

@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.BiFunction;
@@ -51,7 +52,7 @@ final class Examiner implements AutoCloseable {
   private final Traits traits;
   private final Rig rig;
   private final Invoker plain;
-  private final List<Api> apis;
+  private final Api database;
 
   /** Holdfast remembers what it has learned about servers and wrappers per application. */
   Examiner(Case subject, Site site, WritableReplica replica, Applications applications) {
@@ -63,24 +64,44 @@ final class Examiner implements AutoCloseable {
     plain = bank.unfenced();
     // A second data source of the same pools, which has no Spring proxy.
     DataSource source = wrapper.initializedDataSource();
-    apis =
-        List.of(
-            new Api(plain, bank.fenced(), ProgramGenerator::draw, !traits.isOrdinary()),
-            new Api(
-                Invoker.ofTransaction(source),
-                Invoker.of(FencedDatabase.of(source), bank.locks()),
-                ProgramGenerator::drawOnOneConnection,
-                // Without auto-commit, it accepts only the connections of pools that it knows.
-                !traits.isOrdinary()
-                    || (traits.has(Trait.AUTO_COMMIT_OFF)
-                        && traits.setsTenant()
-                        && !traits.isBarePool())));
+    database =
+        new Api(
+            Invoker.ofTransaction(source),
+            Invoker.of(FencedDatabase.of(source), bank.locks()),
+            ProgramGenerator::drawOnOneConnection,
+            // Without auto-commit, it accepts only the connections of pools that it knows.
+            !traits.isOrdinary()
+                || (traits.has(Trait.AUTO_COMMIT_OFF)
+                    && traits.setsTenant()
+                    && !traits.isBarePool()));
   }
 
-  /** Runs a program with its lock held, and also with lost locks if {@code losing}. */
-  List<Result> examine(int number, boolean losing) throws SQLException {
+  private Api api(int number) {
+    if (number >= Case.FIRST_OF_DATABASE) {
+      return database;
+    }
+    AbstractBank bank = rig.bank();
+    boolean refusable = !traits.isOrdinary();
+    return number < Case.FIRST_TRANSACTIONAL
+        ? new Api(plain, bank.fenced(), ProgramGenerator::draw, refusable)
+        : new Api(
+            bank.transactional(false),
+            bank.transactional(true),
+            ProgramGenerator::drawInTransaction,
+            refusable);
+  }
+
+  /**
+   * Runs a program with its lock held, and if {@code thorough} also with lost locks and through the
+   * alternative APIs.
+   */
+  List<Result> examine(int number, boolean thorough) throws SQLException {
     String path = subject.path() + "/" + number;
-    Api api = apis.get(number / Case.FIRST_OF_DATABASE);
+    Api api = api(number);
+    Map<String, Invoker> alternatives =
+        thorough && number < Case.FIRST_OF_DATABASE && subject.comparesAlternatives(number)
+            ? rig.bank().alternatives(number >= Case.FIRST_TRANSACTIONAL)
+            : Map.of();
     SplittableRandom random = Case.random(path);
     for (int attempt = 0; attempt < 20; attempt++) {
       Program program = api.generator().apply(random, traits);
@@ -91,10 +112,10 @@ final class Examiner implements AutoCloseable {
           && !reference.wroteReadOnly
           && (thrown == null || ProgramRun.isPlanned(thrown))) {
         List<Loss> losses =
-            losing
+            thorough
                 ? drawLosses(random, program, reference.history.size() - 1)
                 : Collections.singletonList(null);
-        return runFenced(api, number, program, path, reference, losses);
+        return runFenced(api, alternatives, number, program, path, reference, losses);
       }
       // Sharing breaks some programs, such as one whose inner commit ends an outer savepoint.
       // Spring also refuses a savepoint after a caught exception has doomed the transaction.
@@ -110,7 +131,13 @@ final class Examiner implements AutoCloseable {
   }
 
   private List<Result> runFenced(
-      Api api, int number, Program program, String path, Trial reference, List<Loss> losses)
+      Api api,
+      Map<String, Invoker> alternatives,
+      int number,
+      Program program,
+      String path,
+      Trial reference,
+      List<Loss> losses)
       throws SQLException {
     Trial failing = new Trial(rig, program.failingAtOnce(), path);
     // This invoker begins no transaction, whose rollback could undo the caller's write.
@@ -119,29 +146,43 @@ final class Examiner implements AutoCloseable {
     List<Result> results = new ArrayList<>();
     for (Loss loss : losses) {
       Trial trial = new Trial(rig, program, path);
-      try {
-        trial.runFenced(api.fenced(), loss);
-        if (traits.has(Trait.REPLICA)) {
-          Oracle.checkReplica(rig.replica());
+      List<String> facts = facts(path, program);
+      facts.addAll(List.of(Objects.toString(loss, "lock held"), "unfenced: " + reference));
+      Verdict verdict = judge(trial, api.fenced(), loss, oracle, facts);
+      results.add(
+          new Result(
+              number,
+              path + " " + program,
+              verdict,
+              Limits.explain(traits, trial),
+              trial.reachedReplica(),
+              trial.acknowledged));
+      for (Map.Entry<String, Invoker> alternative : alternatives.entrySet()) {
+        List<String> more = new ArrayList<>(facts);
+        more.addAll(List.of("annotation: " + trial, "through " + alternative.getKey()));
+        Trial repeated = new Trial(rig, program, path);
+        Verdict second = judge(repeated, alternative.getValue(), loss, oracle, more);
+        // A stale holder races with its successor, so only the oracle can judge a lost lock.
+        if (loss == null && (second != verdict || !repeated.hasResultsOf(trial))) {
+          throw failure(new AssertionError("differs from the annotation"), more, repeated);
         }
-        // A call can end before the step at which it was to lose the lock.
-        Verdict verdict =
-            trial.successor == null ? oracle.judgeHeld(trial) : oracle.judgeLost(trial, loss);
-        results.add(
-            new Result(
-                number,
-                path + " " + program,
-                verdict,
-                Limits.explain(traits, trial),
-                trial.reachedReplica(),
-                trial.acknowledged));
-      } catch (RuntimeException | AssertionError e) {
-        List<String> facts = facts(path, program);
-        facts.addAll(List.of(Objects.toString(loss, "lock held"), "unfenced: " + reference));
-        throw failure(e, facts, trial);
       }
     }
     return results;
+  }
+
+  private Verdict judge(Trial trial, Invoker fenced, Loss loss, Oracle oracle, List<String> facts)
+      throws SQLException {
+    try {
+      trial.runFenced(fenced, loss);
+      if (traits.has(Trait.REPLICA)) {
+        Oracle.checkReplica(rig.replica());
+      }
+      // A call can end before the step at which it was to lose the lock.
+      return trial.successor == null ? oracle.judgeHeld(trial) : oracle.judgeLost(trial, loss);
+    } catch (RuntimeException | AssertionError e) {
+      throw failure(e, facts, trial);
+    }
   }
 
   /** Null holds the lock. Its place varies, so that a context's first call can lose the lock. */

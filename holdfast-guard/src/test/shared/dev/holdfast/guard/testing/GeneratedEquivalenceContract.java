@@ -25,6 +25,7 @@ import org.junit.jupiter.api.TestFactory;
  * Runs generated programs through generated wrappers, to show that fencing changes nothing while
  * the lock is held, loses no update when it is lost, and never writes to a replica. It also shows
  * that no program fails that was correct on an {@link EarlierRelease}, apart from the known breaks.
+ * Each of an application's {@link AbstractBank#alternatives} repeats the annotation's runs.
  *
  * <p>{@code -Dseed=7 -Dgenerated.case=MYSQL/SQL/2/4} replays program 4 of wrapper 2. A shorter path
  * replays all that is below it, which matters if a failure depends on what Holdfast learned from

@@ -46,6 +46,13 @@ public final class ProgramGenerator {
     return new ProgramGenerator(random, traits).program();
   }
 
+  /** Draws a program whose call begins a Spring transaction. */
+  static Program drawInTransaction(SplittableRandom random, Traits traits) {
+    ProgramGenerator generator = new ProgramGenerator(random, traits);
+    Loan loan = new Loan(++generator.loans, true, false);
+    return new Program(generator.borrow(Op.REQUIRED, 0, loan, loan).body(), Caller.PLAIN);
+  }
+
   /** Draws a program that uses only the connection that its call has borrowed. */
   public static Program drawOnOneConnection(SplittableRandom random, Traits traits) {
     ProgramGenerator generator = new ProgramGenerator(random, traits);

@@ -98,6 +98,12 @@ final class Trial {
     execute(invoker);
   }
 
+  boolean hasResultsOf(Trial other) {
+    return run.outcome().equals(other.run.outcome())
+        && rows.equals(other.rows)
+        && run.seen.equals(other.run.seen);
+  }
+
   boolean hasGuardTable() {
     return rig.site().store.hasGuardTable() || home == Target.TENANT;
   }

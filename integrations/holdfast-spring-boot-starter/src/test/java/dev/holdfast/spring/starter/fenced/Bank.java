@@ -17,6 +17,7 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -169,11 +170,19 @@ final class Bank extends AbstractBank {
 
   @EnableAutoConfiguration
   @EnableAsync
-  @Import({Calls.class, JoiningCalls.class, Service.Plain.class, Service.Fenced.class})
+  @Import({
+    Calls.class,
+    JoiningCalls.class,
+    Service.Unlocked.class,
+    Service.Plain.class,
+    Service.Fenced.class
+  })
   static class Application {}
 
   /** A stale holder with two connections and its successor can wait for each other this long. */
   static final String SHORT_WAIT = "holdfast.fencing.max-wait=1s";
+
+  static final String FENCED_TEMPLATE = "holdfast.fencing.template=true";
 
   final ConfigurableApplicationContext context;
   final Calls calls;
@@ -297,6 +306,26 @@ final class Bank extends AbstractBank {
   @Override
   protected Invoker fenced() {
     return invoker(context.getBean(Service.Fenced.class));
+  }
+
+  @Override
+  protected Invoker transactional(boolean fenced) {
+    return transactionalInvoker(
+        fenced ? context.getBean(Service.Fenced.class) : context.getBean(Service.Plain.class));
+  }
+
+  @Override
+  protected Map<String, Invoker> alternatives(boolean transactional) {
+    if (!transactional) {
+      return Map.of("TEMPLATE", invoker(Front.TEMPLATE_AROUND_BEAN.service(this)));
+    }
+    Map<String, Invoker> invokers = new LinkedHashMap<>();
+    Front.TEMPLATES.forEach(it -> invokers.put(it.name(), transactionalInvoker(it.service(this))));
+    return invokers;
+  }
+
+  private static Invoker transactionalInvoker(Service service) {
+    return (name, work) -> service.required(name, () -> work.accept(lease(), null));
   }
 
   private static Invoker invoker(Service service) {

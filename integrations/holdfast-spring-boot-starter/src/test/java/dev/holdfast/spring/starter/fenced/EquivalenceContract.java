@@ -10,8 +10,10 @@ import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.SpyDataSource;
 import dev.holdfast.guard.testing.Store;
 import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.Depth;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -24,10 +26,12 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.transaction.annotation.Propagation;
@@ -98,6 +102,7 @@ abstract class EquivalenceContract {
             .store(store)
             .manuallyWired(manuallyWired)
             .with("spring.datasource.hikari.maximum-pool-size=2", "logging.level.root=off")
+            .with(Bank.FENCED_TEMPLATE)
             .start();
   }
 
@@ -121,10 +126,15 @@ abstract class EquivalenceContract {
     boolean dropsConnection;
 
     Run(boolean fenced, boolean openInViewEnabled) {
-      this.service =
+      this(
           fenced
               ? bank.context.getBean(Service.Fenced.class)
-              : bank.context.getBean(Service.Plain.class);
+              : bank.context.getBean(Service.Plain.class),
+          openInViewEnabled);
+    }
+
+    Run(Service service, boolean openInViewEnabled) {
+      this.service = service;
       this.openInViewEnabled = openInViewEnabled;
     }
 
@@ -282,6 +292,71 @@ abstract class EquivalenceContract {
                                                         assertSameOutcome(
                                                             openInViewEnabled, method, body)))))));
     return tests.stream();
+  }
+
+  @TestFactory
+  List<DynamicTest> template_hasTheAnnotationsOutcomes() {
+    List<DynamicTest> tests = new ArrayList<>();
+    for (boolean openInViewEnabled : openInView().toList()) {
+      for (String mode : Depth.isFull() ? METHODS.keySet() : List.of("REQUIRED")) {
+        tests.add(
+            dynamicTest(
+                title(openInViewEnabled, mode),
+                () -> compareFronts(openInViewEnabled, METHODS.get(mode))));
+      }
+    }
+    return tests;
+  }
+
+  private void compareFronts(boolean openInViewEnabled, Method method) {
+    Map<String, Consumer<Run>> bodies = bodies();
+    bodies.putAll(bodiesThatLoseTheLock());
+    SoftAssertions softly = new SoftAssertions();
+    bodies.forEach(
+        (name, body) -> {
+          Outcome expected = new Run(true, openInViewEnabled).call(method, body);
+          for (Front front : Front.TEMPLATES) {
+            Outcome actual = new Run(front.service(bank), openInViewEnabled).call(method, body);
+            softly.assertThat(actual).as("%s: %s", front, name).isEqualTo(expected);
+          }
+        });
+    softly.assertAll();
+  }
+
+  private Map<String, Consumer<Run>> bodiesThatLoseTheLock() {
+    Consumer<Run> lose = run -> bank.loseLock();
+    Consumer<Run> deposit = Run::deposit;
+    Consumer<Run> audit =
+        run -> bank.transaction(Propagation.REQUIRES_NEW, false, () -> bank.add(run.audit, 1));
+    Map<String, Consumer<Run>> bodies = new LinkedHashMap<>();
+    bodies.put("lost at once", lose.andThen(deposit));
+    bodies.put("lost after the read", run -> bank.deposit(run.id, 1, bank::loseLock));
+    bodies.put("lost after the write", deposit.andThen(lose));
+    bodies.put("lost after an inner commit", audit.andThen(lose).andThen(deposit));
+    bodies.put(
+        "lost before the commit",
+        deposit.andThen(run -> bank.transaction(() -> Bank.beforeCommit(bank::loseLock))));
+    bodies.put(
+        "lost after the commit",
+        deposit.andThen(run -> bank.transaction(() -> Bank.afterCommit(bank::loseLock))));
+    return bodies;
+  }
+
+  /**
+   * A difference from the annotation: the template cannot see the declaration of a bean that it
+   * will call.
+   */
+  @Test
+  void templateInsideTheCallersTransaction_needsRequiresNewAsItsOwnOption() {
+    Method method = (service, id, work) -> bank.transaction(() -> service.requiresNew(id, work));
+    Run declared = new Run(Front.TEMPLATE_IN_TRANSACTION.service(bank), false);
+    Run hidden = new Run(Front.TEMPLATE_AROUND_BEAN.service(bank), false);
+
+    assertThat(declared.call(method, Run::deposit))
+        .isEqualTo(new Run(true, false).call(method, Run::deposit));
+    Outcome refused = hidden.call(method, Run::deposit);
+    assertThat(refused.thrown()).isEqualTo(LockedDeclarationException.class);
+    assertThat(refused.balance()).isZero();
   }
 
   private static void withContext(String context, Runnable check) {

@@ -12,7 +12,10 @@ import dev.holdfast.guard.testing.Wrapper;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
 import java.util.List;
 
-/** The generated programs that run through the annotation. The guard module has the others. */
+/**
+ * The generated programs that run through the annotation and the template. The guard module has the
+ * others.
+ */
 class GeneratedEquivalenceTest extends GeneratedEquivalenceContract {
 
   public static final class Banks implements Applications {
@@ -20,7 +23,7 @@ class GeneratedEquivalenceTest extends GeneratedEquivalenceContract {
     @Override
     public AbstractBank start(Site site, Wrapper wrapper) {
       Access access = wrapper.traits.has(Trait.HIBERNATE_PROVIDER) ? Access.JPA : Access.JDBC;
-      Bank.Setup setup = Bank.Setup.on(site, Target.PRIMARY, access);
+      Bank.Setup setup = Bank.Setup.on(site, Target.PRIMARY, access).with(Bank.FENCED_TEMPLATE);
       if (!wrapper.traits.has(Trait.REPLICA)) {
         setup.with(Bank.SHORT_WAIT);
       }

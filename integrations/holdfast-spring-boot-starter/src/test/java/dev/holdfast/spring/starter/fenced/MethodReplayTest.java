@@ -14,21 +14,31 @@ import java.sql.Statement;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Fenced calls of an application whose MariaDB driver repeats a lost session's transaction. */
 @Tag("slow")
 class MethodReplayTest extends ReplayFixture {
 
   @ParameterizedTest
-  @EnumSource(names = {"MEMORY", "SQL"})
-  void fencedCall_survivesAReplayBeforeItsCheck_butNotAfterIt(Store store) throws Exception {
+  @CsvSource({
+    "MEMORY, ANNOTATION",
+    "SQL, ANNOTATION",
+    "MEMORY, TEMPLATE_AROUND_BEAN",
+    "SQL, TEMPLATE_AROUND_BEAN",
+    "MEMORY, TEMPLATE_IN_TRANSACTION",
+    "SQL, TEMPLATE_IN_TRANSACTION"
+  })
+  void fencedCall_survivesAReplayBeforeItsCheck_butNotAfterIt(Store store, Front front)
+      throws Exception {
     createAccount(Database.MARIADB);
     try (Bank bank =
         new Bank.Setup(failoverUrl() + "&transactionReplay=true", Access.JDBC)
             .store(store)
             .store(store == Store.SQL ? url : "memory:")
+            .with(Bank.FENCED_TEMPLATE)
             .start()) {
+      Service service = front.service(bank);
       LockClient locks = bank.context.getBean(LockClient.class);
       FencedDatabase database = FencedDatabase.of(bank.pool);
       AtomicBoolean armed = new AtomicBoolean(true);
@@ -38,7 +48,7 @@ class MethodReplayTest extends ReplayFixture {
               endSession(driver);
             }
           };
-      bank.calls.transactional(
+      service.required(
           "a",
           () -> {
             bank.add("a", 1);
@@ -58,7 +68,7 @@ class MethodReplayTest extends ReplayFixture {
               }
             }
           };
-      assertThatThrownBy(() -> bank.calls.transactional("a", () -> bank.jdbc.update(WRITE)))
+      assertThatThrownBy(() -> service.required("a", () -> bank.jdbc.update(WRITE)))
           .hasStackTraceContaining("cannot be replayed");
       assertThat(balance()).isEqualTo(102);
       assertThatThrownBy(() -> database.run(locks.lock("a"), it -> on(it).update(WRITE)))

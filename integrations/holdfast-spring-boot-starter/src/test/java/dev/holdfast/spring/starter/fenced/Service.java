@@ -8,9 +8,11 @@ import org.springframework.transaction.annotation.Transactional;
 /**
  * One method for each kind of {@code @Transactional} declaration; each runs the test's {@code
  * work}. The subclasses lock these methods without fencing ({@code Plain}) and with it ({@code
- * Fenced}).
+ * Fenced}), or leave that to a {@link Front} ({@code Unlocked}).
  */
 abstract class Service {
+
+  static class Unlocked extends Service {}
 
   @Locked("#{#id}")
   static class Plain extends Service {}
