@@ -34,7 +34,7 @@ public final class FencedMethod {
       "it is called after its caller's transaction has completed, and would join it. A method that"
           + " is called from a commit callback needs @Transactional(propagation = REQUIRES_NEW),"
           + " which takes a second connection from the pool. A template call declares that through"
-          + " inTransaction";
+          + " inTransaction. Also remove any release = AFTER_TRANSACTION";
 
   private static final Duration MIN_WAIT = Duration.ofSeconds(1);
 

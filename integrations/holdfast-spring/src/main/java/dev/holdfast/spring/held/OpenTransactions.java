@@ -27,7 +27,9 @@ public final class OpenTransactions {
 
   private static final String CALLBACK_ADVICE =
       "This transaction manager cannot keep a lock that a completion callback acquires. If the"
-          + " locked method writes, give it @Transactional(propagation = REQUIRES_NEW)";
+          + " locked method writes, give it @Transactional(propagation = REQUIRES_NEW), and remove"
+          + " any release = AFTER_TRANSACTION. A template call declares that propagation through"
+          + " inTransaction";
 
   private OpenTransactions() {}
 
@@ -131,7 +133,7 @@ public final class OpenTransactions {
     return method.result() == ResultKind.VALUE
         ? "Acquire the lock outside the transaction, or declare release = AFTER_TRANSACTION and run"
             + " the caller at READ_COMMITTED. REQUIRES_NEW also works, but needs a second"
-            + " connection"
+            + " connection. In a commit callback, use only REQUIRES_NEW"
         : "Acquire the lock outside the transaction";
   }
 

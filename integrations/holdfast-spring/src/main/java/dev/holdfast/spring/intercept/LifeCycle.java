@@ -261,6 +261,7 @@ final class LifeCycle {
             method.methodName(),
             invocation.getArguments(),
             method.suspendsTransaction(),
+            method.result() == ResultKind.VALUE,
             method.strict());
     boolean returned = false;
     try {

@@ -38,7 +38,11 @@ public final class TransactionLocks {
     }
     KeptLocks.handOver(Map.of(key, grant), true, true);
     PersistenceContexts.refresh(
-            OpenTransactions.currentName(), new Object[0], false, OpenTransactions.strictMode())
+            OpenTransactions.currentName(),
+            new Object[0],
+            false,
+            false,
+            OpenTransactions.strictMode())
         .run(true);
     return grant.lease();
   }
@@ -79,8 +83,8 @@ public final class TransactionLocks {
   private static IllegalStateException noTransaction(String name, String outcome) {
     return new IllegalStateException(
         ("Lock '%s' %s: this thread has no open Spring transaction that could keep it. Call this"
-                + " from a @Transactional method, through its proxy. Reactive transactions are not"
-                + " supported")
+                + " from a @Transactional method at READ_COMMITTED, through its proxy, and load"
+                + " its entities after locking. Reactive transactions are not supported")
             .formatted(name, outcome));
   }
 }

@@ -34,12 +34,13 @@ final class BoundContexts {
       String methodName,
       @Nullable Object[] arguments,
       boolean suspendsTransaction,
+      boolean endsAtReturn,
       StrictMode strict) {
     boolean suspends = suspendsTransaction && OpenTransactions.isOpenOrInCallback();
     List<EntityManager> contexts = new ArrayList<>();
     List<AfterCall> actions = new ArrayList<>();
     AfterCall unsaved =
-        HIBERNATE_SUPPORTED && !OpenTransactions.isOpenOrInCallback()
+        HIBERNATE_SUPPORTED && endsAtReturn && !OpenTransactions.isOpenOrInCallback()
             ? new UnsavedEntities(methodName, strict)
             : returned -> {};
     AfterCall afterCall =

@@ -58,6 +58,7 @@ public final class PersistenceContexts {
    *     replaced
    * @param suspendsTransaction whether the method suspends a transaction of its caller, and with it
    *     that transaction's context
+   * @param endsAtReturn false if work continues after the method, and may still save an entity
    * @return an action to run on this thread when the method has ended
    * @throws org.springframework.dao.OptimisticLockingFailureException if an unflushed change
    *     conflicts with the current database state
@@ -66,6 +67,7 @@ public final class PersistenceContexts {
       String methodName,
       @Nullable Object[] arguments,
       boolean suspendsTransaction,
+      boolean endsAtReturn,
       StrictMode strict) {
     // A lock that is tied to a transaction by hand has no annotation to announce it.
     observeIf(() -> true);
@@ -73,7 +75,7 @@ public final class PersistenceContexts {
       MyBatisSessions.clearCaches();
     }
     return JPA_PRESENT
-        ? BoundContexts.refresh(methodName, arguments, suspendsTransaction, strict)
+        ? BoundContexts.refresh(methodName, arguments, suspendsTransaction, endsAtReturn, strict)
         : returned -> {};
   }
 

@@ -108,7 +108,7 @@ public enum Warning {
       "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that has"
           + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
           + " wrote. Acquire the lock outside the transaction, or give the caller"
-          + " @Transactional(isolation = READ_COMMITTED)"),
+          + " @Transactional(isolation = READ_COMMITTED) and load its entities after locking"),
 
   // Fencing.
 

@@ -16,6 +16,7 @@ import jakarta.persistence.LockModeType;
 import java.lang.reflect.Proxy;
 import java.math.BigDecimal;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.hibernate.SessionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -314,6 +315,19 @@ class EntityWarningsTest {
         () ->
             holdfast.lock("coupon").release(Locked.Release.AFTER_TRANSACTION).call(this::reduced));
     assertThat(find().stock).isEqualTo(9);
+  }
+
+  @Test
+  void futureThatSavesLater_passes() {
+    CompletableFuture<Void> start = new CompletableFuture<>();
+    var saved =
+        service.future(
+            () -> {
+              Coupon coupon = reduced();
+              return start.thenApply(unused -> coupons.save(coupon));
+            });
+    start.complete(null);
+    assertThat(saved.join().stock).isEqualTo(9);
   }
 
   @Test

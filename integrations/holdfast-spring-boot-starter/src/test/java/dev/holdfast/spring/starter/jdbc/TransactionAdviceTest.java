@@ -64,8 +64,10 @@ class TransactionAdviceTest {
           "release = AFTER_TRANSACTION and run the caller at READ_COMMITTED",
           "KEEP READ_COMMITTED");
   private static final Remedy SEPARATE = new Remedy("REQUIRES_NEW", "REQUIRES_NEW");
-  private static final Remedy IN_CALLBACK = new Remedy("REQUIRES_NEW", "REQUIRES_NEW");
-  private static final Remedy SEPARATE_INSTEAD = new Remedy("REQUIRES_NEW", "REQUIRES_NEW -KEEP");
+  private static final Remedy IN_CALLBACK =
+      new Remedy("In a commit callback, use only REQUIRES_NEW", "REQUIRES_NEW");
+  private static final Remedy SEPARATE_INSTEAD =
+      new Remedy("remove any release = AFTER_TRANSACTION", "REQUIRES_NEW -KEEP");
   private static final Remedy ISOLATION =
       new Remedy("give the caller @Transactional(isolation = READ_COMMITTED)", "READ_COMMITTED");
 
@@ -102,13 +104,15 @@ class TransactionAdviceTest {
               "KEEP REPEATABLE_READ",
               Loss.ON_MYSQL,
               TEMPLATE_OUTSIDE,
-              new Remedy(ISOLATION.words, "READ_COMMITTED READS_NO_ENTITY")),
+              new Remedy(
+                  ISOLATION.words + " and load its entities after locking",
+                  "READ_COMMITTED READS_NO_ENTITY")),
           new Mistake(
               "UNLOCK, CLOSE, FOR_TRANSACTION",
               "KEEP NO_CALLER",
               Loss.NOT_SHOWN,
               new Remedy(
-                  "Call this from a @Transactional method",
+                  "method at READ_COMMITTED, through its proxy, and load its entities after",
                   "-NO_CALLER READ_COMMITTED READS_NO_ENTITY")),
           new Mistake(
               CALLS,
