@@ -1,11 +1,19 @@
 package dev.holdfast.spring.startup;
 
 import dev.holdfast.LockFailure;
+import dev.holdfast.LockLostException;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.LossReason;
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.PartialCommitException;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -39,21 +47,35 @@ record RetryPolicy(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boolean h
           (Optional<?>) type.getMethod("getConfiguration", String.class).invoke(registry, shared);
       Object config =
           instance.isPresent()
-              ? field(instance.get(), "config").orElseThrow()
+              ? property(instance.get(), "retryConfig")
               : named.isPresent()
                   ? named.get()
                   : type.getMethod("getDefaultConfig").invoke(registry);
-      return new RetryPolicy(
-          List.of((Class<?>[]) field(config, "retryExceptions").orElseThrow()),
-          List.of((Class<?>[]) field(config, "ignoreExceptions").orElseThrow()),
-          field(config, "retryOnExceptionPredicate").isPresent());
+      return probe(property(config, "exceptionPredicate"));
     } catch (ReflectiveOperationException | RuntimeException unreadable) {
       return new RetryPolicy(List.of(), List.of(), /* hasPredicate= */ true);
     }
   }
 
-  private static Optional<Object> field(Object owner, String name) {
-    return Optional.ofNullable(new DirectFieldAccessor(owner).getPropertyValue(name));
+  private static Object property(Object owner, String name) {
+    return Objects.requireNonNull(new BeanWrapperImpl(owner).getPropertyValue(name));
+  }
+
+  /** Resilience4j exposes its lists only as a predicate. */
+  @SuppressWarnings("unchecked")
+  private static RetryPolicy probe(Object predicate) {
+    Predicate<Throwable> retries = (Predicate<Throwable>) predicate;
+    var lost = new LockLostException("", "", "", LossReason.EXPIRED);
+    List<Class<?>> retried = new ArrayList<>();
+    List<Class<?>> ignored = new ArrayList<>();
+    Stream.<Throwable>of(
+            lost,
+            new LockNotAcquiredException("", "", "", null),
+            new FencedRollbackException("", "", "", lost),
+            new PartialCommitException("", "", "", lost))
+        .forEach(it -> (retries.test(it) ? retried : ignored).add(it.getClass()));
+    return new RetryPolicy(
+        retries.test(new RuntimeException("")) ? List.of() : retried, ignored, false);
   }
 
   static boolean hasRecoverMethod(Class<?> type) {
