@@ -79,9 +79,10 @@ public final class TemplateCall implements MethodInvocation {
             .orElseThrow();
     String place = caller.place();
     LockedMethod.rejectWithPermits(permits > 0 && names.size() > 1, "names", place);
+    // Like MANDATORY, unknown work may begin no transaction, and may join a completed one.
     int propagation =
         transaction == null
-            ? TransactionDefinition.PROPAGATION_SUPPORTS
+            ? TransactionDefinition.PROPAGATION_MANDATORY
             : transaction.getPropagationBehavior();
     boolean suspends =
         propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
