@@ -181,6 +181,7 @@
               <test>
                 ActuatorTest, LinkageTest, OpenInViewTest, RedisClientTest#jedisApplication*,
                 RedisTopologiesTest, SslBundleTest, SqlStoreTest$Postgresql#waiters*+jdbcUrl*,
+                StoreReportTest#ignoredDatabase*, HoldfastTemplateTest#lostLock*+destroy*,
                 CallersTransactionTest$PostgresqlJdbc#callFromACommitCallback*, ${line.tests}
               </test>
             </configuration>
@@ -199,7 +200,7 @@
                 <exclude>org.springframework.boot:spring-boot-actuator*</exclude>
                 <exclude>org.springframework:spring-web*</exclude>
               </classpathDependencyExcludes>
-              <test>MemoryLocksTest, TransactionalSpringBootTest</test>
+              <test>MemoryLocksTest, TransactionalSpringBootTest, EntityWarningsTest</test>
             </configuration>
           </execution>
         </executions>
