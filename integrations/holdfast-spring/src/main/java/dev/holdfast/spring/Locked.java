@@ -56,6 +56,11 @@ import org.springframework.core.annotation.AliasFor;
  *       retryFor} names a lock exception; or
  *   <li>an explicit order of either advice puts them there.
  * </ul>
+ *
+ * <p>Spring Framework's own {@code @Retryable} always runs outside the lock. Startup warns if it
+ * can repeat a committed call, or if {@link #atLeast} blocks its retries.
+ *
+ * @see HoldfastTemplate
  */
 @Documented
 @Inherited
@@ -139,17 +144,30 @@ public @interface Locked {
    * where possible, and otherwise by the first call.
    *
    * <p>A call throws {@link IllegalArgumentException} if a value is null, blank, or an empty
-   * collection or {@code Optional}. It does so too if the text varies between equal values, as that
-   * of an array, an object without its own {@code toString}, or a {@code Set.of} or {@code Map.of}
-   * with several entries does.
+   * collection or {@code Optional}. It does so too for an array, an object without its own {@code
+   * toString}, and a {@code Set.of} or {@code Map.of} with several entries, whose text varies
+   * between equal values.
    *
    * <p>Ambiguous values are rejected in a {@linkplain #fenced fenced} method and in {@link #names},
    * and otherwise cause a warning: a present {@code Optional}, another unsorted set or map, a
    * record with a null field, and a null or empty operand or element beside one with a value.
    *
    * <p>These rules also apply to the elements of a collection, and to the operands of {@code +},
-   * {@code concat}, {@code format} and {@code join}, where an array counts as its elements.
-   * Operands are evaluated again for the check, so avoid side effects.
+   * {@code concat}, {@code format}, {@code formatted}, {@code join} and {@code valueOf}, where an
+   * array counts as its elements. Operands are evaluated again for the check, so avoid side
+   * effects. The receiver of {@code toString()} may only cause a warning. So may an operand that
+   * comes from a bean or the left of {@code ?:}, or is inside a projection or a list in {@link
+   * #names}. There, an empty string or a null operand of {@code +} can go unnoticed.
+   *
+   * <p>Values that have several forms cause a warning, and fail only in strict mode: a {@code
+   * Date}, {@code Calendar}, {@code XMLGregorianCalendar}, {@code OffsetDateTime}, {@code
+   * ZonedDateTime}, {@code OffsetTime}, {@code BigDecimal} or {@code InetAddress} that the
+   * expression does not normalize, and a hash code that varies, such as an enum's. These and
+   * unsorted sets are also found in fields that an object prints as {@code field=value}, as records
+   * do.
+   *
+   * <p>Of any other method, such as a bean's or a formatter's, only the result is checked. Names
+   * are compared exactly, whatever the database's collation.
    *
    * @return the template
    */
@@ -215,7 +233,8 @@ public @interface Locked {
   /**
    * The minimum hold time, counted from the acquisition, so that other instances do not repeat a
    * short job. The call returns when the method ends. The store keeps the lock for the remaining
-   * time, even if this process exits or crashes.
+   * time, even if this process exits or crashes. To reject duplicate calls rather than delay them,
+   * also set {@link #waitFor} to 0.
    *
    * @return a duration as for {@link #waitFor}; empty for no minimum
    */
@@ -269,8 +288,8 @@ public @interface Locked {
    *
    * <p>At REPEATABLE READ or SERIALIZABLE, a transaction that has read before the call keeps its
    * older snapshot. In that case a warning is logged, and a call of a {@linkplain #fenced fenced}
-   * method is refused. Only an application with a fenced method sees statements, so others get the
-   * warning even if the transaction has not read.
+   * method is refused. Only an application that fences sees statements, so others get the warning
+   * even if the transaction has not read.
    *
    * <p>A fenced call is also refused if its caller's transaction is read-only and has run a
    * statement, uses a data source without a proxy, or is one of several managers' transactions.
