@@ -29,7 +29,6 @@ import org.springframework.transaction.support.TransactionTemplate;
  * work returns, so use the annotation for a future, a publisher or a coroutine.
  */
 @Lazy // Hibernate is observed only in applications that use this bean.
-@SuppressWarnings("doclint:missing") // Each option has the contract of the attribute that it names.
 public class HoldfastTemplate {
   /** Null if Holdfast is disabled. */
   private final @Nullable LockedInterceptor interceptor;
@@ -40,16 +39,20 @@ public class HoldfastTemplate {
   }
 
   /**
-   * Describes a call under one lock, or under {@linkplain Locked#names several}. Names are plain
-   * text, not expressions. Nothing is acquired until the call runs.
+   * Describes a call. Nothing is acquired until it runs.
    *
-   * @throws IllegalArgumentException if there is no name, or one is null or blank
+   * @param names one name or {@linkplain Locked#names several}, as plain text; none may be blank
+   * @return the call, with the default options
    */
   public Call lock(String... names) {
     return lock(Arrays.asList(names));
   }
 
-  /** Like {@link #lock(String...)}. */
+  /**
+   * {@return a call as from {@link #lock(String...)}}
+   *
+   * @param names at least one name
+   */
   public Call lock(Collection<String> names) {
     if (names.isEmpty() || names.stream().anyMatch(name -> name == null || name.isBlank())) {
       throw new IllegalArgumentException("A call needs a lock name, and none may be null or blank");
@@ -61,7 +64,11 @@ public class HoldfastTemplate {
   /** Work that returns a {@code T}, or throws the checked exception {@code E}. */
   @FunctionalInterface
   public interface CheckedWork<T extends @Nullable Object, E extends Throwable> {
-    /** Runs on the caller's thread, under the lock. */
+    /**
+     * {@return the work's result}
+     *
+     * @throws E if the work fails
+     */
     T call() throws E;
   }
 
@@ -82,17 +89,29 @@ public class HoldfastTemplate {
           });
     }
 
-    /** Sets {@link Locked#waitFor}, the longest wait for the lock. */
+    /**
+     * {@return this call with {@link Locked#waitFor}}
+     *
+     * @param wait the longest wait for the lock
+     */
     public Call waitFor(Duration wait) {
       return with(it -> it.waitFor = checked("waitFor", wait));
     }
 
-    /** Sets {@link Locked#lease}, a fixed lease time without renewal. */
+    /**
+     * {@return this call with {@link Locked#lease}}
+     *
+     * @param time a fixed lease time, without renewal
+     */
     public Call lease(Duration time) {
       return with(it -> it.lease = checked("lease", time));
     }
 
-    /** Sets {@link Locked#atLeast}, the minimum hold time. */
+    /**
+     * {@return this call with {@link Locked#atLeast}}
+     *
+     * @param time the minimum hold time
+     */
     public Call atLeast(Duration time) {
       return with(it -> it.atLeast = checked("atLeast", time));
     }
@@ -104,7 +123,11 @@ public class HoldfastTemplate {
       return Optional.of(time);
     }
 
-    /** Sets {@link Locked#permits}, the positive number of calls that may run at once. */
+    /**
+     * {@return this call with {@link Locked#permits}}
+     *
+     * @param permits how many calls may run at once
+     */
     public Call permits(int permits) {
       if (permits < 1) {
         throw new IllegalArgumentException("permits must be positive, but is " + permits);
@@ -112,56 +135,79 @@ public class HoldfastTemplate {
       return with(it -> it.permits = permits);
     }
 
-    /** Sets {@link Locked#mode}, which lets readers share the lock. */
+    /**
+     * {@return this call with {@link Locked#mode}}
+     *
+     * @param mode whether readers share the lock
+     */
     public Call mode(Locked.Mode mode) {
       return with(it -> it.mode = Objects.requireNonNull(mode, "mode"));
     }
 
-    /** Sets {@link Locked#fair}, for FIFO order across processes. */
+    /** {@return this call with {@link Locked#fair}, for FIFO order across processes} */
     public Call fair() {
       return with(it -> it.fair = true);
     }
 
-    /** Sets {@link Locked#onLost}, the policy for a lost lock. */
+    /**
+     * {@return this call with {@link Locked#onLost}}
+     *
+     * @param policy what to do if the lock is lost
+     */
     public Call onLost(Locked.OnLost policy) {
       return with(it -> it.onLost = Objects.requireNonNull(policy, "onLost"));
     }
 
-    /** Sets {@link Locked#release}, which can keep the lock until the caller's transaction ends. */
+    /**
+     * {@return this call with {@link Locked#release}}
+     *
+     * @param policy whether the caller's transaction keeps the lock
+     */
     public Call release(Locked.Release policy) {
       return with(it -> it.release = Objects.requireNonNull(policy, "release"));
     }
 
-    /** Sets {@link Locked#refreshEntities}. An entity that the work captures is not an argument. */
+    /**
+     * {@return this call with {@link Locked#refreshEntities}}
+     *
+     * @param refresh false to leave loaded JPA entities as they are
+     */
     public Call refreshEntities(boolean refresh) {
       return with(it -> it.refreshEntities = refresh);
     }
 
-    /** Uses this client instead of the only or primary bean. */
+    /**
+     * {@return this call with {@link Locked#client}}
+     *
+     * @param client replaces the only or primary bean
+     */
     public Call client(LockClient client) {
       return with(it -> it.client = Objects.requireNonNull(client, "client"));
     }
 
     /**
-     * Sets {@link Locked#fenced}, so that the database rejects writes once the lock is lost.
-     * Without {@code holdfast.fencing.template=true}, the call throws {@link
-     * LockedDeclarationException}.
+     * {@return this call with {@link Locked#fenced}} Without {@code
+     * holdfast.fencing.template=true}, running it throws {@link LockedDeclarationException}.
      */
     public Call fenced() {
       return with(it -> it.fenced = true);
     }
 
     /**
-     * Runs the work through this template inside the lock, like {@code @Transactional} on a locked
-     * method. Any exception rolls the transaction back, also a checked one.
+     * {@return this call with the equivalent of {@code @Transactional}}
+     *
+     * @param transaction runs the work inside the lock; even a checked exception rolls it back
      */
     public Call inTransaction(TransactionTemplate transaction) {
       return with(it -> it.transaction = Objects.requireNonNull(transaction, "transaction"));
     }
 
     /**
-     * Runs the work under the lock, and returns its result.
+     * Acquires the lock, runs the work, and releases the lock.
      *
+     * @param <T> the type of the result
+     * @param work runs on the caller's thread
+     * @return the work's result
      * @throws dev.holdfast.LockNotAcquiredException if the lock stayed busy
      * @throws java.util.concurrent.CancellationException if the wait was interrupted; the thread's
      *     interrupt status stays set
@@ -170,23 +216,47 @@ public class HoldfastTemplate {
       return calls.get().<T, RuntimeException>execute(work::get, null);
     }
 
-    /** Like {@link #call}, for work that throws a checked exception. */
+    /**
+     * Like {@link #call}, for work that throws a checked exception.
+     *
+     * @param <T> the type of the result
+     * @param <E> the type of the exception
+     * @param work runs on the caller's thread
+     * @return the work's result
+     * @throws E if the work does
+     */
     public <T extends @Nullable Object, E extends Throwable> T callChecked(CheckedWork<T, E> work)
         throws E {
       return calls.get().<T, E>execute(work::call, null);
     }
 
-    /** Like {@link #call}, but if the lock stayed busy, calls {@code ifBusy} without it. */
+    /**
+     * Like {@link #call}, with a {@linkplain Locked#fallback fallback}.
+     *
+     * @param <T> the type of the result
+     * @param work runs on the caller's thread
+     * @param ifBusy runs instead, without the lock, if that stayed busy
+     * @return the result of the one that ran
+     */
     public <T extends @Nullable Object> T callOrElse(Supplier<T> work, Supplier<T> ifBusy) {
       return calls.get().<T, RuntimeException>execute(work::get, ifBusy::get);
     }
 
-    /** Like {@link #call}, for work without a result. */
+    /**
+     * Like {@link #call}, for work without a result.
+     *
+     * @param work runs on the caller's thread
+     */
     public void run(Runnable work) {
       call(returningTrue(work));
     }
 
-    /** Like {@link #run}, but returns false if the lock stayed busy. It waits just as long. */
+    /**
+     * Like {@link #run}, but reports a busy lock without throwing. It waits just as long.
+     *
+     * @param work runs on the caller's thread
+     * @return false if the lock stayed busy, and the work did not run
+     */
     public boolean tryRun(Runnable work) {
       return callOrElse(returningTrue(work), () -> false);
     }

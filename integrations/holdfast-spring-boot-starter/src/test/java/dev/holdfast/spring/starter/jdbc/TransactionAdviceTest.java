@@ -153,7 +153,7 @@ class TransactionAdviceTest {
           new Mistake("LOCKED, TEMPLATE", "AFTER_COMPLETION", Loss.ALWAYS, SEPARATE),
           new Mistake(CALLS, "FENCED AFTER_COMMIT", Loss.NOT_SHOWN, SEPARATE),
           new Mistake(CALLS, "FENCED KEEP AFTER_COMMIT", Loss.NOT_SHOWN, SEPARATE_INSTEAD),
-          new Mistake("LOCKED, TEMPLATE", "JPA FENCED AFTER_COMPLETION", Loss.NOT_SHOWN, SEPARATE));
+          new Mistake(CALLS, "JPA FENCED AFTER_COMPLETION", Loss.NOT_SHOWN, SEPARATE));
 
   private static final List<Mistake> IN_SETUP =
       List.of(
