@@ -35,8 +35,11 @@ public final class LeaseRelease {
   /** Reports that the calling thread releases a lock. */
   public static void notifyObserver(LeaseServices client, EngineLease lease) {
     CallerObserver observer = client.callerObserver();
-    if (observer != null && observer.observeThread() && !MinimumHold.isSet(lease)) {
-      observer.onRelease(lease.spec().startNanos(), lease.spec().owner() != null);
+    if (observer != null
+        && observer.observeThread()
+        && lease.exclusive()
+        && !MinimumHold.remains(lease)) {
+      observer.onRelease(lease.acquiredNanos(), lease.spec().owner() != null);
     }
   }
 

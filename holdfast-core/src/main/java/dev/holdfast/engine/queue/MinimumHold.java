@@ -91,11 +91,16 @@ public final class MinimumHold {
     discarded = true;
   }
 
-  /** Whether the lease's grant has been given a minimum hold time. Acquires the queue's mutex. */
-  public static boolean isSet(EngineLease lease) {
+  /** Whether the lease's minimum hold time has yet to end. Acquires the queue's mutex. */
+  public static boolean remains(EngineLease lease) {
     return lease
         .queue()
-        .transitionAndGet(effects -> lease.request().releaseState().hasMinimumHold());
+        .transitionAndGet(
+            effects -> {
+              ReleaseState state = lease.request().releaseState();
+              return state.hasMinimumHold()
+                  && state.minimumHold().longestRemainingNanos(lease.queue().client().nanos()) > 0;
+            });
   }
 
   boolean isSetBy(EngineLease lease) {

@@ -13,6 +13,6 @@ public interface CallerObserver {
   /** Called when a lock is requested or released. Returns whether to report a release now. */
   boolean observeThread();
 
-  /** The thread ends a lock's lease, which has no minimum hold time. */
-  void onRelease(long requestedNanos, boolean byUnlock);
+  /** The thread frees an exclusive lock: it ends the lease, and no minimum hold time remains. */
+  void onRelease(long acquiredNanos, boolean byUnlock);
 }

@@ -4,6 +4,7 @@ import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.Warning;
 import java.util.Arrays;
 import java.util.Set;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ReactiveAdapterRegistry;
@@ -107,7 +108,9 @@ public final class DeferredWork {
    */
   public static void warnIfAsynchronous(
       @Nullable Object result, String methodName, StrictMode strict) {
-    if (result != null && IS_ASYNCHRONOUS.get(result.getClass())) {
+    if (result != null
+        && !(result instanceof Future<?> future && future.isDone())
+        && IS_ASYNCHRONOUS.get(result.getClass())) {
       strict.report(
           Warning.ASYNCHRONOUS_RESULT, methodName, methodName, result.getClass().getName());
     }

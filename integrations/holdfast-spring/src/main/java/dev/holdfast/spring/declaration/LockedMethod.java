@@ -103,7 +103,12 @@ public record LockedMethod(
             .formatted(methodName, obstacle));
   }
 
-  public boolean hasMinimumHold() {
+  /** Whether only the end of a call shows if it frees its lock with uncommitted work. */
+  public boolean isJudgedAtRelease() {
+    return transactionUnknown || (hasMinimumHold() && result == ResultKind.VALUE);
+  }
+
+  private boolean hasMinimumHold() {
     return atLeast.isPresent() && !atLeast.get().isZero();
   }
 
@@ -120,10 +125,7 @@ public record LockedMethod(
 
   /** Whether a release before the commit of the caller's transaction deserves a warning. */
   public boolean expectsCommitBeforeRelease() {
-    return !suspendsTransaction
-        && release != Release.AFTER_METHOD
-        && !usesPermits()
-        && !hasMinimumHold();
+    return !suspendsTransaction && release != Release.AFTER_METHOD && !usesPermits();
   }
 
   /** Throws in strict mode. */

@@ -53,7 +53,7 @@ public record EarlyReleases(StrictMode strict)
   }
 
   @Override
-  public void onRelease(long requestedNanos, boolean byUnlock) {
+  public void onRelease(long acquiredNanos, boolean byUnlock) {
     String remedy =
         byUnlock ? "Locks.unlockAfterTransaction(lock)" : "Locks.releaseAfterTransaction(lease)";
     Caller.find(type -> !FORWARDS.matcher(type).matches())
@@ -61,6 +61,6 @@ public record EarlyReleases(StrictMode strict)
         .ifPresent(
             caller ->
                 ObservedTransaction.current(strict)
-                    .onRelease(requestedNanos, Warning.EARLY_UNLOCK, caller.place(), remedy));
+                    .onRelease(acquiredNanos, Warning.EARLY_UNLOCK, caller.place(), remedy));
   }
 }

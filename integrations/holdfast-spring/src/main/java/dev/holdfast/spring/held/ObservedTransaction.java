@@ -33,7 +33,11 @@ final class ObservedTransaction implements TransactionSynchronization {
   /** The thread's transaction, which must be open. Its first observer determines the mode. */
   static ObservedTransaction current(StrictMode strict) {
     ObservedTransaction current = CURRENT.get();
-    if (current == null || current.ended) {
+    // A completion callback can begin a transaction without suspending this object.
+    if (current == null
+        || current.ended
+        || (current.completing
+            && !TransactionSynchronizationManager.getSynchronizations().contains(current))) {
       current = new ObservedTransaction(strict);
       TransactionSynchronizationManager.registerSynchronization(current);
       CURRENT.set(current);
@@ -51,9 +55,9 @@ final class ObservedTransaction implements TransactionSynchronization {
     return !completing && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
   }
 
-  void onRelease(long requestedNanos, Warning warning, String place, String remedy) {
+  void onRelease(long acquiredNanos, Warning warning, String place, String remedy) {
     // Work that suspends this transaction under the lock, as REQUIRES_NEW does, has its own commit.
-    if (mayStillCommit() && (resumedNanos == null || resumedNanos - requestedNanos <= 0)) {
+    if (mayStillCommit() && (resumedNanos == null || resumedNanos - acquiredNanos <= 0)) {
       releases.add(new Release(warning, place, remedy));
     }
   }
@@ -73,9 +77,12 @@ final class ObservedTransaction implements TransactionSynchronization {
   public void beforeCommit(boolean readOnly) {
     afterCommit();
     // A helper method may lock for many transactions, so each of those can be exempted too.
-    if (strict.appliesTo(name)) {
-      releases.forEach(it -> strict.check(it.warning, it.place, it.place, it.remedy, name));
-    }
+    releases.stream()
+        .filter(it -> strict.appliesTo(it.place))
+        .forEach(
+            it ->
+                strict.check(
+                    it.warning, name.contains(".") ? name : it.place, it.place, it.remedy, name));
   }
 
   @Override

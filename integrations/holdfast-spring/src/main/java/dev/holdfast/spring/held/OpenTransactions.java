@@ -7,6 +7,7 @@ import dev.holdfast.spring.fence.Snapshots;
 import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.spring.support.Warning;
+import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.TransactionDefinition;
@@ -98,9 +99,9 @@ public final class OpenTransactions {
       if (!method.usesPermits()) {
         checkSnapshot(method.methodName(), method.strict());
       }
-    } else if (method.transactionUnknown() && ThreadTransaction.isOpen()) {
+    } else if (method.isJudgedAtRelease() && ThreadTransaction.isOpen()) {
       ObservedTransaction.current(method.strict());
-    } else if (!method.transactionUnknown()
+    } else if (!method.isJudgedAtRelease()
         && method.expectsCommitBeforeRelease()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       String place = method.methodName();
@@ -108,10 +109,11 @@ public final class OpenTransactions {
     }
   }
 
-  /** Checks a template call as it ends: only its work shows whether it has its own transaction. */
-  public static void checkRelease(LockedCall call, long startNanos) {
+  /** Checks a call that {@link #check} has left until its release. */
+  public static void checkRelease(LockedCall call, long startNanos, Duration held) {
     LockedMethod method = call.method();
-    if (method.transactionUnknown()
+    if (method.isJudgedAtRelease()
+        && held.compareTo(method.atLeast().orElse(Duration.ZERO)) >= 0
         && method.fenced() == null
         && method.expectsCommitBeforeRelease()
         && ThreadTransaction.isOpen()) {

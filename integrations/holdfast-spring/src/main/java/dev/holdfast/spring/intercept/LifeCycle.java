@@ -280,7 +280,7 @@ final class LifeCycle {
     if (!KeptLocks.takeOver(call, lease, () -> release(lease, null))) {
       RunningCall begun = running;
       if (begun != null) {
-        OpenTransactions.checkRelease(call, begun.startNanos());
+        OpenTransactions.checkRelease(call, begun.startNanos(), begun.elapsed());
       }
       release(lease, failure);
     }

@@ -74,9 +74,10 @@ public final class TemplateCall implements MethodInvocation {
     Caller caller =
         Caller.find(
                 type ->
-                    !type.equals(TemplateCall.class.getName())
+                    !type.startsWith("java.")
+                        && !type.equals(TemplateCall.class.getName())
                         && !type.equals(LockedMethods.TEMPLATE + "$Call"))
-            .orElseThrow();
+            .orElseGet(() -> new Caller(TemplateCall.class, "execute"));
     String place = caller.place();
     LockedMethod.rejectWithPermits(permits > 0 && names.size() > 1, "names", place);
     // Like MANDATORY, unknown work may begin no transaction, and may join a completed one.

@@ -64,7 +64,7 @@ final class DetachedArguments {
   }
 
   private static boolean isAssigned(Field id, @Nullable Object value) {
-    return id.getType().isPrimitive() && value instanceof Number number
+    return (id.getType().isPrimitive() && value instanceof Number number)
         ? number.longValue() != 0
         : value != null;
   }

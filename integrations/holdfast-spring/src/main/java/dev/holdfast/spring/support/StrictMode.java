@@ -106,7 +106,10 @@ public record StrictMode(boolean enabled, List<String> exemptions) {
       if (ThreadTransaction.isOpen()
           && !isCalledBy(
               "org.springframework.transaction.support.TransactionSynchronizationUtils")) {
-        TransactionSynchronizationManager.registerSynchronization(this);
+        if (TransactionSynchronizationManager.getSynchronizations().stream()
+            .noneMatch(CommitFailure.class::isInstance)) {
+          TransactionSynchronizationManager.registerSynchronization(this);
+        }
       } else {
         beforeCommit(TransactionSynchronizationManager.isCurrentTransactionReadOnly());
       }

@@ -92,9 +92,9 @@ public enum Warning {
   EARLY_UNLOCK(
       "intercept.OpenTransactions",
       "{0} releases a lock before its transaction is committed ({2}): the next holder may not see"
-          + " what was written. Acquire the lock outside the transaction, with HoldfastTemplate. Or"
-          + " replace the release with {1}, run the transaction at READ_COMMITTED, and load its"
-          + " entities after locking"),
+          + " what was written. Acquire the lock outside the transaction, with HoldfastTemplate, which"
+          + " adds any holdfast.key-prefix. Or replace the release with {1}, run the transaction"
+          + " at READ_COMMITTED, and load its entities after locking"),
   RELEASE_IN_CALLBACK(
       "intercept.OpenTransactions",
       "{0} has a commit callback whose lock is released before its writes are committed. {1}"),

@@ -2,6 +2,7 @@ package dev.holdfast.spring.starter.calls;
 
 import static java.time.Duration.ZERO;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
@@ -20,6 +21,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** A lock that is released before the commit, and the correct programs that resemble that. */
 class EarlyReleaseTest extends CallsFixture {
   private static final Duration HOUR = Duration.ofHours(1);
+  private static final Duration MOMENT = Duration.ofMillis(1);
 
   enum Mistake {
     UNLOCK,
@@ -28,6 +30,8 @@ class EarlyReleaseTest extends CallsFixture {
     MULTI_UNLOCK,
     MULTI_CLOSE,
     TWO_LOCKS,
+    ELAPSED_HOLD,
+    TEMPLATE_ELAPSED_HOLD,
     AFTER_ANOTHER_TRANSACTION,
     TEMPLATE,
     JOINING_TEMPLATE
@@ -46,6 +50,8 @@ class EarlyReleaseTest extends CallsFixture {
     ROLLED_BACK,
     REQUIRES_NEW,
     TEMPLATE_REQUIRES_NEW,
+    MULTI_REQUIRES_NEW,
+    READ_LOCK,
     DEFERRED,
     AFTER_COMMIT,
     TEMPLATE_KEPT,
@@ -66,6 +72,11 @@ class EarlyReleaseTest extends CallsFixture {
     Lease lease = lock.acquire(ZERO);
     sell();
     return lease;
+  }
+
+  private void sellSlowly() {
+    sell();
+    await().during(MOMENT.multipliedBy(10)).until(() -> true);
   }
 
   private void sellSeparately() {
@@ -92,6 +103,9 @@ class EarlyReleaseTest extends CallsFixture {
               locked(lock, () -> newTransaction.executeWithoutResult(status -> {}));
               locked(lock, this::sell);
             }
+            case ELAPSED_HOLD -> locked(lock.atLeast(MOMENT), this::sellSlowly);
+            case TEMPLATE_ELAPSED_HOLD ->
+                holdfast.lock("a").atLeast(MOMENT).waitFor(HOUR).run(this::sellSlowly);
             case TEMPLATE -> holdfast.lock("a").run(this::sell);
             case JOINING_TEMPLATE -> holdfast.lock("a").inTransaction(transaction).run(this::sell);
           }
@@ -136,12 +150,30 @@ class EarlyReleaseTest extends CallsFixture {
   }
 
   @Test
+  void newTransactionOfACompletionCallback_isObservedSeparately() {
+    start();
+    inTransaction(
+        () -> {
+          TransactionSynchronizationManager.registerSynchronization(
+              new TransactionSynchronization() {
+                @Override
+                public void afterCompletion(int status) {
+                  newTransaction.executeWithoutResult(
+                      inner -> locked(locks().lock("b"), () -> sell()));
+                }
+              });
+          Locks.releaseAfterTransaction(sellUnder(locks().lock("a")));
+        });
+    assertThat(log.lines()).singleElement().asString().contains("releases a lock before");
+  }
+
+  @Test
   void sharedHelper_isReportedAndExemptedForEachTransaction() {
     start(STRICT, "holdfast.spring.strict-exempt=Orders.pay");
     transaction.setName("com.shop.Orders.pay");
     make(Mistake.UNLOCK);
     transaction.setName("com.shop.Orders.payLater");
-    assertStrictFailure(() -> make(Mistake.UNLOCK), "Orders.payLater");
+    assertStrictFailure(() -> make(Mistake.UNLOCK), "add Orders.payLater");
     assertThat(log.lines()).hasSize(2);
   }
 
@@ -187,6 +219,17 @@ class EarlyReleaseTest extends CallsFixture {
       }
       case REQUIRES_NEW -> inTransaction(() -> locked(lock, this::sellSeparately));
       case TEMPLATE_REQUIRES_NEW -> inTransaction(() -> call.run(this::sellSeparately));
+      case MULTI_REQUIRES_NEW ->
+          inTransaction(
+              () ->
+                  locked(
+                      locks().multiLock(List.of(lock, locks().lock("b"))), this::sellSeparately));
+      case READ_LOCK ->
+          inTransaction(
+              () -> {
+                locked(locks().readWriteLock("a").readLock(), () -> {});
+                sell();
+              });
       case DEFERRED -> inTransaction(() -> Locks.releaseAfterTransaction(sellUnder(lock)));
       case AFTER_COMMIT -> inTransaction(() -> closeAfterCommit(sellUnder(lock)));
       case TEMPLATE_KEPT ->

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,6 +120,7 @@ class StrictModeTest extends CallsFixture {
     start(STRICT);
     assertStrictFailure(
         () -> holdfast.lock("a").call(() -> Mono.just(1)).block(), "@Locked method");
+    assertThat(holdfast.lock("a").call(() -> CompletableFuture.completedFuture(1)).join()).isOne();
     assertThat(held()).isEmpty();
   }
 
