@@ -175,7 +175,8 @@ final class Trial {
     }
     if (traits.has(Trait.POOL_RUNS_TEST_QUERY)) {
       // SHOW takes no snapshot, which would make the unfenced run wrong.
-      String show = traits.database().isPostgresql() ? "SHOW timezone" : "SHOW WARNINGS";
+      String show =
+          traits.database().isPostgresql() ? "SHOW timezone" : "SHOW VARIABLES LIKE 'time_zone'";
       pools.runTestQuery(oldSnapshot ? "SELECT beat FROM heartbeat" : show);
     }
     if (lags) {
