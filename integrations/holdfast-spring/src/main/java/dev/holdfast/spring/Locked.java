@@ -155,9 +155,10 @@ public @interface Locked {
    * <p>These rules also apply to the elements of a collection, and to the operands of {@code +},
    * {@code concat}, {@code format}, {@code formatted}, {@code join} and {@code valueOf}, where an
    * array counts as its elements. Operands are evaluated again for the check, so avoid side
-   * effects. The receiver of {@code toString()} may only cause a warning. So may an operand that
-   * comes from a bean or the left of {@code ?:}, or is inside a projection or a list in {@link
-   * #names}. There, an empty string or a null operand of {@code +} can go unnoticed.
+   * effects. The result of {@code toString()} is text, but if it is called on a parameter or its
+   * field, such a value causes a warning. Operands inside a projection, or in an expression of
+   * {@link #names} that yields a collection, are not checked. One that calls a bean or precedes
+   * {@code ?:} may not be either.
    *
    * <p>Values that have several forms cause a warning, and fail only in strict mode: a {@code
    * Date}, {@code Calendar}, {@code XMLGregorianCalendar}, {@code OffsetDateTime}, {@code

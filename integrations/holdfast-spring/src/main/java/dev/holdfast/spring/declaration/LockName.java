@@ -7,7 +7,6 @@ import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +35,8 @@ import org.springframework.util.ObjectUtils;
 /** A lock name template of literal text and SpEL expressions, validated when it is parsed. */
 public final class LockName {
 
-  static final ParameterNameDiscoverer PARAMETER_NAMES = new DefaultParameterNameDiscoverer();
+  private static final ParameterNameDiscoverer PARAMETER_NAMES =
+      new DefaultParameterNameDiscoverer();
   private static final SpelExpressionParser PARSER = new SpelExpressionParser();
   private static final Pattern VARIABLE = Pattern.compile("#([A-Za-z_][A-Za-z0-9_]*)");
   private static final Pattern POSITIONAL_VARIABLE = Pattern.compile("[pa](\\d+)");
@@ -181,8 +181,12 @@ public final class LockName {
    * @throws IllegalArgumentException if a part is null or empty, or its evaluation fails
    */
   public List<String> evaluate(Object target, @Nullable Object[] args, Class<?> targetClass) {
-    NameContext context =
-        new NameContext(new Root(target, method, Arrays.asList(args), targetClass), args);
+    MethodBasedEvaluationContext context =
+        new MethodBasedEvaluationContext(
+            new Root(target, method, Arrays.asList(args), targetClass),
+            method,
+            args,
+            PARAMETER_NAMES);
     context.setBeanResolver(new BeanFactoryResolver(beans));
     List<String> names = List.of("");
     boolean expanded = false;
@@ -202,31 +206,19 @@ public final class LockName {
             elements.stream()
                 .map(it -> prefix + validate(part, ELEMENT_MESSAGE_PREFIX, it))
                 .toList();
+        warnIfVarying(part, String.join(" ", names), elements, context);
       }
-      context.printed.addAll(elements == null ? Collections.singleton(value) : elements);
-      checkRecordedValues(part, context);
     }
     return names;
   }
 
   /** Only warns, whatever the use, because programs whose callers agree on a form work. */
-  private void checkRecordedValues(Expression part, NameContext context) {
-    Consumer<String> warn =
-        problem -> strict.report(Warning.AMBIGUOUS_NAME, methodName, messagePrefix(part), problem);
-    Consumer<String> warnOfOperand = problem -> warn.accept("uses a value that " + problem);
-    context.printed.removeIf(CharSequence.class::isInstance);
-    for (Object value : context.printed) {
-      Collection<?> elements = elementsOf(value);
-      new NameValueValidator(warnOfOperand, warnOfOperand).checkOperand(value, List.of());
-      context.varying.find(elements == null ? value : elements, false).ifPresent(warn);
-      if (elements != null || value instanceof Map) {
-        strict.report(
-            Warning.COLLECTION_IN_NAME, methodName, messagePrefix(part) + "uses a value that ");
-      }
-    }
-    context.hashed.forEach(value -> context.varying.find(value, true).ifPresent(warn));
-    context.printed.clear();
-    context.hashed.clear();
+  private void warnIfVarying(
+      Expression part, String text, Collection<?> values, MethodBasedEvaluationContext context) {
+    new VaryingValues(part.getExpressionString(), text)
+        .find(values, context)
+        .ifPresent(
+            it -> strict.report(Warning.AMBIGUOUS_NAME, methodName, messagePrefix(part), it));
   }
 
   private @Nullable Object valueOf(Expression part, MethodBasedEvaluationContext context) {
@@ -241,7 +233,7 @@ public final class LockName {
   /**
    * Null unless the value is a collection or an array. Byte and char arrays count as single values.
    */
-  static @Nullable Collection<?> elementsOf(@Nullable Object value) {
+  private static @Nullable Collection<?> elementsOf(@Nullable Object value) {
     if (ObjectUtils.isArray(value) && !(value instanceof byte[] || value instanceof char[])) {
       return Arrays.asList(ObjectUtils.toObjectArray(value));
     }
@@ -263,6 +255,8 @@ public final class LockName {
           validator(part, operandPrefix).checkOperand(operand, operands.values());
           checkNoCollection(part, operandPrefix, operand);
         });
+    operands.put("", value);
+    warnIfVarying(part, text, operands.values(), context);
     return text;
   }
 

@@ -1,26 +1,41 @@
 package dev.holdfast.spring.declaration;
 
+import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Date;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.expression.EvaluationContext;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
 
-/** Finds values in one name that mean the same as others, but have another text or hash code. */
-final class VaryingValues {
+/**
+ * Finds values in a name that mean the same as others, but have another text or hash code. It
+ * evaluates nothing, so it can neither change the name nor repeat a side effect.
+ *
+ * @param text the result of the expression
+ */
+record VaryingValues(String expression, String text) {
   private static final int MAX_OBJECTS = 256;
   private static final Pattern NORMALIZER =
-      Pattern.compile("stripTrailingZeros|setScale|.*SameInstant|at(Zone|Offset|StartOfDay)");
+      Pattern.compile(
+          "stripTrailingZeros|setScale|SameInstant|at(Zone|Offset|StartOfDay)|ISO_INSTANT|%[\\d$.,]*f|,number");
+
+  /** A variable (1) and its properties (2), which end (3) in a conversion or as an argument. */
+  private static final Pattern PATH =
+      Pattern.compile(
+          "#(\\w+)((?:\\??\\.\\w+(?:\\(\\))?)*?)"
+              + "(\\??\\.(?:to(?:Plain)?String|hashCode)\\(\\)|\\s*(?:\\?:|[,)]))");
 
   /** By class name, because the modules java.sql and java.xml are optional. */
   private static final Map<String, String> REMEDIES =
@@ -36,36 +51,57 @@ final class VaryingValues {
           "java.net.InetAddress", "getHostAddress()",
           "javax.xml.datatype.XMLGregorianCalendar", "toGregorianCalendar().toInstant()");
 
-  private final Set<@Nullable Object> normalized =
-      Collections.newSetFromMap(new IdentityHashMap<>());
-
-  void returned(Object target, String method, @Nullable Object result) {
-    if (normalized.contains(target) || NORMALIZER.matcher(method).matches()) {
-      normalized.add(result);
-    }
-  }
-
-  /** Describes the first such value among an object and its contents, with the remedy. */
-  Optional<String> find(@Nullable Object root, boolean hashed) {
+  /**
+   * Describes the first such value, with the remedy. {@code printed} are those already evaluated.
+   */
+  Optional<String> find(Collection<?> printed, EvaluationContext variables) {
+    List<String> problems = new ArrayList<>();
     try {
-      return search(root, hashed);
-    } catch (RuntimeException | LinkageError unreadable) {
-      return Optional.empty(); // The name itself may not need the field that failed.
+      search(printed, false).ifPresent(problems::add);
+      for (Matcher path = PATH.matcher(expression); path.find(); ) {
+        boolean converted = path.group(3).contains(".");
+        boolean hashed =
+            converted ? path.group(3).contains("hashCode") : expression.contains("Objects).hash");
+        Object value =
+            converted || hashed || path.group(3).contains("?:")
+                ? follow(variables.lookupVariable(path.group(1)), path.group(2))
+                : null;
+        search(Collections.singleton(value), hashed).ifPresent(problems::add);
+        if (converted && !hashed && value != null && text.contains(value.toString())) {
+          Consumer<String> note = problem -> problems.add("uses a value that " + problem);
+          new NameValueValidator(note, note).check(value);
+        }
+      }
+    } catch (RuntimeException | LinkageError | StackOverflowError ignored) {
+      // The name itself did not need the field or the text that failed.
     }
+    return problems.stream().findFirst();
   }
 
-  private Optional<String> search(@Nullable Object root, boolean hashed) {
-    String text = hashed ? "" : String.valueOf(root);
-    List<@Nullable Object> values = new ArrayList<>(Collections.singleton(root));
+  /** Reads properties from their fields; null if one has none. */
+  private static @Nullable Object follow(@Nullable Object root, String properties) {
+    Object value = root;
+    for (String step : StringUtils.tokenizeToStringArray(properties, "?.()")) {
+      String name = StringUtils.uncapitalize(step.replaceFirst("^get", ""));
+      Field field = value == null ? null : ReflectionUtils.findField(value.getClass(), name);
+      value =
+          field != null && field.trySetAccessible() ? ReflectionUtils.getField(field, value) : null;
+    }
+    return value;
+  }
+
+  private Optional<String> search(Collection<?> roots, boolean hashed) {
+    List<@Nullable Object> values = new ArrayList<>(roots);
     for (int i = 0; i < Math.min(values.size(), MAX_OBJECTS); i++) {
       Object value = values.get(i);
-      if (value == null || normalized.contains(value)) {
+      if (value == null) {
         continue;
       }
       String remedy = remedy(value, hashed);
       if (remedy == null) {
-        values.addAll(contents(value, hashed, text));
-      } else if (hashed || text.contains(value.toString())) {
+        values.addAll(contents(value, hashed));
+      } else if (hashed
+          || (text.contains(value.toString()) && !NORMALIZER.matcher(expression).find())) {
         return Optional.of(
             "uses a %s, whose %s can differ for the same value, so calls may not share a lock; use %s"
                 .formatted(value.getClass().getTypeName(), hashed ? "hash code" : "text", remedy));
@@ -92,7 +128,7 @@ final class VaryingValues {
     return value.getClass().getName().startsWith("java.");
   }
 
-  private static Collection<?> contents(Object value, boolean hashed, String text) {
+  private Collection<?> contents(Object value, boolean hashed) {
     List<@Nullable Object> contents = new ArrayList<>();
     if (!isJdk(value) && !(value instanceof Enum)) {
       // A generated toString labels the fields that it prints.

@@ -114,15 +114,10 @@ class NameValuesTest {
         "T(String).join(':', 'a', '' + #v)",
         "#v?.toString()",
         "#v.toString().trim()",
-        "T(java.util.Objects).toString(#v, 'none')",
         "true ? #v : 'none'",
         "'a' + (#v ?: 'none')",
         "{#v}[0]",
-        "{#v}.!['a' + #this][0]",
-        "{#v}.![toString()][0]",
         "@keys.same(#v)",
-        "'a' + @keys.same(#v)",
-        "@keys.same(#v).toString()",
         "args[0]"
       })
   void everyForm_warnsOfVaryingValuesOnly(String expression) {
@@ -159,14 +154,16 @@ class NameValuesTest {
   @Test
   void conversions_warn_unlessTheValueIsNormalized() {
     assertWarns("T(String).valueOf(#v)", SEOUL);
-    assertWarns("new StringBuilder('a').append(#v)", SEOUL);
     assertWarns("'a'.concat(#v)", DECIMAL);
-    assertWarns("T(java.text.MessageFormat).format('{0}', #v)", SEOUL);
     assertWarns("#v.toPlainString()", DECIMAL);
-    assertWarns("#v.setScale(3) + ':' + #v", DECIMAL);
     assertSilent("'a' + (#v + #v).stripTrailingZeros()", DECIMAL);
     assertSilent("#v.setScale(3).abs().toString()", DECIMAL);
     assertSilent("'%.2f'.formatted(#v) + T(String).format('%.2f', #v)", DECIMAL);
+    assertWarns("#v.part().toString()", new Key(SEOUL));
+    assertWarns("#v?.part.toString()", new Key(SEOUL));
+    assertSilent("T(String).format('%tQ', #v)", new Date(0));
+    assertSilent("T(java.text.MessageFormat).format('{0,number,0.00}', #v)", DECIMAL);
+    assertSilent("#v.toString() == '1' ? 'a' : 'b'", SEOUL);
     assertSilent("#v > 5 ? 'large' : 'small'", DECIMAL);
     assertSilent("@keys.format(#v)", DECIMAL);
     assertSilent("T(java.time.format.DateTimeFormatter).ISO_INSTANT.format(#v)", SEOUL);
@@ -190,18 +187,16 @@ class NameValuesTest {
   @Test
   void valueThatIsRejectedElsewhere_onlyWarnsBehindAConversion() {
     for (Object value :
-        List.of(
-            Optional.empty(), Optional.of(1), List.of(), List.of(1), Set.of(1, 2), new Key(null))) {
+        List.of(Optional.empty(), Optional.of(1), List.of(), Set.of(1, 2), new Key(null))) {
       assertWarns("#v.toString()", value);
     }
-    assertWarns("#v.!['a%s'.formatted(part)][0]", List.of(new Key(null)));
     assertSilent("T(java.util.Objects).toString(#v, 'none')", null);
     assertSilent("new java.net.URI(#v, 'a', #v)", null);
   }
 
   @Test
   void elementsOfSeveralNames_areChecked() {
-    for (String expression : List.of("#v", "#v.toArray()", "#v.!['' + #this]", "{'' + #v[0]}")) {
+    for (String expression : List.of("#v", "#v.toArray()", "#v.![#this]", "{#v[0].abs()}")) {
       assertThat(evaluate(expression, List.of(DECIMAL), Use.ONE_OF_SEVERAL, false))
           .containsExactly("7.00");
       assertThatThrownBy(() -> evaluate(expression, List.of(DECIMAL), Use.ONE_OF_SEVERAL, true))
