@@ -46,8 +46,9 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
     events.prependListeners(
         EventType.FLUSH,
         e -> tell(it -> it.entities.values().removeIf(one -> one.isDeletedIn(e.getSession()))));
-    // These two reveal the rollback of a transaction that has loaded nothing.
-    events.prependListeners(EventType.PRE_INSERT, e -> tell(it -> {}));
+    // These two also reveal the rollback of a transaction that has loaded nothing.
+    events.prependListeners(
+        EventType.PRE_INSERT, e -> tell(it -> it.entities.remove(e.getEntity())));
     events.appendListeners(EventType.CLEAR, e -> tell(it -> it.entities.clear()));
   }
 

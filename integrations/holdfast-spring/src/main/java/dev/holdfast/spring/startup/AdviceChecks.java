@@ -113,6 +113,7 @@ record AdviceChecks(
     Duration hold = locked.atLeast().orElse(Duration.ZERO).minusMillis(delay);
     // A minimum hold without waitFor has a warning of its own.
     if (locked.exclusive()
+        && retry.getValue("delayString").orElse("").equals("")
         && hold.compareTo(locked.waitFor().orElse(hold)) > 0
         && (policy.retryFor().isEmpty()
             || !policy.retryFor().stream().allMatch(LockFailure.class::isAssignableFrom))) {

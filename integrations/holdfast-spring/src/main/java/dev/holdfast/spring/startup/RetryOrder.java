@@ -12,6 +12,8 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
@@ -61,6 +63,9 @@ public final class RetryOrder
 
   /** Checks need other beans, which must not be created early. */
   private final Queue<AdviceChecks> pending = new ConcurrentLinkedQueue<>();
+
+  /** Spares further instances of a prototype their checks. */
+  private final Set<Class<?>> passed = ConcurrentHashMap.newKeySet();
 
   private volatile boolean started;
 
@@ -112,9 +117,11 @@ public final class RetryOrder
         var methods = SingletonSupplier.of(() -> beans.getBean(LockedMethods.class));
         AdviceChecks checks = new AdviceChecks(proxy, lock, beans, methods);
         Attempts.observe(proxy, lock, checks);
-        pending.add(checks);
-        if (started) {
-          afterSingletonsInstantiated();
+        if (!started) {
+          pending.add(checks);
+        } else if (!passed.contains(checks.type())) {
+          checks.run();
+          passed.add(checks.type());
         }
       }
     }

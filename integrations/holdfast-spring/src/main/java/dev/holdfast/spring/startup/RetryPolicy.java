@@ -75,7 +75,9 @@ record RetryPolicy(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boolean h
             new PartialCommitException("", "", "", lost))
         .forEach(it -> (retries.test(it) ? retried : ignored).add(it.getClass()));
     return new RetryPolicy(
-        retries.test(new RuntimeException("")) ? List.of() : retried, ignored, false);
+        retries.test(new RuntimeException("", new Exception(""))) ? List.of() : retried,
+        ignored,
+        false);
   }
 
   static boolean hasRecoverMethod(Class<?> type) {

@@ -185,8 +185,9 @@ public enum Warning {
           + " a loop, pass the entity, find it by id, or load only ids beforehand"),
   UNSAVED_ENTITY(
       "jpa.PersistenceContexts",
-      "{0} has changed {1} outside a transaction, and has not saved it under its lock. Add"
-          + " @Transactional to a @Locked method, or inTransaction to a HoldfastTemplate call"),
+      "{0} has changed {1} outside a transaction, and has not saved it through its thread''s"
+          + " EntityManager under the lock. Add @Transactional to a @Locked method, or"
+          + " inTransaction to a HoldfastTemplate call"),
   DETACHED_ARGUMENT(
       "jpa.PersistenceContexts",
       "{0} receives a {1} that is not managed and has no @Version. If it was loaded before the"
