@@ -95,6 +95,8 @@ final class HoldfastClient
   private final GrantCache grantCache = new GrantCache();
   private final LockOptions defaultLockOptions;
   private final ClientLifecycle lifecycle;
+
+  // Written by the thread that configures the client, and read by each caller.
   private volatile @Nullable CallerObserver callerObserver;
 
   HoldfastClient(ClientComponents components) {
