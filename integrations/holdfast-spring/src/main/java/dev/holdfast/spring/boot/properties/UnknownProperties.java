@@ -122,7 +122,8 @@ public final class UnknownProperties {
         return true;
       }
     }
-    return GROUPS.isAncestorOf(name);
+    return GROUPS.isAncestorOf(name)
+        || (nameOf("spring.strict-exempt").isParentOf(name) && name.isLastElementIndexed());
   }
 
   /**

@@ -98,6 +98,7 @@ class MistakenPropertiesTest {
             holdfast.spring.warn-on-unproxied=off\s
             holdfast.metrics.groups[order\\:*]=orders
             holdfast.test.memory=false
+            holdfast.spring.strict-exempt[0]=Orders.pay
             management.health.holdfast.enabled=false
             logging.level.dev.holdfast.spring=info
             """)
