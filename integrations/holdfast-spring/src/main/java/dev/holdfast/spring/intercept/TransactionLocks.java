@@ -83,8 +83,9 @@ public final class TransactionLocks {
   private static IllegalStateException noTransaction(String name, String outcome) {
     return new IllegalStateException(
         ("Lock '%s' %s: this thread has no open Spring transaction that could keep it. Call this"
-                + " from a @Transactional method at READ_COMMITTED, through its proxy, and load"
-                + " its entities after locking. Reactive transactions are not supported")
+                + " from a @Transactional method at READ_COMMITTED, through its proxy. With JPA,"
+                + " use acquireForTransaction, which rereads entities."
+                + " Reactive transactions are not supported")
             .formatted(name, outcome));
   }
 }

@@ -119,7 +119,8 @@ record AdviceChecks(
             || !policy.retryFor().stream().allMatch(LockFailure.class::isAssignableFrom))) {
       String text =
           "is retried outside its lock, so no further attempt can run until atLeast has passed."
-              + " Retry inside the method instead, with a RetryTemplate or retryWhen";
+              + " Retry inside the method instead, with a RetryTemplate or retryWhen. Replace any"
+              + " @Transactional with a transaction inside each attempt";
       // Attempts cannot restore the failure of a publisher.
       boolean hidden = locked.result() == ResultKind.MONO || locked.result() == ResultKind.FLUX;
       report(hidden ? Warning.UNSAFE_ADVICE : Warning.ADVICE_ORDER, locked, text);

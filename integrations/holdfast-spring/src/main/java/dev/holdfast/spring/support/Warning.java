@@ -93,8 +93,9 @@ public enum Warning {
       "intercept.OpenTransactions",
       "{0} releases a lock before its transaction is committed ({2}): the next holder may not see"
           + " what was written. Acquire the lock outside the transaction, with HoldfastTemplate, which"
-          + " adds any holdfast.key-prefix. Or replace the release with {1}, run the transaction"
-          + " at READ_COMMITTED, and load its entities after locking"),
+          + " adds any holdfast.key-prefix. Or run the transaction at READ_COMMITTED, and lock"
+          + " with Locks.acquireForTransaction(client, name, wait). Without JPA, READ_COMMITTED and"
+          + " {1} in place of the release are enough"),
   RELEASE_IN_CALLBACK(
       "intercept.OpenTransactions",
       "{0} has a commit callback whose lock is released before its writes are committed. {1}"),
@@ -108,7 +109,8 @@ public enum Warning {
       "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that has"
           + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
           + " wrote. Acquire the lock outside the transaction, or give the caller"
-          + " @Transactional(isolation = READ_COMMITTED) and load its entities after locking"),
+          + " @Transactional(isolation = READ_COMMITTED). With JPA, also lock through @Locked,"
+          + " HoldfastTemplate or Locks.acquireForTransaction, which reread entities"),
 
   // Fencing.
 

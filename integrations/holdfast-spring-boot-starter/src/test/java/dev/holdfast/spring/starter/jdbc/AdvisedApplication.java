@@ -59,7 +59,6 @@ final class AdvisedApplication implements AutoCloseable {
     NO_CALLER,
     OUTSIDE,
     LOCKS_FIRST,
-    READS_NO_ENTITY,
     READ_COMMITTED,
     REPEATABLE_READ,
     READ_ONLY,
@@ -305,7 +304,7 @@ final class AdvisedApplication implements AutoCloseable {
 
     private void readAndStep() {
       if (!has(Trait.LOCKS_FIRST)) {
-        read(has(Trait.JPA) && !has(Trait.READS_NO_ENTITY));
+        read(has(Trait.JPA));
       }
       observer.accept(Point.CALLER_HAS_READ);
       if (has(Trait.AFTER_COMMIT) || has(Trait.AFTER_COMPLETION)) {

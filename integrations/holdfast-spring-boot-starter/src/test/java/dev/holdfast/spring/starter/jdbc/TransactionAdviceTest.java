@@ -72,9 +72,11 @@ class TransactionAdviceTest {
       new Remedy("give the caller @Transactional(isolation = READ_COMMITTED)", "READ_COMMITTED");
 
   private static Remedy deferWith(String call) {
-    return new Remedy(
-        call + ", run the transaction at READ_COMMITTED, and load its entities after locking",
-        "KEEP READ_COMMITTED READS_NO_ENTITY");
+    return new Remedy("Without JPA, READ_COMMITTED and " + call, "-JPA KEEP READ_COMMITTED");
+  }
+
+  private static Remedy acquireForTransaction(String words) {
+    return new Remedy(words, "-UNLOCK -CLOSE -NO_CALLER FOR_TRANSACTION KEEP READ_COMMITTED");
   }
 
   private static final List<Mistake> IN_CODE =
@@ -86,6 +88,7 @@ class TransactionAdviceTest {
               "",
               Loss.ALWAYS,
               TEMPLATE_OUTSIDE,
+              acquireForTransaction("READ_COMMITTED, and lock with Locks.acquireForTransaction"),
               deferWith("Locks.unlockAfterTransaction(lock)")),
           new Mistake(
               "CLOSE",
@@ -104,16 +107,15 @@ class TransactionAdviceTest {
               "KEEP REPEATABLE_READ",
               Loss.ON_MYSQL,
               TEMPLATE_OUTSIDE,
-              new Remedy(
-                  ISOLATION.words + " and load its entities after locking",
-                  "READ_COMMITTED READS_NO_ENTITY")),
+              new Remedy(ISOLATION.words, "-JPA READ_COMMITTED"),
+              acquireForTransaction("or Locks.acquireForTransaction, which reread")),
           new Mistake(
               "UNLOCK, CLOSE, FOR_TRANSACTION",
               "KEEP NO_CALLER",
               Loss.NOT_SHOWN,
               new Remedy(
-                  "method at READ_COMMITTED, through its proxy, and load its entities after",
-                  "-NO_CALLER READ_COMMITTED READS_NO_ENTITY")),
+                  "method at READ_COMMITTED, through its proxy", "-JPA -NO_CALLER READ_COMMITTED"),
+              acquireForTransaction("With JPA, use acquireForTransaction")),
           new Mistake(
               CALLS,
               "FENCED",
