@@ -158,6 +158,9 @@
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${test.pages}</argLine>
           <runOrder>alphabetical</runOrder>
           <failIfNoTests>true</failIfNoTests>
+          <systemPropertyVariables>
+            <h2.bindAddress>127.0.0.1</h2.bindAddress>
+          </systemPropertyVariables>
           <properties>
             <configurationParameters>
               junit.jupiter.execution.timeout.default = 120 s
