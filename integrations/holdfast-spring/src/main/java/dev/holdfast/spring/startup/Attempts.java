@@ -63,7 +63,9 @@ final class Attempts implements MethodInterceptor {
       return proceed(call);
     }
     Method method = AopUtils.getMostSpecificMethod(call.getMethod(), checks.type());
-    checks.check(method, earlier);
+    if (earlier instanceof LockFailure) {
+      checks.check(method, earlier);
+    }
     LockedMethod locked = checks.parsed(method);
     // If another holder or a fallback takes over, the result is right as it is.
     boolean ownHold =
