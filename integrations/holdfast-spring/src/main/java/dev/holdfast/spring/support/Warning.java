@@ -59,8 +59,8 @@ public enum Warning {
   DUPLICATES_DELAYED(
       "intercept.LockedChecks",
       "{0} has atLeast and no waitFor, so a duplicate call waits up to {1} for the minimum hold to"
-          + " end, and then runs too. Set waitFor to 0 to reject duplicates, or to another time to"
-          + " confirm that they should wait"),
+          + " end, and runs too if it does. Set waitFor to 0 to reject duplicates, or to another"
+          + " time to confirm that they should wait"),
   /** Other advice that does not do what its annotation suggests. */
   ADVICE_ORDER("intercept.RetryOrder", "{0} {1}"),
   /** Other advice that can lose or repeat an update, or run work without the lock. */
