@@ -375,10 +375,10 @@ public interface LockClient extends AutoCloseable {
    *
    * <p>Leases stay held and renewed until their holders release them. Acquisitions fail with {@link
    * ClientClosedException}, unless they may be nested in a current holder's work. A lease that is
-   * still in use after the grace period is not released: it is reported lost with {@link
+   * still in use after {@code grace} is not released: it is reported lost with {@link
    * LossReason#EXPIRED}, and expires in the store within the session TTL.
    *
-   * <p>Returns at once if nothing is held. Blocks for a few seconds beyond the grace period if the
+   * <p>Returns at once if nothing is held. Blocks for a few seconds beyond {@code grace} if the
    * store does not respond; not interruptible. The default implementation only calls {@link
    * #close}: a decorator must override it.
    *

@@ -233,7 +233,7 @@ public final class LockClientBuilder {
    * @throws IllegalArgumentException if it is negative
    */
   public LockClientBuilder shutdownGrace(Duration grace) {
-    shutdownGrace = requireNonNegative("Shutdown grace period", grace);
+    shutdownGrace = requireNonNegative("Shutdown timeout", grace);
     return this;
   }
 

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * OPEN           --shutdown-->                                DRAINING
- * DRAINING       --holders finished, or grace period ended--> CLOSED
+ * DRAINING       --holders finished, or timeout elapsed-->    CLOSED
  * OPEN, DRAINING --close-->                                   CLOSED
  * CLOSED         --disconnected-->                            TERMINATED
  * </pre>
@@ -85,7 +85,7 @@ final class ClientLifecycle {
     this.grantCache = grantCache;
     if (components.options().shutdownHook()) {
       ShutdownHook hook =
-          ShutdownHook.install(() -> shutdown(components.options().shutdownGrace()));
+          ShutdownHook.install(() -> shutdown(components.options().shutdownTimeout()));
       // The hook is removed only after termination, so that the JVM does not halt in the middle of
       // another thread's close().
       var unused = terminated.thenRun(hook::remove);
@@ -105,7 +105,7 @@ final class ClientLifecycle {
     return drain == null || drain.admissionFilter().test(resource, spec);
   }
 
-  /** Whether a lease was lost because it outlasted the grace period. */
+  /** Whether a lease was lost because it outlasted the shutdown timeout. */
   boolean abandoned(EngineLease lease) {
     return abandonedLeases.contains(lease);
   }
@@ -117,7 +117,7 @@ final class ClientLifecycle {
     if ((components.options().shutdownHook() || draining.get() != null)
         && ShutdownHook.jvmExiting()) {
       startDrain().releaseCurrentThreadLocks();
-      shutdown(components.options().shutdownGrace());
+      shutdown(components.options().shutdownTimeout());
     } else if (closed.compareAndSet(false, true)) {
       closingTasks.run();
       long closeDeadlineNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
@@ -136,12 +136,12 @@ final class ClientLifecycle {
     }
   }
 
-  void shutdown(Duration grace) {
-    long graceNanos = Waits.checkedNanos(grace);
-    long deadlineNanos = time.nanos() + graceNanos;
+  void shutdown(Duration timeout) {
+    long timeoutNanos = Waits.checkedNanos(timeout);
+    long deadlineNanos = time.nanos() + timeoutNanos;
     Drain drain = startDrain();
-    if (!poll(drain::advanceAndCheckDrained, deadlineNanos - graceNanos / 2)) {
-      // Half of the grace period has passed. Until now, every thread could acquire locks while a
+    if (!poll(drain::advanceAndCheckDrained, deadlineNanos - timeoutNanos / 2)) {
+      // Half of the timeout has passed. Until now, every thread could acquire locks while a
       // Lease handle was open, because any thread may be working under that handle. Admit only
       // holders from here on, so that no new work starts just before the deadline.
       drain.admitHoldersOnly();
@@ -174,9 +174,9 @@ final class ClientLifecycle {
 
   private void finish(Drain drain, long deadlineNanos) {
     if (!closed.compareAndSet(false, true)) {
-      long graceNanos = Math.max(0, deadlineNanos - time.nanos());
+      long timeoutNanos = Math.max(0, deadlineNanos - time.nanos());
       Blocking.await(
-          terminated, graceNanos + CLOSE_TIMEOUT_NANOS + MIN_DISCONNECT_TIMEOUT_NANOS, time);
+          terminated, timeoutNanos + CLOSE_TIMEOUT_NANOS + MIN_DISCONNECT_TIMEOUT_NANOS, time);
       return;
     }
     closingTasks.run();

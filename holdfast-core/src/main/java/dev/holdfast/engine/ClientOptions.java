@@ -23,7 +23,7 @@ public record ClientOptions(
     boolean interruptOnLoss,
     boolean lazyConnect,
     boolean shutdownHook,
-    Duration shutdownGrace,
+    Duration shutdownTimeout,
     Duration leakThreshold,
     Optional<Executor> callbackExecutor,
     List<LockListener> listeners,

@@ -39,7 +39,7 @@ class UnresponsiveStoreTest {
 
   @ParameterizedTest
   @CsvSource({"0, 4500", "1000, 5500"})
-  void callNeverEnds_acquisitionFailsAfterTheGracePeriod(
+  void callNeverEnds_acquisitionFailsAfterTheResponseWindow(
       long waitMillis, long expectedFailureMillis) {
     assertFailsAt(waitMillis, expectedFailureMillis, CompletableFuture::new);
   }

@@ -114,7 +114,7 @@ public final class LockAdmin {
     return StoreQueries.await(
         client,
         RetryingQuery.run(client, Limit.ONLY_ON_NEW_CONNECTION, call),
-        Duration.ofNanos(client.retryPolicy().graceNanos()));
+        Duration.ofNanos(client.retryPolicy().responseWindowNanos()));
   }
 
   /**
@@ -145,7 +145,7 @@ public final class LockAdmin {
     CompletableFuture<RevokeOutcome> revocation =
         new RevokeOperation(client, resource, token, mode, waitNanos).start();
     // A safety limit, in case the store never responds.
-    long limitNanos = waitNanos + client.retryPolicy().graceNanos();
+    long limitNanos = waitNanos + client.retryPolicy().responseWindowNanos();
     try {
       return revocation.get(limitNanos, TimeUnit.NANOSECONDS);
     } catch (TimeoutException timeout) {

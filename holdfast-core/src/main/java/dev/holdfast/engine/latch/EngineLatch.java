@@ -199,8 +199,8 @@ public final class EngineLatch implements DistributedCountDownLatch {
     LatchWatch watch = latches.addWaiter(resource, awaiter);
     TimerSlot timer = new TimerSlot(context.waitTimer());
     var unused = awaiter.done().whenComplete((ended, failure) -> timer.close());
-    // If the store has not responded by the end of the wait, the caller gets a grace period: first
-    // for the call to be sent, then for its response.
+    // If the store has not responded by the end of the wait, the caller gets a response window:
+    // first for the call to be sent, then for its response.
     Runnable onSendDeadline =
         () -> {
           watch.failIfBacklogged(awaiter);

@@ -107,7 +107,7 @@ final class LatchWatch implements LatchRequestDriver.Handler {
         });
   }
 
-  /** Fails a timed-out waiter that still has no response when its grace period ends. */
+  /** Fails a timed-out waiter that still has no response when its response window ends. */
   void failUnanswered(LatchAwaiter awaiter) {
     driver.transition(
         effects -> {

@@ -21,18 +21,18 @@ import org.jspecify.annotations.Nullable;
  * how to wait: {@link BlockingAcquisition} parks the caller, {@link PendingAcquisition} sets a
  * timer.
  *
- * <p>If the wait ends before the store's first response, that response is awaited for a grace
- * period. An attempt that does not wait starts in the grace period. The last command timeout of
- * that period is reserved for the response, so a request that has not been sent by then is dropped.
+ * <p>If the wait ends before the store's first response, that response is awaited for a response
+ * window. An attempt that does not wait starts in the response window. The last command timeout of
+ * that window is reserved for the response, so a request that has not been sent by then is dropped.
  * Under sustained overload, every request would otherwise be sent just before its caller times out.
  * While the store switches servers or replaces a connection, a failed request is retried during the
- * grace period.
+ * response window.
  */
 public abstract class Acquisition {
 
   /**
    * The phases of an attempt, each with its own deadline. WAITING lasts for the caller's wait time.
-   * The other two make up the grace period: during SENDING the request may still be sent, and
+   * The other two make up the response window: during SENDING the request may still be sent, and
    * during RESPONDING only its response is awaited. PAUSED follows if the store is about to end a
    * pause of its grants, so that a planned failover fails no acquisition.
    */

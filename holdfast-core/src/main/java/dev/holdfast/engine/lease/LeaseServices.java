@@ -37,6 +37,6 @@ public interface LeaseServices extends SessionServices {
   /** The client as the application sees it. */
   LockClient asLockClient();
 
-  /** Whether a lease was lost because it outlasted the shutdown grace period. */
+  /** Whether a lease was lost because it outlasted the shutdown timeout. */
   boolean abandoned(EngineLease lease);
 }

@@ -72,7 +72,7 @@ public final class LossFailures {
       return new LockLostException(
           LeaseRelease.messagePrefix(resource)
               + ": it was still in use when the client shut down, and was left to expire. Finish"
-              + " sooner, or choose a longer grace period.",
+              + " sooner, or choose a longer shutdown timeout.",
           resource.name(),
           client.store(),
           knownReason);

@@ -68,7 +68,9 @@ public final class MinimumHoldWriter {
     CompletableFuture<HoldAnswer> call =
         RetryingQuery.run(client, Limit.DEFAULT, () -> MinimumHold.set(lease, minimum));
     return Rollback.whenDoneOrTimedOut(
-            client, call.handle((answer, failure) -> true), client.retryPolicy().graceNanos())
+            client,
+            call.handle((answer, failure) -> true),
+            client.retryPolicy().responseWindowNanos())
         .thenApply(
             finished -> {
               if (!call.isDone() && lease.lossReason() == null) {

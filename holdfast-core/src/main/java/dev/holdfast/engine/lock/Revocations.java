@@ -72,7 +72,7 @@ public final class Revocations {
         StoreQueries.await(
             client,
             CompletableFuture.allOf(releases).thenApply(done -> releases.length > 0),
-            Duration.ofNanos(client.retryPolicy().graceNanos()));
+            Duration.ofNanos(client.retryPolicy().responseWindowNanos()));
     for (LockView.Holder holder : holders) {
       revoked |= revokeInStore(holder);
     }

@@ -142,7 +142,8 @@ public final class LeaseExtension {
     HoldAnswer answer;
     try {
       answer =
-          StoreQueries.await(client, result, Duration.ofNanos(client.retryPolicy().graceNanos()));
+          StoreQueries.await(
+              client, result, Duration.ofNanos(client.retryPolicy().responseWindowNanos()));
     } catch (HoldfastException failure) {
       throw Failures.forCaller(failure, lease.queue().resource());
     }

@@ -238,8 +238,8 @@ public final class LocalQueue {
   }
 
   /**
-   * Fails a waiter whose request got no response from the store within the grace period after its
-   * deadline.
+   * Fails a waiter whose request got no response from the store within the response window after
+   * its deadline.
    */
   public void failUnanswered(Waiter waiter) {
     transition(effects -> lockState().stateFor(waiter.spec()).fail(waiter, effects));

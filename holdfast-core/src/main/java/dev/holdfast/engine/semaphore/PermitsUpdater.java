@@ -70,10 +70,10 @@ final class PermitsUpdater {
     client.checkOpen(resource);
     TimeSource time = client.context().time();
     long beginNanos = time.nanos();
-    long deadlineNanos = beginNanos + client.retryPolicy().graceNanos();
+    long deadlineNanos = beginNanos + client.retryPolicy().responseWindowNanos();
     PermitsChange change = first;
     StoreUnavailableException failure = null;
-    for (long remainingNanos = client.retryPolicy().graceNanos();
+    for (long remainingNanos = client.retryPolicy().responseWindowNanos();
         remainingNanos > 0;
         remainingNanos = deadlineNanos - time.nanos()) {
       try {

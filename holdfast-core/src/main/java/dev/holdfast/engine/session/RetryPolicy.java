@@ -39,19 +39,19 @@ public record RetryPolicy(LockStore store) {
   }
 
   /**
-   * The grace period: how long to await the store's first response after a caller's deadline. It
+   * The response window: how long to await the store's first response after a caller's deadline. It
    * allows for two calls, one to open the session and one for the request.
    */
-  public long graceNanos() {
+  public long responseWindowNanos() {
     return sendWindowNanos() + timeoutNanos();
   }
 
-  /** The first part of the grace period, during which a call may still be sent. */
+  /** The first part of the response window, during which a call may still be sent. */
   public long sendWindowNanos() {
     return timeoutNanos() + TimeUnit.MILLISECONDS.toNanos(500);
   }
 
-  /** The command timeout, which is also the rest of the grace period. */
+  /** The command timeout, which is also the rest of the response window. */
   public long timeoutNanos() {
     return store.commandTimeout().toNanos();
   }
@@ -72,12 +72,14 @@ public record RetryPolicy(LockStore store) {
     return store.isMoving(failure);
   }
 
-  /** Whether a failed request is repeated during the grace period, after its caller's deadline. */
+  /**
+   * Whether a failed request is repeated during the response window, after its caller's deadline.
+   */
   public boolean repeatsAfterWait(ResourceId resource) {
     return (resource.kind() != ResourceKind.LATCH && store.isSwitchingServers()) || isReplacing();
   }
 
-  /** How long a request is repeated after the grace period: until an ordinary pause is over. */
+  /** How long a request is repeated after the response window: until an ordinary pause is over. */
   static long remainingPauseNanos(@Nullable HoldfastException lastFailure, long nowNanos) {
     return GrantsPausedException.causing(lastFailure)
         .map(paused -> Math.max(0, paused.retryUntilNanos() - nowNanos))

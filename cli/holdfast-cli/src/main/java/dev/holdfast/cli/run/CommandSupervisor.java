@@ -119,7 +119,7 @@ final class CommandSupervisor {
           && hasElapsed(TERM_HANDLER_WAIT, endedNanos)) {
         terminate(relay.scopeOf(Signal.TERM, endedNanos));
       }
-      if (killSent || descendantsOutlivedGracePeriod()) {
+      if (killSent || descendantsOutlivedStopTimeout()) {
         kill();
       }
       command.scanDescendants();
@@ -145,7 +145,7 @@ final class CommandSupervisor {
   }
 
   /** Whether {@code --kill-after} has passed since both the TERM and the command's exit. */
-  private boolean descendantsOutlivedGracePeriod() {
+  private boolean descendantsOutlivedStopTimeout() {
     return termSent
         && commandEnded != null
         && hasElapsed(killAfter, endedNanos)

@@ -10,20 +10,20 @@ import java.util.concurrent.TimeUnit;
  * command must end before another client can acquire the lock.
  *
  * <pre>
- *   SAFE --lost, or only the grace period remains--> TERMINATING --deadline--> KILL is due
+ *   SAFE --lost, or only the stop timeout remains--> TERMINATING --deadline--> KILL is due
  *   SAFE --the clocks indicate a system suspend--> SUSPEND_SUSPECTED --store confirms--> SAFE
  *   SUSPEND_SUSPECTED --lost, or no confirmation within a second--> TERMINATING
  * </pre>
  *
- * <p>The grace period is {@code --kill-after}, capped at a third of the session TTL, or at a third
+ * <p>The stop timeout is {@code --kill-after}, capped at a third of the session TTL, or at a third
  * of the lease time if that is shorter. A session's validity falls below two thirds only if renewal
- * fails, so a healthy lease never enters the grace period.
+ * fails, so a healthy lease never enters the stop timeout.
  *
  * <p>A revoked lease stays held until its loss callback returns, and the callback waits for the
- * command to end. The command therefore gets its grace period, but not beyond the lease's last
- * observed expiry. In two cases it gets only {@link #MIN_GRACE}: if the lease was never observed as
- * held, because it may already be released; and if a forced revocation follows. This class polls
- * for the latter.
+ * command to end. The command therefore gets its stop timeout, but not beyond the lease's last
+ * observed expiry. In two cases it gets only {@link #MIN_STOP_TIMEOUT}: if the lease was never
+ * observed as held, because it may already be released; and if a forced revocation follows. This
+ * class polls for the latter.
  *
  * <p>Used by the main thread only. The caller supplies the time.
  */
@@ -45,7 +45,7 @@ final class LeaseMonitor {
    * The time between TERM and KILL if the lease is already lost. Without this delay, the command
    * could not clean up after TERM.
    */
-  static final Duration MIN_GRACE = Duration.ofMillis(100);
+  static final Duration MIN_STOP_TIMEOUT = Duration.ofMillis(100);
 
   /** KILL is sent this long before the lease expires, because processes do not die instantly. */
   private static final long KILL_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -60,7 +60,7 @@ final class LeaseMonitor {
   }
 
   private final Lease lease;
-  private final long graceNanos;
+  private final long stopTimeoutNanos;
   private State state = State.SAFE;
   private long suspectSinceNanos;
   private long termSentNanos;
@@ -70,7 +70,7 @@ final class LeaseMonitor {
 
   LeaseMonitor(Lease lease, Duration killAfter, Duration fullValidity) {
     this.lease = lease;
-    this.graceNanos = Math.min(killAfter.toNanos(), fullValidity.toNanos() / 3);
+    this.stopTimeoutNanos = Math.min(killAfter.toNanos(), fullValidity.toNanos() / 3);
   }
 
   /** Checks the lease and advances the state. */
@@ -79,7 +79,7 @@ final class LeaseMonitor {
     if (state == State.TERMINATING) {
       return checkTerminating(remainingNanos, nowNanos);
     }
-    if (remainingNanos > graceNanos) {
+    if (remainingNanos > stopTimeoutNanos) {
       state = State.SAFE;
       return Action.NONE;
     }
@@ -98,7 +98,7 @@ final class LeaseMonitor {
     termSentNanos = nowNanos;
     long validityNanos =
         isRevoked() && observedHeld ? observedExpiryNanos - nowNanos : remainingNanos;
-    killDueNanos = nowNanos + Math.min(graceNanos, killDelayNanos(validityNanos));
+    killDueNanos = nowNanos + Math.min(stopTimeoutNanos, killDelayNanos(validityNanos));
     return Action.TERMINATE;
   }
 
@@ -118,7 +118,7 @@ final class LeaseMonitor {
   private Action checkTerminating(long remainingNanos, long nowNanos) {
     // The lease is gone, so bring KILL forward.
     if (remainingNanos == 0 && !(isRevoked() && observedHeld)) {
-      long earliestKillNanos = termSentNanos + MIN_GRACE.toNanos();
+      long earliestKillNanos = termSentNanos + MIN_STOP_TIMEOUT.toNanos();
       if (killDueNanos - earliestKillNanos > 0) {
         killDueNanos = earliestKillNanos;
       }
@@ -127,7 +127,7 @@ final class LeaseMonitor {
   }
 
   private static long killDelayNanos(long remainingNanos) {
-    return Math.max(MIN_GRACE.toNanos(), remainingNanos - KILL_MARGIN_NANOS);
+    return Math.max(MIN_STOP_TIMEOUT.toNanos(), remainingNanos - KILL_MARGIN_NANOS);
   }
 
   /** Whether {@link #check} has requested TERM because the lease is expiring or lost. */
@@ -143,7 +143,7 @@ final class LeaseMonitor {
   /** The longest time until {@link #check} must be called again. */
   long nanosUntilNextCheck(long nowNanos) {
     return switch (state) {
-      case SAFE -> Math.max(1, remainingNanos(nowNanos) - graceNanos);
+      case SAFE -> Math.max(1, remainingNanos(nowNanos) - stopTimeoutNanos);
       case SUSPEND_SUSPECTED -> POLL_NANOS;
       case TERMINATING -> {
         long untilKillNanos = Math.max(1, killDueNanos - nowNanos);

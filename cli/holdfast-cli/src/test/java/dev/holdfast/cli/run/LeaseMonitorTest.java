@@ -38,7 +38,7 @@ class LeaseMonitorTest {
   }
 
   @Test
-  void noRenewal_termAtTheGracePeriod_killBeforeExpiry() {
+  void noRenewal_termAtTheStopTimeout_killBeforeExpiry() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     assertThat(monitor.nanosUntilNextCheck(nowNanos)).isEqualTo(Duration.ofSeconds(25).toNanos());
@@ -65,13 +65,13 @@ class LeaseMonitorTest {
   }
 
   @Test
-  void suddenLoss_getsTheMinimumGrace() {
+  void suddenLoss_getsTheMinimumStopTimeout() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     lease.remaining = Duration.ZERO;
     lease.lossReason = Optional.of(LossReason.STORE_SAID);
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
-    assertThat(monitor.untilKill(nowNanos)).isEqualTo(LeaseMonitor.MIN_GRACE);
-    nowNanos += LeaseMonitor.MIN_GRACE.toNanos();
+    assertThat(monitor.untilKill(nowNanos)).isEqualTo(LeaseMonitor.MIN_STOP_TIMEOUT);
+    nowNanos += LeaseMonitor.MIN_STOP_TIMEOUT.toNanos();
     assertThat(monitor.check(nowNanos)).isEqualTo(KILL);
   }
 
@@ -81,21 +81,21 @@ class LeaseMonitorTest {
   }
 
   @Test
-  void revoked_thenForced_getsOnlyTheMinimumGrace() {
+  void revoked_thenForced_getsOnlyTheMinimumStopTimeout() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     revoke();
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
-    nowNanos += LeaseMonitor.MIN_GRACE.toNanos();
+    nowNanos += LeaseMonitor.MIN_STOP_TIMEOUT.toNanos();
     assertThat(monitor.check(nowNanos)).isEqualTo(WAIT);
     assertThat(monitor.nanosUntilNextCheck(nowNanos))
-        .isLessThanOrEqualTo(LeaseMonitor.MIN_GRACE.toNanos());
+        .isLessThanOrEqualTo(LeaseMonitor.MIN_STOP_TIMEOUT.toNanos());
     lease.lossReason = Optional.of(LossReason.REVOKED_BY_FORCE);
     assertThat(monitor.check(nowNanos)).isEqualTo(KILL);
   }
 
   @Test
-  void revoked_getsTheFullGracePeriod() {
+  void revoked_getsTheFullStopTimeout() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     assertThat(monitor.check(nowNanos)).isEqualTo(NONE);
     revoke();
@@ -118,12 +118,12 @@ class LeaseMonitorTest {
   }
 
   @Test
-  void revoked_beforeObservedAsHeld_getsTheMinimumGrace() {
+  void revoked_beforeObservedAsHeld_getsTheMinimumStopTimeout() {
     LeaseMonitor monitor = newMonitor(Duration.ofSeconds(5));
     revoke();
     assertThat(monitor.check(nowNanos)).isEqualTo(TERMINATE);
-    assertThat(monitor.untilKill(nowNanos)).isEqualTo(LeaseMonitor.MIN_GRACE);
-    nowNanos += LeaseMonitor.MIN_GRACE.toNanos();
+    assertThat(monitor.untilKill(nowNanos)).isEqualTo(LeaseMonitor.MIN_STOP_TIMEOUT);
+    nowNanos += LeaseMonitor.MIN_STOP_TIMEOUT.toNanos();
     assertThat(monitor.check(nowNanos)).isEqualTo(KILL);
   }
 

@@ -18,7 +18,7 @@ final class Hold {
    * How far {@link #unlock} postpones the expiry, so that the lock cannot expire during its
    * release.
    */
-  private static final Duration RELEASE_GRACE = Duration.ofMinutes(1);
+  private static final Duration RELEASE_DELAY = Duration.ofMinutes(1);
 
   private final Lease lease;
   private final long acquiredNanos = System.nanoTime();
@@ -162,7 +162,7 @@ final class Hold {
     }
     // close() does not report that the TTL has already elapsed. Detect that first by trying to
     // postpone the expiry, which fails if the lease has ended.
-    boolean expired = hasTtl && !lease.closeAfter(RELEASE_GRACE);
+    boolean expired = hasTtl && !lease.closeAfter(RELEASE_DELAY);
     closeLease();
     if (loss != null) {
       throw new ConcurrentModificationException(loss.getMessage(), loss);

@@ -129,9 +129,9 @@ final class QuorumExtend extends QuorumCall {
     // out a backlog or a short stall.
     boolean quorumStillResponsive =
         confirmations + redlock.countResponsive(pending.stream()) >= redlock.quorum();
-    boolean withinStallGrace =
+    boolean beforeStallDeadline =
         confirmations + denials < redlock.quorum() && redlock.now() - stallDeadlineNanos < 0;
-    if (quorumStillResponsive || withinStallGrace) {
+    if (quorumStillResponsive || beforeStallDeadline) {
       restartTimeout();
       return;
     }

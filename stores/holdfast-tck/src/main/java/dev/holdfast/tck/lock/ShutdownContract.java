@@ -24,16 +24,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A graceful shutdown never releases a lease whose holder may be working. During the grace period,
- * holders may still acquire further (nested) locks. A lease handle, as returned by {@code acquire},
- * has no owning thread, so any thread may be its holder.
+ * A graceful shutdown never releases a lease whose holder may be working. During the shutdown
+ * timeout, holders may still acquire further (nested) locks. A lease handle, as returned by {@code
+ * acquire}, has no owning thread, so any thread may be its holder.
  */
 @ExtendWith(ContractExtension.class)
 final class ShutdownContract {
 
   private static final Duration LONG_WAIT = Duration.ofSeconds(20);
 
-  private static final Duration GRACE_PERIOD = Duration.ofHours(1);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofHours(1);
 
   private final ContractFixture fixture;
   private final LockClient otherClient;
@@ -50,7 +50,7 @@ final class ShutdownContract {
   private CompletableFuture<Boolean> beginShutdown(LockClient stoppingClient) {
     TestThread shutdownThread = fixture.thread();
     CompletableFuture<Boolean> shutdown =
-        shutdownThread.start(() -> stoppingClient.shutdown(GRACE_PERIOD));
+        shutdownThread.start(() -> stoppingClient.shutdown(SHUTDOWN_TIMEOUT));
     await("the shutdown to wait")
         .until(
             () ->
@@ -69,7 +69,7 @@ final class ShutdownContract {
   void eachLease_isKeptUntilItsHolderFinishes() throws Exception {
     client.lock(name).lock();
     Lease timed = client.lock(name + "-timed").acquire(LONG_WAIT);
-    assertThat(timed.closeAfter(GRACE_PERIOD)).isTrue();
+    assertThat(timed.closeAfter(SHUTDOWN_TIMEOUT)).isTrue();
     Lease both =
         client.multiLock(client.lock(name + "-a"), client.lock(name + "-b")).acquire(LONG_WAIT);
     Lease term = client.election(name + "-leader").campaign();
@@ -153,7 +153,7 @@ final class ShutdownContract {
     CompletableFuture<Lease> both =
         client
             .multiLock(client.lock(name + "-a"), client.lock(busy.name()))
-            .acquireAsync(GRACE_PERIOD);
+            .acquireAsync(SHUTDOWN_TIMEOUT);
     fixture.awaitQueue(busy, 1);
 
     assertThat(beginShutdown(client)).succeedsWithin(LONG_WAIT);

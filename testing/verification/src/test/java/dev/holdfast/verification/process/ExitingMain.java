@@ -24,7 +24,7 @@ public final class ExitingMain {
   private ExitingMain() {}
 
   /**
-   * The arguments are the store's address, the session TTL, the shutdown grace period and a {@link
+   * The arguments are the store's address, the session TTL, the shutdown timeout and a {@link
    * Scenario}.
    */
   public static void main(String[] arguments) throws InterruptedException {

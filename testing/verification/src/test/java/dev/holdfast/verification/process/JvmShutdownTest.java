@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class JvmShutdownTest {
 
-  /** Used as a TTL or grace period that is too long for a test to wait out. */
+  /** Used as a TTL or shutdown timeout that is too long for a test to wait out. */
   private static final Duration HOUR = Duration.ofHours(1);
 
   private final RedisFixture fixture = RedisFixture.create();
