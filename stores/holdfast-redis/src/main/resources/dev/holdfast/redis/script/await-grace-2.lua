@@ -48,10 +48,10 @@ if excess > 0 then
   writePause(shard, from, ends)
 end
 
-local guaranteed, awaited = from < ends, {}
+local guaranteed, awaited = isGuaranteedPause(from, ends), {}
 local sample = guaranteed and roster and redis.call('HRANDFIELD', roster, 11, 'WITHVALUES') or {}
 for i = 1, #sample, 2 do
-  if sample[i] ~= '#' and #awaited < 10 then
+  if sample[i] ~= HISTORY_FIELD and #awaited < 10 then
     awaited[#awaited + 1] = '\n' .. sample[i + 1]
   end
 end
@@ -59,8 +59,8 @@ local due = roster and #awaited == 0 and from or ends
 if shard.now < due then
   return 'paused ' .. integer(math.ceil(due - shard.now)) .. table.concat(awaited)
 end
-redis.call('HDEL', sessions, '@')
+redis.call('HDEL', sessions, PAUSE_FIELD)
 if guaranteed then
-  redis.call('HDEL', sessions, '^')
+  redis.call('HDEL', sessions, MARK_FIELD)
 end
 return 'over'

@@ -1,15 +1,37 @@
 -- The grace period after a crash, in which holders reclaim their leases and nothing is granted.
--- Its two fields in the session table begin with a deadline that never passes, so that older
--- clients skip them as unexpired sessions:
---   @  FROM UNTIL       the pause, in milliseconds; the two are equal if it is best effort
---   ^  MARK BASE SINCE  while the counter equals MARK, nothing was granted since the crash, and
---                       sequences above BASE may be reclaimed. A session that was renewed from
---                       SINCE on belongs to a client that has already recovered
+-- It is guaranteed if a client with longestTtl began it, and otherwise best effort.
 
+-- In the session table: NEVER FROM UNTIL, the earliest and the latest end in milliseconds.
+local PAUSE_FIELD = '@'
+
+-- In the session table: NEVER MARK BASE SINCE. While the counter equals MARK, nothing was granted
+-- since the crash, and sequences above BASE may be reclaimed. A session that was renewed from SINCE
+-- on belongs to a client that has already recovered.
+local MARK_FIELD = '^'
+
+-- In the session table: the last sequence.
+local COUNTER_FIELD = '#'
+
+-- In the roster of awaited sessions: the run id and replication id of the last server in use.
+local HISTORY_FIELD = '#'
+
+-- In the roster: stands for sessions that the server may have lost. Nobody can report them.
+local FORGOTTEN_FIELD = '*'
+
+-- A deadline that never passes, so that older clients skip a field as an unexpired session.
 local NEVER = '9999999999999'
 
 -- How long an old primary may outlive its successor's first client.
 local OVERLAP_MILLIS = 3000
+
+-- INFO has the uptime in seconds. The process started at most this long after the estimate `start`.
+local START_ERROR_MILLIS = 2000
+
+-- How far a primary's clock may be ahead of its replica's.
+local CLOCK_SKEW_MILLIS = 2000
+
+-- Added to the time after which a forgotten session has certainly expired.
+local EXPIRY_MARGIN_MILLIS = 1000
 
 -- Returns FROM and UNTIL, or nil.
 local function readPause(shard)
@@ -17,24 +39,29 @@ local function readPause(shard)
   return tonumber(from), tonumber(ends)
 end
 
+-- A best-effort pause awaits nobody, so its earliest end is also its latest.
+local function isGuaranteedPause(from, ends)
+  return from ~= ends
+end
+
 local function writePause(shard, from, ends)
   shard.grace = NEVER .. ' ' .. timestamp(from) .. ' ' .. timestamp(ends)
-  redis.call('HSET', shard.sessions, '@', shard.grace)
+  redis.call('HSET', shard.sessions, PAUSE_FIELD, shard.grace)
 end
 
 -- Returns nil unless the mark is intact. Clients of every release break it with their first grant.
 local function readMark(shard)
   local counter, base, since =
-    string.match(redis.call('HGET', shard.sessions, '^') or '', ' (%d+) (%d+) (%d+)')
+    string.match(redis.call('HGET', shard.sessions, MARK_FIELD) or '', ' (%d+) (%d+) (%d+)')
   return counter and counter == shard.last and {base = tonumber(base), since = tonumber(since)}
 end
 
 -- Changes the counter without a grant, so a mark, if given, moves with it.
 local function writeCounter(shard, counter, mark)
   shard.last = string.format('%016.0f', counter)
-  redis.call('HSET', shard.sessions, '#', shard.last)
+  redis.call('HSET', shard.sessions, COUNTER_FIELD, shard.last)
   if mark then
-    redis.call('HSET', shard.sessions, '^',
+    redis.call('HSET', shard.sessions, MARK_FIELD,
       table.concat({NEVER, shard.last, integer(mark.base), timestamp(mark.since)}, ' '))
   end
 end
@@ -71,30 +98,51 @@ local function findRecentSessions(shard, descriptions)
   return entries, newest
 end
 
--- Begins a guaranteed grace period: lists whom to await, and pauses. The process started between
--- one and two seconds after `start`.
-local function beginGuaranteedPause(shard, descriptions, roster, history, longest, start)
-  local now, known = math.ceil(shard.now), redis.call('HGET', roster, '#')
-  local entries, newest = findRecentSessions(shard, descriptions)
-  redis.call('HSET', roster, '#', history)
-  -- The roster of an unfinished period carries over.
-  for _, id in ipairs(shard.grace and {} or listFields(roster)) do
-    if id ~= '#' then
+-- Whether a session from before the process started could still be valid.
+local function isYoungProcess(now, start, longest)
+  return now - (start + START_ERROR_MILLIS) < longest + OVERLAP_MILLIS + EXPIRY_MARGIN_MILLIS
+end
+
+-- Such a renewal cannot come from the process's own snapshot, so it has copied a primary.
+local function wasRenewedSinceStart(newest, start)
+  return newest >= start + START_ERROR_MILLIS + CLOCK_SKEW_MILLIS
+end
+
+local function clearRoster(roster)
+  for _, id in ipairs(listFields(roster)) do
+    if id ~= HISTORY_FIELD then
       redis.call('HDEL', roster, id)
     end
   end
-  -- Without a stored history the option was just enabled, and live sessions would never report.
-  for id, entry in pairs(known and entries or {}) do
-    local ttl = sessionTtl(entry)
+end
+
+local function awaitSessions(shard, descriptions, roster, entries)
+  local justBefore = math.ceil(shard.now) - 1
+  for id, entry in pairs(entries) do
+    local ttl, epoch = sessionTtl(entry), sessionEpoch(entry)
     redis.call('HSET', roster, id, redis.call('HGET', descriptions, id))
     -- Protects its records from the sweep, but does not count as a renewal from now on.
-    redis.call('HSET', shard.sessions, id, encodeSession(now - 1 + ttl, ttl, sessionEpoch(entry)))
+    redis.call('HSET', shard.sessions, id, encodeSession(justBefore + ttl, ttl, epoch))
     -- In a Cluster on Redis 6.2, an idle client would notice the move only when it renews.
     notify(shard, id, 'refused grace')
   end
-  -- A young process may have lost sessions, unless it has since copied a primary's.
-  if now - (start + 2000) < longest + OVERLAP_MILLIS + 1000 and newest < start + 4000 then
-    redis.call('HSET', roster, '*', '')
+end
+
+-- Begins a guaranteed grace period: lists whom to await, and pauses.
+local function beginGuaranteedPause(shard, descriptions, roster, history, longest, start)
+  local now, known = math.ceil(shard.now), redis.call('HGET', roster, HISTORY_FIELD)
+  local entries, newest = findRecentSessions(shard, descriptions)
+  redis.call('HSET', roster, HISTORY_FIELD, history)
+  -- The roster of an unfinished period carries over.
+  if not shard.grace then
+    clearRoster(roster)
+  end
+  -- Without a stored history the option was just enabled, and live sessions would never report.
+  if known then
+    awaitSessions(shard, descriptions, roster, entries)
+  end
+  if isYoungProcess(now, start, longest) and not wasRenewedSinceStart(newest, start) then
+    redis.call('HSET', roster, FORGOTTEN_FIELD, '')
   end
   writePause(shard, now + OVERLAP_MILLIS, now + OVERLAP_MILLIS + longest)
 end

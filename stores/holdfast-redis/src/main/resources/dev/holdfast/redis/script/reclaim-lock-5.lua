@@ -67,8 +67,7 @@ if not mark or tonumber(sequence) <= mark.base or lock.semaphore and not lock.te
 end
 
 -- In a guaranteed pause, the excess can only be lost releases, which end with their sessions.
-local from, ends = readPause(shard)
-if lock.semaphore and from == ends then
+if lock.semaphore and not isGuaranteedPause(readPause(shard)) then
   local used = lock.used
   findDeadSharers(lock, newScan(), tonumber(units))
   if lock.used + units > lock.capacity then
