@@ -11,11 +11,18 @@ public final class GrantsPausedException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final long retryUntilNanos;
+  private final long endNanos;
 
-  /** Takes the time, on the monotonic clock, by which an ordinary pause is over. */
-  public GrantsPausedException(long retryUntilNanos) {
+  /**
+   * Takes two times on the monotonic clock.
+   *
+   * @param retryUntilNanos when an ordinary pause is over
+   * @param endNanos the end that the store has last reported; reclaims or a crash can postpone it
+   */
+  public GrantsPausedException(long retryUntilNanos, long endNanos) {
     super("a grace period is running", null, false, false);
     this.retryUntilNanos = retryUntilNanos;
+    this.endNanos = endNanos;
   }
 
   /** Finds it among a failure's causes. */
@@ -28,5 +35,9 @@ public final class GrantsPausedException extends Exception {
 
   public long retryUntilNanos() {
     return retryUntilNanos;
+  }
+
+  public long endNanos() {
+    return endNanos;
   }
 }

@@ -140,9 +140,11 @@ public final class GracePeriod {
   public HoldfastException pausedError(String name) {
     Wait wait = running();
     if (wait == null) {
-      return errors.unavailable(PAUSED, name, new GrantsPausedException(context.time().nanos()));
+      long nowNanos = context.time().nanos();
+      return errors.unavailable(PAUSED, name, new GrantsPausedException(nowNanos, nowNanos));
     }
-    var cause = new GrantsPausedException(wait.startNanos + OVERLAP.plusSeconds(1).toNanos());
+    long ordinaryEndNanos = wait.startNanos + OVERLAP.plusSeconds(1).toNanos();
+    var cause = new GrantsPausedException(ordinaryEndNanos, wait.endNanos);
     return errors
         .forServer(wait.connection.server())
         .unavailable(PAUSED + wait.status, name, cause);
@@ -242,6 +244,7 @@ public final class GracePeriod {
   private final class Wait {
     final ShardConnection connection;
     final long startNanos = context.time().nanos();
+    volatile long endNanos = startNanos + OVERLAP.toNanos();
     volatile String status = "";
     private volatile long nextLogNanos = FIRST_LOG_NANOS;
 
@@ -255,12 +258,17 @@ public final class GracePeriod {
 
     void poll() {
       send(connection)
-          .thenApply(pause -> pause.map(GracePeriod::describe))
+          .thenApply(pause -> pause.map(this::onPaused))
           .exceptionally(
               failure ->
                   Optional.of(
                       "ending the pause failed: " + errors.translate(failure, "").getMessage()))
           .thenAccept(this::onReply);
+    }
+
+    private String onPaused(Pause pause) {
+      endNanos = context.time().nanos() + pause.remaining().toNanos();
+      return describe(pause);
     }
 
     private void onReply(Optional<String> pause) {
