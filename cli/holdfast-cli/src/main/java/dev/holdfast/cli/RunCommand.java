@@ -108,7 +108,7 @@ final class RunCommand implements Callable<Integer> {
 
   @Option(
       names = {"-n", "--no-wait"},
-      description = "The same as --wait 0.")
+      description = "The same as --wait 0. Both still wait for the pause after a Redis crash.")
   private boolean noWait;
 
   @Option(

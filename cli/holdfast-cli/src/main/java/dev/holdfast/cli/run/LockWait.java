@@ -4,6 +4,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.Notices;
+import dev.holdfast.store.support.PauseWait;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
@@ -50,8 +51,9 @@ final class LockWait {
   Result await(DistributedLock lock, RunOptions options, String store) throws InterruptedException {
     WaitProgress progress =
         new WaitProgress(lock.name(), lock::inspect, events, notices, System.nanoTime());
-    CompletableFuture<Lease> request =
-        lock.acquireAsync(options.acquireTimeout().orElse(NO_TIMEOUT));
+    Duration wait = options.acquireTimeout().orElse(NO_TIMEOUT);
+    PauseWait pause = new PauseWait(System::nanoTime, /* stopped= */ () -> !wait.isZero());
+    CompletableFuture<Lease> request = pause.acquireAsync(() -> lock.acquireAsync(wait));
     CompletableFuture<Boolean> unused = request.handle(this::postResult);
     while (true) {
       RunEvent event =

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param mode the lock mode
  * @param fair whether requests are served in strict FIFO order
  * @param skipIfBusy whether to skip the call if the lock is busy
+ * @param scheduled whether the method is {@code @Scheduled}
  * @param suspendsTransaction whether the method suspends its caller's transaction
  * @param transactionUnknown whether that shows only as the work runs, as with a lambda
  * @param release when the lock is released, as declared
@@ -52,6 +53,7 @@ public record LockedMethod(
     Mode mode,
     boolean fair,
     boolean skipIfBusy,
+    boolean scheduled,
     boolean suspendsTransaction,
     boolean transactionUnknown,
     Release release,

@@ -195,6 +195,7 @@ public final class LockedMethods {
         locked.mode(),
         locked.fair(),
         skip,
+        scheduled,
         DeclaredTransactions.suspendsCallersTransaction(method, targetClass),
         /* transactionUnknown= */ false,
         parseRelease(locked, method, targetClass, result),

@@ -58,6 +58,7 @@ public final class GuardedCalls implements SmartLifecycle {
   private final Supplier<Duration> shutdownTimeout;
   private final Set<RunningCall> inFlight = ConcurrentHashMap.newKeySet();
   private volatile boolean started;
+  volatile boolean closing; // Set before the scheduler awaits its jobs, which precedes stop().
   // Written by stop(), and read when the beans are destroyed. Stays zero after a failed startup,
   // because Spring does not call stop() then.
   private volatile Duration timeoutLeft = Duration.ZERO;

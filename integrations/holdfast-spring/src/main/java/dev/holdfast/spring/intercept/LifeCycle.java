@@ -5,6 +5,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.RevokeMode;
+import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.LockedMethod;
@@ -18,6 +19,8 @@ import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.intercept.GuardedCalls.RunningCall;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
+import dev.holdfast.spring.support.Caller;
+import dev.holdfast.store.support.PauseWait;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
@@ -53,6 +56,7 @@ final class LifeCycle {
   final LockedCall call;
   private final LockedMethod method;
   private final Services services;
+  private final PauseWait pause;
 
   /** Set by {@link #begin}. The thread that releases may be another one. */
   private volatile @Nullable RunningCall running;
@@ -61,6 +65,7 @@ final class LifeCycle {
     this.services = services;
     this.call = call;
     this.method = call.method();
+    this.pause = new PauseWait(System::nanoTime, () -> services.calls().closing);
   }
 
   /** Starts another execution, such as the next subscription to the same publisher. */
@@ -121,9 +126,17 @@ final class LifeCycle {
     }
     LockAcquirer acquirer = services.acquirer().get();
     try {
-      return method.usesPermits()
-          ? services.semaphores().tryAcquire(call, acquirer)
-          : acquirer.tryAcquire(call.client(), call.lock(), call.waitFor());
+      for (; ; Thread.sleep(PauseWait.DELAY_MILLIS)) {
+        try {
+          return method.usesPermits()
+              ? services.semaphores().tryAcquire(call, acquirer)
+              : acquirer.tryAcquire(call.client(), call.lock(), call.waitFor());
+        } catch (StoreUnavailableException failure) {
+          if (!isJob() || !pause.repeats(failure)) {
+            throw failure;
+          }
+        }
+      }
     } catch (InterruptedException interrupted) {
       if (Arrays.asList(call.invocation().getMethod().getExceptionTypes())
           .contains(InterruptedException.class)) {
@@ -140,9 +153,19 @@ final class LifeCycle {
 
   /** Requests the lock or permit without blocking. Cancelling the future withdraws the request. */
   CompletableFuture<Lease> acquireAsync() {
-    return method.usesPermits()
-        ? services.semaphores().acquireAsync(call)
-        : call.lock().acquireAsync(call.waitFor());
+    Supplier<CompletableFuture<Lease>> attempt =
+        method.usesPermits()
+            ? () -> services.semaphores().acquireAsync(call)
+            : () -> call.lock().acquireAsync(call.waitFor());
+    return isJob() ? pause.acquireAsync(attempt) : attempt.get();
+  }
+
+  /** Whether to wait through a grace period. A direct call or a wait time keeps its limit. */
+  private boolean isJob() {
+    String runner = "org[.]springframework[.].*[.](Scheduled|AsyncExecutionInterceptor).*";
+    return method.scheduled()
+        && call.waitFor().isZero()
+        && Caller.find(it -> it.matches(runner)).isPresent();
   }
 
   /** See {@link LockAcquirer#observe}. */

@@ -138,6 +138,9 @@ public final class LockedInterceptor
    */
   @Override
   public void onApplicationEvent(ContextClosedEvent event) {
+    if (event.getApplicationContext().getAutowireCapableBeanFactory() == beans) {
+      services.calls().closing = true;
+    }
     var unused = List.of(settings.get(), releaseSettings.get(), services.acquirer().get());
     String[] names = beans.getBeanNamesForType(LockClient.class, false, false);
     for (String name : names) {

@@ -98,6 +98,7 @@ public final class TemplateCall implements MethodInvocation {
         mode,
         fair,
         skipIfBusy,
+        /* scheduled= */ false,
         suspends,
         transaction == null,
         release,

@@ -50,6 +50,7 @@ import dev.holdfast.spring.fixture.SpringCycleA;
 import dev.holdfast.spring.fixture.SpringDependingOnEngine;
 import dev.holdfast.spring.fixture.nested.SpringCycleB;
 import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.store.support.PauseWait;
 import dev.holdfast.tck.fixture.ContractDependingOnStore;
 import java.util.Map;
 import java.util.Timer;
@@ -192,7 +193,8 @@ enum ArchitectureRule {
           .resideInAPackage("dev.holdfast.cli..")
           .and(not(Exemptions.of(Exemptions.MAY_USE_STORE_INTERNALS)))
           .should()
-          .dependOnClassesThat(internalClasses().and(not(belongToAnyOf(TokenClock.class)))),
+          .dependOnClassesThat(
+              internalClasses().and(not(belongToAnyOf(TokenClock.class, PauseWait.class)))),
       CliDependingOnEngine.class),
 
   DEMOS_USE_THE_API(
@@ -219,8 +221,10 @@ enum ArchitectureRule {
           .resideInAPackage(Layer.SPRING)
           .and(not(Exemptions.of(Exemptions.MAY_USE_STORE_INTERNALS)))
           .should()
-          // To tell deadlock reports that a method's lease stays on its thread.
-          .dependOnClassesThat(internalClasses().and(not(belongToAnyOf(StoreLease.class)))),
+          // To tell deadlock reports that a method's lease stays on its thread, and to postpone
+          // jobs.
+          .dependOnClassesThat(
+              internalClasses().and(not(belongToAnyOf(StoreLease.class, PauseWait.class)))),
       SpringDependingOnEngine.class),
 
   GUARDS_NEED_ONLY_THE_API(
