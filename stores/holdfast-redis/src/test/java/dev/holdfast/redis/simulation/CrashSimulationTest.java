@@ -4,6 +4,7 @@ import static dev.holdfast.redis.simulation.MixedWorkload.FAULT_PHASE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.redis.simulation.HoldingChecker.Rule;
+import dev.holdfast.redis.simulation.RedisProcess.Lineage;
 import dev.holdfast.redis.simulation.ServerCrashes.Kind;
 import dev.holdfast.testing.Depth;
 import java.time.Duration;
@@ -43,6 +44,13 @@ class CrashSimulationTest {
   private static final List<Kind> MIXED =
       List.of(Kind.EMPTY_RESTART, Kind.RESTART_FROM_COPY, Kind.FAILOVER, Kind.FAILOVER);
 
+  /** All but the first kind look like a rolling restart, but have lost sessions. */
+  private static final List<Kind> YOUNG_SERVERS =
+      List.of(Kind.ROLLING_RESTART, Kind.RESTART_FROM_COPY, Kind.COPY_OF_A_SNAPSHOT);
+
+  private static final Set<Rule> SAFETY =
+      EnumSet.complementOf(EnumSet.of(Rule.LOCKS_KEPT, Rule.PERMITS_KEPT));
+
   private static VirtualRedis redis;
 
   private enum Network {
@@ -52,7 +60,17 @@ class CrashSimulationTest {
     RELIABLE
   }
 
-  private record Scenario(String options, Network network, List<Kind> crashes) {}
+  private record Scenario(String options, Network network, List<Kind> crashes, boolean mixed) {
+    Scenario(String options, Network network, List<Kind> crashes) {
+      this(options, network, crashes, false);
+    }
+
+    /** Every second client then follows the rules of that release. */
+    Scenario withClientsOf06() {
+      ReleasedScripts.assumeAvailable();
+      return new Scenario(options, network, crashes, true);
+    }
+  }
 
   private record Result(HoldingChecker checker, List<String> events) {}
 
@@ -68,9 +86,27 @@ class CrashSimulationTest {
 
   @Test
   void longestTtl_faultyNetwork_allowsNoOverlap() {
+    assertKept(new Scenario(WITH_OPTION, Network.FAULTY, MIXED), SAFETY);
+  }
+
+  @Test
+  void longestTtl_youngServers_allowNoOverlap() {
+    assertKept(new Scenario(WITH_OPTION, Network.FAULTY, YOUNG_SERVERS), SAFETY);
+  }
+
+  @Test
+  @Tag("full")
+  void longestTtl_withClientsOf06_allowsNoOverlap() {
+    assertKept(new Scenario(WITH_OPTION, Network.FAULTY, MIXED).withClientsOf06(), SAFETY);
+    assertKept(new Scenario(WITH_OPTION, Network.FAULTY, YOUNG_SERVERS).withClientsOf06(), SAFETY);
+  }
+
+  @Test
+  @Tag("full")
+  void withoutTheOption_withClientsOf06_neverReclaimsALockThatWasGrantedAgain() {
     assertKept(
-        new Scenario(WITH_OPTION, Network.FAULTY, MIXED),
-        EnumSet.complementOf(EnumSet.of(Rule.LOCKS_KEPT, Rule.PERMITS_KEPT)));
+        new Scenario("", Network.FAULTY, RESTARTS).withClientsOf06(),
+        Set.of(Rule.NO_RECLAIM_AFTER_RIVAL));
   }
 
   @Test
@@ -134,7 +170,9 @@ class CrashSimulationTest {
         new RedisSimulation(
             seed,
             time ->
-                List.of(new RedisProcess(redis, time, 0, VirtualRedis.NO_DATA, uptime, false)))) {
+                List.of(
+                    new RedisProcess(
+                        redis, time, 0, VirtualRedis.NO_DATA, uptime, Lineage.NONE)))) {
       try {
         for (int clients = 2 + sim.random.nextInt(3); clients > 0; clients--) {
           connect(sim, scenario);
@@ -158,6 +196,7 @@ class CrashSimulationTest {
     boolean faulty = scenario.network() == Network.FAULTY;
     Duration ttl = faulty && sim.withProbability(0.3) ? Duration.ofSeconds(9) : LONGEST_TTL;
     Route route = sim.connect("redis", scenario.options(), ttl).routes().get(0);
+    route.runsReleasedScripts = scenario.mixed() && sim.clients.size() % 2 == 0;
     route.latency = Duration.ofMillis(faulty && sim.withProbability(0.5) ? 200 : 10);
     route.noScriptRate = sim.withProbability(0.5) ? 0 : 0.3 * sim.random.nextDouble();
     if (faulty && sim.withProbability(0.5)) {

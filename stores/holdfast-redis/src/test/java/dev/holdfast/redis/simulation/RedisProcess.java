@@ -12,6 +12,16 @@ final class RedisProcess extends SimulatedServer {
 
   private static final long ORIGIN_MICROS = 1_700_000_000_000_000L;
 
+  /**
+   * The replication stream that a process continues.
+   *
+   * @param replicationId that of the stream; empty for none
+   * @param followed whether the process received part of it as a replica, and not just a snapshot
+   */
+  record Lineage(String replicationId, boolean followed) {
+    static final Lineage NONE = new Lineage("", false);
+  }
+
   /** Counts the processes of a simulation from 0. */
   final int number;
 
@@ -30,27 +40,23 @@ final class RedisProcess extends SimulatedServer {
   private final VirtualRedis redis;
   private final VirtualTime time;
   private final long startMicros;
-  private boolean continuesReplication;
+  private Lineage lineage;
   private int replicationIds;
   private boolean running = true;
 
-  /**
-   * Starts a process. Only it and its predecessor may be running.
-   *
-   * @param continuesReplication true after a promotion, and possibly after loading a snapshot
-   */
+  /** Starts a process. Only it and its predecessor may be running. */
   RedisProcess(
       VirtualRedis redis,
       VirtualTime time,
       int number,
       String data,
       Duration uptime,
-      boolean continuesReplication) {
+      Lineage lineage) {
     this.redis = redis;
     this.time = time;
     this.number = number;
     this.startMicros = clockMicros() - uptime.toNanos() / 1_000;
-    this.continuesReplication = continuesReplication;
+    this.lineage = lineage;
     redis.restore(database(), data);
   }
 
@@ -68,12 +74,21 @@ final class RedisProcess extends SimulatedServer {
 
   @Override
   Object evaluate(Script script, List<String> keys, List<String> arguments) {
+    return run(script, script.text(), keys, arguments);
+  }
+
+  @Override
+  Object evaluateAsReleased(Script script, List<String> keys, List<String> arguments) {
+    return run(script, ReleasedScripts.textOf(script), keys, arguments);
+  }
+
+  private Object run(Script script, String text, List<String> keys, List<String> arguments) {
     beforeScript.accept(script);
     if (!running) {
       return "";
     }
     Environment environment = new Environment(database(), clockMicros(), channels());
-    Object reply = redis.evaluate(environment, script, keys, arguments, this::publish);
+    Object reply = redis.evaluate(environment, text, keys, arguments, this::publish);
     trace.accept(this + " " + script + " " + keys + " " + arguments + " -> " + reply);
     if (opensSession(script)) {
       onSessionOpened.run();
@@ -91,8 +106,11 @@ final class RedisProcess extends SimulatedServer {
     return String.join(
         "\n",
         "run_id:run" + number,
-        "master_replid:data" + number + "x" + replicationIds,
-        "second_repl_offset:" + (continuesReplication ? 4711 : -1),
+        "master_replid:" + replicationId(),
+        "master_replid2:" + lineage.replicationId(),
+        "second_repl_offset:" + (lineage.equals(Lineage.NONE) ? -1 : 4711),
+        "repl_backlog_active:1",
+        "repl_backlog_first_byte_offset:" + (lineage.followed() ? 1 : 4711),
         // Redis subtracts two times in whole seconds.
         "uptime_in_seconds:" + (clockMicros() / 1_000_000 - startMicros / 1_000_000),
         "server_time_usec:" + clockMicros());
@@ -101,7 +119,11 @@ final class RedisProcess extends SimulatedServer {
   /** Happens when the first replica attaches or the backlog is freed. No data is lost. */
   void changeReplicationId() {
     replicationIds++;
-    continuesReplication = false;
+    lineage = Lineage.NONE;
+  }
+
+  String replicationId() {
+    return "data" + number + "x" + replicationIds;
   }
 
   String copyData() {

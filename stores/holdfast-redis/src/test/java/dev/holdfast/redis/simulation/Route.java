@@ -45,6 +45,9 @@ public final class Route {
   /** Called for each pub/sub message that reaches the client. */
   Consumer<String> onMessage = message -> {};
 
+  /** Whether the client runs the {@link ReleasedScripts}. */
+  boolean runsReleasedScripts;
+
   long commandsSent;
   int peakInFlight;
   long stalledUntilNanos;

@@ -1,5 +1,6 @@
 package dev.holdfast.redis.simulation;
 
+import dev.holdfast.redis.simulation.RedisProcess.Lineage;
 import dev.holdfast.redis.simulation.RedisSimulation.Client;
 import java.time.Duration;
 import java.util.List;
@@ -22,8 +23,17 @@ final class ServerCrashes {
   enum Kind {
     EMPTY_RESTART,
     RESTART_FROM_COPY,
-    FAILOVER
+    FAILOVER,
+    /** A replica is promoted just after it has restarted and caught up. */
+    ROLLING_RESTART,
+    /** The primary restarts empty, is copied by an old replica, and dies before a client comes. */
+    WIPED_REPLICA,
+    /** Like that, but both have restarted, the primary from its last snapshot. */
+    COPY_OF_A_SNAPSHOT
   }
+
+  /** The stream of a primary that no client has reached. */
+  private static final Lineage UNSEEN_PRIMARY = new Lineage("unseen", true);
 
   private static final Duration OLD_PRIMARY_LIMIT = Duration.ofSeconds(3);
   private static final Duration BRIEF = Duration.ofMillis(300);
@@ -37,6 +47,8 @@ final class ServerCrashes {
   private RedisProcess previous;
   private String savedData = VirtualRedis.NO_DATA;
   private String replicaData = VirtualRedis.NO_DATA;
+  private String savedStream = "";
+  private String replicaStream = "";
   private long replicatedAtNanos;
 
   /** A restart wipes the replica, which then lacks the holders' sessions. */
@@ -62,17 +74,36 @@ final class ServerCrashes {
     switch (kind) {
       case EMPTY_RESTART -> {
         savedData = VirtualRedis.NO_DATA;
-        restart("restarts empty", false);
+        restart("restarts empty", Duration.ZERO, Lineage.NONE);
       }
       case RESTART_FROM_COPY -> {
         if (sim.withProbability(0.15)) {
           save();
         }
-        restart("restarts from its last snapshot", sim.withProbability(0.5));
+        // A snapshot can name its stream. So does a replica that is promoted before it has
+        // connected.
+        Lineage lineage = sim.withProbability(0.5) ? new Lineage(savedStream, false) : Lineage.NONE;
+        restart("restarts from its last snapshot", Duration.ZERO, lineage);
+      }
+      case WIPED_REPLICA -> {
+        savedData = VirtualRedis.NO_DATA;
+        restart("wipes its successor", Duration.ofHours(1), UNSEEN_PRIMARY);
+      }
+      case COPY_OF_A_SNAPSHOT ->
+          restart("passes its last snapshot to its successor", Duration.ZERO, UNSEEN_PRIMARY);
+      case ROLLING_RESTART -> {
+        if (!replicaWiped) {
+          replicate();
+          failOver(sim.randomDuration(Duration.ofSeconds(2)));
+        }
       }
       case FAILOVER -> {
         if (!replicaWiped) {
-          failOver();
+          // A replica may have been started recently, as in a rolling upgrade.
+          failOver(
+              sim.withProbability(0.3)
+                  ? sim.randomDuration(Duration.ofSeconds(20))
+                  : Duration.ofHours(1));
         }
       }
     }
@@ -82,12 +113,14 @@ final class ServerCrashes {
   void save() {
     sim.log(primary + " saves a snapshot");
     savedData = primary.copyData();
+    savedStream = primary.replicationId();
   }
 
   /** Lets the replica catch up. It receives nothing more until the next call. */
   void replicate() {
     sim.log(primary + " replicates");
     replicaData = primary.copyData();
+    replicaStream = primary.replicationId();
     replicatedAtNanos = sim.time.elapsedNanos();
   }
 
@@ -96,12 +129,12 @@ final class ServerCrashes {
     primary.changeReplicationId();
   }
 
-  private void restart(String description, boolean continuesReplication) {
+  private void restart(String description, Duration uptime, Lineage lineage) {
     sim.log(primary + " " + description);
     previous.kill();
     primary.kill();
     replicaWiped = true;
-    startNext(savedData, Duration.ZERO, continuesReplication);
+    startNext(savedData, uptime, lineage);
     Duration downtime = sim.randomDuration(reliableNetwork ? BRIEF : Duration.ofSeconds(2));
     // The downtime passes while the new process loads its data and refuses connections.
     for (Client client : sim.clients) {
@@ -123,17 +156,12 @@ final class ServerCrashes {
     holding.client().routes().get(0).cut(outage);
   }
 
-  private void failOver() {
+  private void failOver(Duration uptimeAtLastCopy) {
     previous.kill();
     Duration lag = Duration.ofNanos(sim.time.elapsedNanos() - replicatedAtNanos);
-    // A replica may have been started recently, as in a rolling upgrade.
-    Duration uptime =
-        lag.plus(
-            sim.withProbability(0.3)
-                ? sim.randomDuration(Duration.ofSeconds(20))
-                : Duration.ofHours(1));
     savedData = replicaData;
-    startNext(replicaData, uptime, true);
+    savedStream = replicaStream;
+    startNext(replicaData, lag.plus(uptimeAtLastCopy), new Lineage(replicaStream, true));
     boolean oldPrimaryRuns = !reliableNetwork && sim.withProbability(0.7);
     sim.log(
         "%s fails over, lag %s%s".formatted(previous, lag, oldPrimaryRuns ? ", and runs on" : ""));
@@ -179,11 +207,10 @@ final class ServerCrashes {
     disconnectFromPrevious(route, delay);
   }
 
-  private void startNext(String data, Duration uptime, boolean continuesReplication) {
+  private void startNext(String data, Duration uptime, Lineage lineage) {
     previous = primary;
     previous.onSessionOpened = () -> {};
-    primary =
-        new RedisProcess(redis, sim.time, previous.number + 1, data, uptime, continuesReplication);
+    primary = new RedisProcess(redis, sim.time, previous.number + 1, data, uptime, lineage);
     observe(primary);
   }
 

@@ -126,10 +126,16 @@ final class SimulatedConnection implements InvocationHandler {
         () ->
             args.get(0).equals("EVALSHA") && route.random.nextDouble() < route.noScriptRate
                 ? new RedisNoScriptException("NOSCRIPT No matching script")
-                : server.evaluate(
+                : run(
                     script,
                     args.subList(3, firstArgument),
                     args.subList(firstArgument, args.size())));
+  }
+
+  private Object run(Script script, List<String> keys, List<String> arguments) {
+    return route.runsReleasedScripts
+        ? server.evaluateAsReleased(script, keys, arguments)
+        : server.evaluate(script, keys, arguments);
   }
 
   private Object subscribe(String channel, boolean subscribing) {

@@ -14,6 +14,11 @@ abstract class SimulatedServer implements AutoCloseable {
 
   abstract Object evaluate(Script script, List<String> keys, List<String> arguments);
 
+  /** Runs the script as release 0.6 had it. */
+  Object evaluateAsReleased(Script script, List<String> keys, List<String> arguments) {
+    throw new UnsupportedOperationException();
+  }
+
   abstract String info();
 
   /** A server that is not running answers nothing, and refuses connections. */

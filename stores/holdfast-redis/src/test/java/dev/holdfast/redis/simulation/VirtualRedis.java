@@ -1,6 +1,5 @@
 package dev.holdfast.redis.simulation;
 
-import dev.holdfast.redis.script.Script;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.io.IOException;
@@ -31,14 +30,14 @@ final class VirtualRedis implements AutoCloseable {
 
   private final RedisServer server = RedisServer.start();
   private final RawRedis redis = server.raw();
-  private final Map<Script, String> digests = new HashMap<>();
+  private final Map<String, String> digests = new HashMap<>();
 
   /** What a script observes besides its keys and arguments. */
   record Environment(int database, long clockMicros, Collection<String> channels) {}
 
   Object evaluate(
       Environment environment,
-      Script script,
+      String script,
       List<String> keys,
       List<String> arguments,
       BiConsumer<String, String> publish) {
@@ -59,8 +58,8 @@ final class VirtualRedis implements AutoCloseable {
     return result.get(1);
   }
 
-  private String load(Script script) {
-    return (String) redis.command("SCRIPT", "LOAD", WRAPPER.replace("-- SCRIPT", script.text()));
+  private String load(String script) {
+    return (String) redis.command("SCRIPT", "LOAD", WRAPPER.replace("-- SCRIPT", script));
   }
 
   String dump(int database) {
