@@ -70,6 +70,7 @@ public final class CrashDetector {
                 server.startMillis(),
                 server.identity(),
                 server.wasPromoted(),
+                server.followedStream(),
                 predecessor,
                 options.longestTtl()))
         : Optional.empty();

@@ -52,6 +52,7 @@ public final class SessionScripts {
    *
    * @param startMillis a time on the server's clock shortly before its process started
    * @param history the server's run id and replication id
+   * @param followed the replication id of the primary that this process has followed; empty if none
    * @param predecessor the session that the new one replaces; empty if none
    * @param longestTtl zero if the caller has only witnessed a restart
    */
@@ -59,6 +60,7 @@ public final class SessionScripts {
       long startMillis,
       String history,
       boolean promoted,
+      String followed,
       String predecessor,
       Duration longestTtl) {}
 
@@ -116,7 +118,8 @@ public final class SessionScripts {
       Collections.addAll(arguments, crash.startMillis(), crash.predecessor());
       if (guaranteed) {
         long longestMillis = LeaseMillis.of(crash.longestTtl());
-        Collections.addAll(arguments, longestMillis, crash.history(), crash.promoted());
+        Collections.addAll(
+            arguments, longestMillis, crash.history(), crash.promoted(), crash.followed());
       }
     }
     String[] names = guaranteed ? keys.withRoster(keys.forOpening()) : keys.forOpening();

@@ -113,6 +113,20 @@ public record ServerInfo(
     return parseNumber(field("second_repl_offset")) > 0;
   }
 
+  /**
+   * Returns the id of the stream that this process received before its promotion, or an empty
+   * string. A primary that has loaded a snapshot names a stream too, but its backlog begins where
+   * that ends.
+   */
+  public String followedStream() {
+    long backlogStart = parseNumber(field("repl_backlog_first_byte_offset"));
+    boolean received =
+        field("repl_backlog_active").equals("1")
+            && backlogStart > 0
+            && backlogStart < parseNumber(field("second_repl_offset"));
+    return received ? field("master_replid2") : "";
+  }
+
   /** Whether the version is at least the given one. */
   boolean isAtLeast(int major, int minor) {
     Matcher matcher = VERSION.matcher(version);

@@ -108,6 +108,23 @@ local function wasRenewedSinceStart(newest, start)
   return newest >= start + START_ERROR_MILLIS + CLOCK_SKEW_MILLIS
 end
 
+-- Whether the process, as a replica, followed the very primary that clients last used. It then lags
+-- like any other replica, however young it is. A primary that had restarted would have another id.
+local function hasFollowedLastPrimary(known, followed)
+  return known and followed == string.match(known, ' (%S+)')
+end
+
+-- Whether the server may lack valid sessions for another reason than replication lag.
+local function mayHaveForgottenSessions(server, known, newest, now, longest)
+  -- A replica of any age loses everything when it copies a primary that has restarted empty.
+  if server.promoted and not server.hasLayout and not known then
+    return true
+  end
+  return isYoungProcess(now, server.start, longest)
+    and not wasRenewedSinceStart(newest, server.start)
+    and not hasFollowedLastPrimary(known, server.followed)
+end
+
 local function clearRoster(roster)
   for _, id in ipairs(listFields(roster)) do
     if id ~= HISTORY_FIELD then
@@ -128,11 +145,12 @@ local function awaitSessions(shard, descriptions, roster, entries)
   end
 end
 
--- Begins a guaranteed grace period: lists whom to await, and pauses.
-local function beginGuaranteedPause(shard, descriptions, roster, history, longest, start)
+-- Begins a guaranteed grace period: lists whom to await, and pauses. `server` has open-session's
+-- arguments `start`, `history`, `promoted` and `followed`, and `hasLayout` if the shard was in use.
+local function beginGuaranteedPause(shard, descriptions, roster, longest, server)
   local now, known = math.ceil(shard.now), redis.call('HGET', roster, HISTORY_FIELD)
   local entries, newest = findRecentSessions(shard, descriptions)
-  redis.call('HSET', roster, HISTORY_FIELD, history)
+  redis.call('HSET', roster, HISTORY_FIELD, server.history)
   -- The roster of an unfinished period carries over.
   if not shard.grace then
     clearRoster(roster)
@@ -141,7 +159,7 @@ local function beginGuaranteedPause(shard, descriptions, roster, history, longes
   if known then
     awaitSessions(shard, descriptions, roster, entries)
   end
-  if isYoungProcess(now, start, longest) and not wasRenewedSinceStart(newest, start) then
+  if mayHaveForgottenSessions(server, known, newest, now, longest) then
     redis.call('HSET', roster, FORGOTTEN_FIELD, '')
   end
   writePause(shard, now + OVERLAP_MILLIS, now + OVERLAP_MILLIS + longest)

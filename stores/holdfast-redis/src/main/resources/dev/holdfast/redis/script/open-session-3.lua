@@ -19,6 +19,7 @@ ARGV[8] predecessor   with that, the session that this one replaces; '' if none
 ARGV[9] longest       with longestTtl, that in milliseconds
 ARGV[10] history      with that, the server's run id and replication id
 ARGV[11] promoted     with that, 'true' if the server continues another's replication stream
+ARGV[12] followed     with that, the id of that stream if this process received it as a replica
 
 Returns 'opened MILLISECONDS'     it is open; the server's time
         'sweep MILLISECONDS'      the same, and an indexed record is due for the sweep
@@ -40,7 +41,7 @@ local sessions, descriptions, layout = KEYS[1], KEYS[2], KEYS[3]
 local session, epoch, seen = ARGV[1], ARGV[2], ARGV[3]
 local ttl, description, version = ARGV[4], ARGV[5], ARGV[6]
 local start, predecessor, longest = tonumber(ARGV[7]), ARGV[8], tonumber(ARGV[9])
-local history, promoted = ARGV[10], ARGV[11]
+local history, promoted, followed = ARGV[10], ARGV[11], ARGV[12]
 local roster = unpack(KEYS, 4)
 
 local shard = readShard(sessions, session)
@@ -60,7 +61,8 @@ local counter = math.max(last, tonumber(seen))
 -- Every grant raises the counter to the clock, so this process has granted nothing.
 local untouched = start and last < start * 1000
 if roster and isNewHistory(redis.call('HGET', roster, '#'), history, promoted == 'true') then
-  beginGuaranteedPause(shard, descriptions, roster, history, longest, start)
+  beginGuaranteedPause(shard, descriptions, roster, longest, {start = start, history = history,
+    promoted = promoted == 'true', followed = followed, hasLayout = stored})
   -- A lost grant is above the stored counter, unless an older client has acquired a lock here.
   mark = {base = untouched and 0 or mark and mark.base or last, since = now}
   counter = math.max(counter, tonumber(shard.clock))

@@ -90,6 +90,13 @@ class CrashSimulationTest {
   }
 
   @Test
+  void longestTtl_wipedReplicas_allowNoOverlap() {
+    assertKept(
+        new Scenario(WITH_OPTION, Network.FAULTY, List.of(Kind.WIPED_REPLICA, Kind.FAILOVER)),
+        SAFETY);
+  }
+
+  @Test
   void longestTtl_youngServers_allowNoOverlap() {
     assertKept(new Scenario(WITH_OPTION, Network.FAULTY, YOUNG_SERVERS), SAFETY);
   }
