@@ -8,6 +8,7 @@ import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.RequestId;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -96,7 +97,7 @@ public final class CheckedTransactions {
           batch.stream()
               .map(it -> Long.toString(it.checked().transactionId()))
               .collect(Collectors.joining(","));
-      Set<Long> open = Set.copyOf(tables.sql().query(query, row -> row.getLong(1), ids));
+      Set<Long> open = new HashSet<>(tables.sql().query(query, row -> row.getLong(1), ids));
       batch.stream()
           .filter(it -> open.contains(it.checked().transactionId()))
           .forEach(this::onOpen);

@@ -8,6 +8,7 @@ import dev.holdfast.jdbc.state.RevocationRules;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.spi.Scheduler;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -83,6 +84,6 @@ final class RevocationPoller {
         .filter(entry -> !delivered.contains(entry))
         .flatMap(entry -> RevocationRules.parse(entry).stream())
         .forEach(session.events()::onRevoked);
-    delivered = Set.copyOf(row.entries());
+    delivered = new HashSet<>(row.entries());
   }
 }

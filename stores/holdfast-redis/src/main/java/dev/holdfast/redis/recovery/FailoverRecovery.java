@@ -24,6 +24,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -107,12 +108,13 @@ final class FailoverRecovery {
             })
         .thenCompose(
             requests -> {
+              session.restoredLeaseTimes().clear();
               session.endingSoon().retainAll(idsOf(requests));
               return inChunks(requests, 0, request -> moveRequest(caller, sourceIds, request))
                   .thenCompose(moved -> completeReleases(caller, sourceIds, requests));
             })
         .thenCompose(moved -> closeOldSessions(oldIds, newId))
-        .thenApply(closed -> Set.copyOf(lostGrants));
+        .thenApply(closed -> Collections.unmodifiableSet(lostGrants));
   }
 
   /** Whether the failure shows that the new session does not exist. */
@@ -190,8 +192,13 @@ final class FailoverRecovery {
   /** A grant that survived may still lack an extension of its lease time. */
   private CompletionStage<MovedRequest> reclaimIfLost(
       SessionIdentity caller, Known request, MovedRequest moved) {
+    // Before the time is read, so that an extension that is confirmed later removes it again.
+    session.restoredLeaseTimes().add(request.id());
     HeldGrant grant =
         mayReclaim && request.held() ? session.holder().heldGrant(request.id()) : null;
+    if (grant == null || grant.request().leaseTime().isEmpty()) {
+      session.restoredLeaseTimes().remove(request.id());
+    }
     boolean lost = moved.heldUnits() == 0;
     if (grant == null || (!lost && grant.request().leaseTime().isEmpty())) {
       return CompletableFuture.completedFuture(moved);
@@ -226,7 +233,7 @@ final class FailoverRecovery {
       return releaseExcessUnits(caller, request);
     }
     if (request.held() && stored.heldUnits() == 0) {
-      lostGrants.add(request.id());
+      reportLost(request.id());
       if (stored.found()) {
         // The server lost the grant and still has the request queued. The client will drop the
         // request, so it must not be granted again.
@@ -249,10 +256,17 @@ final class FailoverRecovery {
                 return releaseExcessUnits(caller, request);
               }
               if (valueOf(result) == ShrinkAnswer.NOT_HOLDING) {
-                lostGrants.add(request.id());
+                reportLost(request.id());
               }
               return CompletableFuture.completedFuture(null);
             });
+  }
+
+  /** At once, because the lock may have another holder long before the recovery ends. */
+  private void reportLost(RequestId id) {
+    lostGrants.add(id);
+    session.reclaiming().remove(id);
+    events.onMissing(Set.of(id));
   }
 
   private static <T> T valueOf(ScriptResult<T> result) {

@@ -152,7 +152,7 @@ public final class SessionReattachment {
             session.renewalSlack().onReattached(renewedNanos);
             events.deliverNow(
                 listener -> listener.onAttached(renewedNanos, serverChanged, lostGrants));
-            reportReclaimed(lostGrants);
+            reportReclaimed();
             // Last, because the report can end the grace period: losses must be visible by then.
             shard.grace.onSessionsEnded(replacedIds, /* closed= */ false);
           } else {
@@ -161,9 +161,9 @@ public final class SessionReattachment {
         });
   }
 
-  private void reportReclaimed(Set<RequestId> lostGrants) {
+  private void reportReclaimed() {
     for (RequestId id : session.reclaiming()) {
-      if (session.reclaiming().remove(id) && !lostGrants.contains(id)) {
+      if (session.reclaiming().remove(id)) {
         session.holder().onReclaimed(id);
       }
     }

@@ -73,6 +73,9 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
   /** The leases that, at the last recovery, could end on an old primary while that still runs. */
   private final Set<RequestId> endingSoon = ConcurrentHashMap.newKeySet();
 
+  /** The leases whose remaining time the last recovery writes itself. */
+  private final Set<RequestId> restoredLeaseTimes = ConcurrentHashMap.newKeySet();
+
   private final LockOperations lockOperations;
   private final PermitOperations permitOperations;
   private final LatchOperations latchOperations;
@@ -124,6 +127,10 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
 
   public Set<RequestId> endingSoon() {
     return endingSoon;
+  }
+
+  public Set<RequestId> restoredLeaseTimes() {
+    return restoredLeaseTimes;
   }
 
   public PushMessages messages() {
@@ -224,13 +231,18 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
   @Override
   public CompletionStage<HoldAnswer> extendLeaseTime(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return lockOperations.extendLeaseTime(resource, id, leaseTime, /* durable= */ true);
+    return lockOperations
+        .extendLeaseTime(resource, id, leaseTime, /* durable= */ true)
+        .whenComplete((answer, failure) -> restoredLeaseTimes.remove(id));
   }
 
   @Override
   public CompletionStage<HoldAnswer> repeatExtension(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return lockOperations.extendLeaseTime(resource, id, leaseTime, /* durable= */ false);
+    // A needless call could fail in a second crash, and that would end the lease.
+    return restoredLeaseTimes.contains(id)
+        ? CompletableFuture.completedFuture(HoldAnswer.STORED)
+        : lockOperations.extendLeaseTime(resource, id, leaseTime, /* durable= */ false);
   }
 
   @Override

@@ -33,6 +33,12 @@ local CLOCK_SKEW_MILLIS = 2000
 -- Added to the time after which a forgotten session has certainly expired.
 local EXPIRY_MARGIN_MILLIS = 1000
 
+-- A best-effort pause lasts this long after the last step of any client's recovery.
+local RECOVERY_GAP_MILLIS = 1000
+
+-- Recoveries prolong it to at most this long after the process started.
+local RECOVERY_LIMIT_MILLIS = 30000
+
 -- Returns FROM and UNTIL, or nil.
 local function readPause(shard)
   local from, ends = string.match(shard.grace or '', ' (%d+) (%d+)')
@@ -63,6 +69,18 @@ local function writeCounter(shard, counter, mark)
   if mark then
     redis.call('HSET', shard.sessions, MARK_FIELD,
       table.concat({NEVER, shard.last, integer(mark.base), timestamp(mark.since)}, ' '))
+  end
+end
+
+-- The first grant would refuse all remaining reclaims. A guaranteed pause has its roster instead.
+local function prolongBestEffortPause(shard)
+  local from, ends = readPause(shard)
+  local wanted = math.ceil(shard.now) + RECOVERY_GAP_MILLIS
+  local mark = from and not isGuaranteedPause(from, ends) and ends < wanted and readMark(shard)
+  if mark and wanted <= mark.since + RECOVERY_LIMIT_MILLIS then
+    -- Redis allows this write when it is out of memory, and then the next.
+    redis.call('PERSIST', shard.sessions)
+    writePause(shard, wanted, wanted)
   end
 end
 

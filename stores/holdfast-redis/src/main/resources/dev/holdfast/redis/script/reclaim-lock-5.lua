@@ -27,7 +27,7 @@ Called by   ReclaimLock
 Keeps       S1: of two conflicting leases the later one stays, because the other had ended before
             its grant. S4: a request is never taken from another session.
             Out of memory: the first write is one that Redis still allows.
-Twice       The lease time counts from the second call; nothing else changes.
+Twice       The lease time counts from the second call, which may also prolong a pause.
 ]]
 local sessions, record, queue, waiters, holders = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 local session, epoch, request, about, units = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
@@ -38,6 +38,7 @@ local rejected = checkCaller(shard, epoch)
 if rejected then
   return rejected
 end
+prolongBestEffortPause(shard)
 local lock = loadLock(shard, record, queue, waiters, holders, redis.call('GET', record))
 local sharer, bound = readRequest(lock, request), leaseBound(shard, duration)
 

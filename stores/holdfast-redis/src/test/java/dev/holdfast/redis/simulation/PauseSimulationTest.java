@@ -1,0 +1,168 @@
+package dev.holdfast.redis.simulation;
+
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LossReason;
+import dev.holdfast.engine.queue.LeaseExtension;
+import dev.holdfast.redis.simulation.RedisProcess.Lineage;
+import dev.holdfast.redis.simulation.RedisSimulation.Client;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** How long grants pause, in virtual time, for a holder and a rival that may be of release 0.6. */
+@Tag("slow")
+@ParameterizedClass(name = "rival of 0.6: {0}")
+@ValueSource(booleans = {false, true})
+class PauseSimulationTest {
+
+  private static final Duration LIMIT = ofMinutes(2);
+  private static final Duration OLD = Duration.ofHours(1);
+
+  @AutoClose private static VirtualRedis redis;
+
+  @Parameter boolean rivalOf06;
+
+  @AutoClose private RedisSimulation sim;
+  private RedisProcess server;
+  private Client holder;
+  private Client rival;
+
+  @BeforeAll
+  static void startRedis() {
+    redis = new VirtualRedis();
+  }
+
+  private List<Lease> startAndHold(String options, Duration ttl, int count) {
+    if (rivalOf06) {
+      ReleasedScripts.assumeAvailable();
+    }
+    sim =
+        new RedisSimulation(
+            1,
+            time ->
+                List.of(new RedisProcess(redis, time, 0, VirtualRedis.NO_DATA, OLD, Lineage.NONE)));
+    server = (RedisProcess) sim.servers.get(0);
+    holder = sim.connect("redis", options, ttl);
+    rival = sim.connect("redis", options, ttl);
+    route(rival).runsReleasedScripts = rivalOf06;
+    var unused = result(rival.locks().lock("own").acquireAsync(LIMIT));
+    var calls =
+        IntStream.range(0, count)
+            .mapToObj(i -> holder.locks().lock("n" + i).acquireAsync(LIMIT))
+            .toList();
+    return calls.stream().map(this::result).toList();
+  }
+
+  private static Route route(Client client) {
+    return client.routes().get(0);
+  }
+
+  private void runUntil(BooleanSupplier condition) {
+    assertThat(sim.time.runUntil(condition, LIMIT)).isTrue();
+  }
+
+  private <T> T result(CompletableFuture<T> call) {
+    runUntil(call::isDone);
+    return call.join();
+  }
+
+  private void replaceServer(String data, Lineage lineage) {
+    server.kill();
+    server = new RedisProcess(redis, sim.time, server.number + 1, data, Duration.ZERO, lineage);
+    for (Client client : sim.clients) {
+      route(client).server = server;
+      route(client).cut(Duration.ZERO);
+    }
+  }
+
+  private void restartEmpty() {
+    replaceServer(VirtualRedis.NO_DATA, Lineage.NONE);
+  }
+
+  private boolean isHolderAttached() {
+    return holder.locks().status().sessions().get(0).attached();
+  }
+
+  private Duration untilRivalAcquires() {
+    long startNanos = sim.time.elapsedNanos();
+    var unused = result(rival.locks().lock("free").acquireAsync(LIMIT));
+    return Duration.ofNanos(sim.time.elapsedNanos() - startNanos);
+  }
+
+  @Test
+  void restartedReplicaThatHasCaughtUp_pausesBriefly() {
+    List<Lease> leases = startAndHold("longestTtl=30s", ofSeconds(30), 5);
+    replaceServer(server.copyData(), new Lineage(server.replicationId(), true));
+    // The first client decides.
+    route(rival).refuseConnections(Duration.ofMillis(200));
+
+    assertThat(untilRivalAcquires()).isBetween(ofSeconds(3), ofSeconds(4));
+    assertThat(leases).allMatch(Lease::isHeld);
+  }
+
+  @Test
+  void fewLocks_doNotProlongThePause() {
+    List<Lease> leases = startAndHold("", ofSeconds(30), 5);
+    restartEmpty();
+
+    assertThat(untilRivalAcquires()).isBetween(ofSeconds(3), Duration.ofMillis(3_400));
+    assertThat(leases).allMatch(Lease::isHeld);
+  }
+
+  @Test
+  void holderOnASlowLink_prolongsThePause_andKeepsEveryLock() {
+    List<Lease> leases = startAndHold("", ofSeconds(30), 1_000);
+    route(holder).bytesPerSecond = 60_000;
+    restartEmpty();
+
+    assertThat(untilRivalAcquires()).isBetween(ofSeconds(6), ofSeconds(15));
+    assertThat(isHolderAttached()).isTrue();
+    assertThat(leases).allMatch(Lease::isHeld);
+  }
+
+  @Test
+  void holderThatIsTooSlow_prolongsItOnlyToTheBound_andLearnsOfLossesWhileItRecovers() {
+    List<Lease> leases = startAndHold("timeout=20s", ofMinutes(5), 2_000);
+    route(holder).bytesPerSecond = 20_000;
+    restartEmpty();
+
+    assertThat(untilRivalAcquires()).isBetween(ofSeconds(28), ofSeconds(30));
+    sim.time.advance(ofSeconds(10));
+    assertThat(isHolderAttached()).isFalse();
+    assertThat(leases).anyMatch(lease -> lease.lossReason().isPresent());
+
+    runUntil(this::isHolderAttached);
+    assertThat(leases).anyMatch(Lease::isHeld);
+  }
+
+  @Test
+  void extendedLease_survivesASecondCrash_andStillExcludesTheRival() {
+    var unusedLeases = startAndHold("longestTtl=30s", ofSeconds(30), 0);
+    Lease lease = result(holder.locks().lock("n").leaseTime(ofSeconds(10)).acquireAsync(LIMIT));
+    var unused = LeaseExtension.start(Holding.of(holder, lease).lease(), ofSeconds(90));
+    sim.time.advance(ofSeconds(1));
+    restartEmpty();
+    runUntil(this::isHolderAttached);
+    restartEmpty();
+    route(holder).refuseConnections(ofSeconds(5));
+
+    CompletableFuture<Lease> next = rival.locks().lock("n").acquireAsync(LIMIT);
+    runUntil(() -> next.isDone() || !lease.isHeld());
+    assertThat(next).isNotDone();
+    assertThat(result(next).fencingToken()).isGreaterThan(lease.fencingToken());
+    assertThat(lease.lossReason()).contains(LossReason.EXPIRED);
+  }
+}
