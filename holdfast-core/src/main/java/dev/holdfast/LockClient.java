@@ -378,8 +378,9 @@ public interface LockClient extends AutoCloseable {
    * still in use after {@code grace} is not released: it is reported lost with {@link
    * LossReason#EXPIRED}, and expires in the store within the session TTL.
    *
-   * <p>Returns at once if nothing is held. Blocks for a few seconds beyond {@code grace} if the
-   * store does not respond; not interruptible. The default implementation only calls {@link
+   * <p>Returns at once if nothing is held, unless Redis with {@code longestTtl} is failing over: it
+   * then uses {@code grace} to reach the new primary. Blocks for a few seconds beyond {@code grace}
+   * if the store does not respond; not interruptible. The default implementation only calls {@link
    * #close}: a decorator must override it.
    *
    * @param grace how long to wait for holders, not negative

@@ -69,6 +69,14 @@ public interface LockListener {
   default void onReclaimed(LockKind kind, String name) {}
 
   /**
+   * The store grants no locks, so that holders can reclaim their leases after a start or failover.
+   * Called repeatedly during such a pause, and at its end.
+   *
+   * @param interval the part of the pause that no earlier call has reported
+   */
+  default void onGrantsPaused(Duration interval) {}
+
+  /**
    * An attempt to renew a session ended.
    *
    * @param success whether the store confirmed it

@@ -15,6 +15,7 @@ import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.PausesGrants;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -50,6 +51,7 @@ final class ClientLifecycle {
   private static final Logger LOGGER = System.getLogger(HoldfastClient.class.getName());
   private static final long CLOSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long MIN_DISCONNECT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long DISCONNECT_RESERVE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long MAX_THREADS_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
   static final long MIN_THREADS_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -132,7 +134,7 @@ final class ClientLifecycle {
       sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
       await("ending sessions", sessions, time.nanos() + CLOSE_TIMEOUT_NANOS);
       pending.addAll(releases.finish());
-      disconnect(pending, closeDeadlineNanos);
+      disconnect(pending, closeDeadlineNanos, closeDeadlineNanos);
     }
   }
 
@@ -187,14 +189,25 @@ final class ClientLifecycle {
     long closeDeadlineNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
     awaitReleases(drain, closeDeadlineNanos);
     List<EngineLease> inUse = drain.inUse();
+    // Outlasting a failover spares the other clients a pause of one TTL.
+    long spareNanos = Math.min(deadlineNanos - time.nanos(), components.sessionTtl().toNanos());
+    long leaveByNanos = Math.max(closeDeadlineNanos, time.nanos() + spareNanos);
+    if (inUse.isEmpty() && isAwaited()) {
+      poll(drain::allReleasesConfirmed, leaveByNanos);
+    }
     // Close the sessions only if they hold nothing. Closing a session frees all its locks, even a
     // revoked one whose holder has not stopped working yet.
     if (inUse.isEmpty() && drain.allReleasesConfirmed()) {
       sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
+      disconnect(pending, closeDeadlineNanos, leaveByNanos);
     } else {
       abandon(inUse, pending);
+      disconnect(pending, closeDeadlineNanos, time.nanos());
     }
-    disconnect(pending, closeDeadlineNanos);
+  }
+
+  private boolean isAwaited() {
+    return PausesGrants.of(components.context().store()).anyMatch(PausesGrants::awaitsClient);
   }
 
   private void awaitReleases(Drain drain, long closeDeadlineNanos) {
@@ -239,10 +252,18 @@ final class ClientLifecycle {
     pending.addAll(components.context().callbacks().flush());
   }
 
-  private void disconnect(List<CompletableFuture<?>> pending, long closeDeadlineNanos) {
+  /**
+   * Stays until {@code leaveByNanos} if the store has yet to learn that the sessions have ended.
+   */
+  private void disconnect(
+      List<CompletableFuture<?>> pending, long closeDeadlineNanos, long leaveByNanos) {
     long untilNanos = Math.max(closeDeadlineNanos, time.nanos() + MIN_DISCONNECT_TIMEOUT_NANOS);
     try {
       await("ending leases and sessions", pending, untilNanos);
+      if (isAwaited()) {
+        poll(() -> !isAwaited(), leaveByNanos - DISCONNECT_RESERVE_NANOS);
+        untilNanos = Math.max(untilNanos, time.nanos() + DISCONNECT_RESERVE_NANOS);
+      }
       await(
           "disconnecting",
           List.of(components.context().store().close().toCompletableFuture()),

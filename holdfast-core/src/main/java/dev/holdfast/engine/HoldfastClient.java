@@ -55,6 +55,7 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.store.support.CallerObserver;
+import dev.holdfast.store.support.PausesGrants;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,6 +64,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -122,6 +124,9 @@ final class HoldfastClient
       perShard.add(new SessionManager(context, shard, components.sessionTtl()));
     }
     this.sessionManagers = List.copyOf(perShard);
+    Consumer<Duration> onPaused =
+        interval -> context.callbacks().notifyListeners(each -> each.onGrantsPaused(interval));
+    PausesGrants.of(context.store()).forEach(store -> store.onPaused(onPaused));
     closingTasks.add(new LeakDetector(context, components.sessionTtl(), queues.values())::stop);
     this.lifecycle =
         new ClientLifecycle(

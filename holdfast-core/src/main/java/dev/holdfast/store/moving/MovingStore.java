@@ -16,12 +16,14 @@ import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.PausesGrants;
 import dev.holdfast.store.support.ReplacesConnections;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -29,7 +31,7 @@ import java.util.stream.Stream;
  * Presents the previous and the next store of a move as one. A lock is held only while both hold
  * it, so its holder excludes the clients of either. Thread-safe.
  */
-public final class MovingStore implements LockStore, ReplacesConnections {
+public final class MovingStore implements LockStore, ReplacesConnections, PausesGrants {
 
   private final Both<LockStore> stores;
   private final StoreContext context;
@@ -125,6 +127,16 @@ public final class MovingStore implements LockStore, ReplacesConnections {
   @Override
   public Replacement replacement() {
     return stores.stream().map(ReplacesConnections::of).reduce(Replacement.NONE, Replacement::or);
+  }
+
+  @Override
+  public boolean awaitsClient() {
+    return stores.stream().flatMap(PausesGrants::of).anyMatch(PausesGrants::awaitsClient);
+  }
+
+  @Override
+  public void onPaused(Consumer<Duration> receiver) {
+    stores.stream().flatMap(PausesGrants::of).forEach(store -> store.onPaused(receiver));
   }
 
   @Override

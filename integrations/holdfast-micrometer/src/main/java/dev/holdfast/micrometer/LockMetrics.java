@@ -90,6 +90,7 @@ public final class LockMetrics {
       var unused = sessionLossCounter(reason);
     }
     var unused = releaseFailureCounter();
+    var unusedPauses = pauseCounter();
   }
 
   /**
@@ -220,6 +221,14 @@ public final class LockMetrics {
         .register(registry);
   }
 
+  private Counter pauseCounter() {
+    return Counter.builder("holdfast.store.paused")
+        .description("Time in which the store granted no locks after a start or failover")
+        .baseUnit("seconds")
+        .tags(storeTags)
+        .register(registry);
+  }
+
   private Counter handoffCounter(boolean local) {
     return Counter.builder("holdfast.lock.handoffs")
         .description("Releases, by local handoff or to the store")
@@ -283,6 +292,11 @@ public final class LockMetrics {
     @Override
     public void onReclaimed(LockKind kind, String name) {
       reclaimCounter(kind, group(name)).increment();
+    }
+
+    @Override
+    public void onGrantsPaused(Duration interval) {
+      pauseCounter().increment(interval.toNanos() / 1e9);
     }
 
     @Override

@@ -9,14 +9,17 @@ import dev.holdfast.redis.connection.ConnectionManager;
 import dev.holdfast.redis.connection.ShardReconnector;
 import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.grace.PauseMeter;
 import dev.holdfast.redis.layout.ShardCharset;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.redis.redisson.HashCommands;
 import dev.holdfast.redis.redisson.RedissonSession;
 import dev.holdfast.redis.redisson.RedissonViews;
 import dev.holdfast.redis.session.OutOfMemoryRetry;
+import dev.holdfast.redis.session.SharedByShards;
 import dev.holdfast.redis.shard.RedisShard;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
@@ -29,6 +32,7 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.GrantsPausedException;
+import dev.holdfast.store.support.PausesGrants;
 import dev.holdfast.store.support.ReplacesConnections;
 import dev.holdfast.store.support.TtlLimit;
 import java.time.Duration;
@@ -37,6 +41,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Locks are stored in Holdfast's own key layout. With {@code layout=redisson}, they also use the
  * hashes of the Redisson library, so that clients of both libraries exclude each other.
  */
-final class RedisStore implements LockStore, TtlLimit, ReplacesConnections {
+final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, PausesGrants {
 
   /**
    * Version 0.1 clients may set this TTL on a lock's record (the key that stores its holder). This
@@ -67,6 +72,7 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections {
   private final RedisErrors errors;
   private final ConnectionManager connectionManager;
   private final List<RedisShard> shards;
+  private final SharedByShards shared;
   private final StoreContext context;
   // Commands on Redisson's lock hashes. Null unless the address has layout=redisson.
   private final @Nullable HashCommands redissonCommands;
@@ -76,13 +82,16 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections {
     this.options = options;
     this.errors = new RedisErrors(options);
     this.connectionManager = new ConnectionManager(options, context, errors);
-    var outOfMemoryRetry = new OutOfMemoryRetry(context, options.timeout(), this::reclaimMemory);
+    this.shared =
+        new SharedByShards(
+            new OutOfMemoryRetry(context, options.timeout(), this::reclaimMemory),
+            new PauseMeter(context.time().nanos()),
+            this::beginPauses);
     this.shards =
         IntStream.range(0, ShardKeys.shardCount(options.topology() == Topology.CLUSTER))
             .mapToObj(
                 number ->
-                    new RedisShard(
-                        number, options, context, errors, connectionManager, outOfMemoryRetry))
+                    new RedisShard(number, options, context, errors, connectionManager, shared))
             .toList();
     this.context = context;
     this.redissonCommands =
@@ -100,6 +109,23 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections {
         shards.stream()
             .map(shard -> shard.admin().reclaimMemory(server).toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Otherwise each shard would pause at its first use, and the pauses would add up. */
+  private void beginPauses() {
+    if (shards.size() > 1 && options.reclaim() == Reclaim.GUARANTEED) {
+      shards.forEach(RedisShard::beginPauseIfDue);
+    }
+  }
+
+  @Override
+  public boolean awaitsClient() {
+    return shards.stream().anyMatch(RedisShard::awaitsClient);
+  }
+
+  @Override
+  public void onPaused(Consumer<Duration> receiver) {
+    shared.pauseMeter().setReceiver(receiver);
   }
 
   @Override

@@ -20,8 +20,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -54,12 +56,21 @@ public final class GracePeriod {
   private static final String PAUSED =
       "grants no locks while holders reclaim their leases after a start or failover";
 
+  private static final String NEW_SERVER =
+      ". With longestTtl, even a first start counts as a crash, because Redis cannot tell them"
+          + " apart. Omit the option in development and tests";
+
   private final ShardKeys keys;
   private final RedisOptions options;
   private final StoreContext context;
   private final RedisErrors errors;
   private final Sessions sessions;
+  private final PauseMeter meter;
   private final AtomicReference<List<String>> endedSessions = new AtomicReference<>(List.of());
+
+  /** Those of the ended sessions whose end no server has confirmed. */
+  private final Set<String> unreported = ConcurrentHashMap.newKeySet();
+
   private final AtomicBoolean retryScheduled = new AtomicBoolean();
   private final AtomicReference<@Nullable Wait> current = new AtomicReference<>();
 
@@ -81,12 +92,14 @@ public final class GracePeriod {
       RedisOptions options,
       StoreContext context,
       RedisErrors errors,
-      Sessions sessions) {
+      Sessions sessions,
+      PauseMeter meter) {
     this.keys = keys;
     this.options = options;
     this.context = context;
     this.errors = errors;
     this.sessions = sessions;
+    this.meter = meter;
   }
 
   /** Calls {@link SessionScripts#awaitGrace}, with the roster if the user may access it. */
@@ -105,6 +118,7 @@ public final class GracePeriod {
   /** Says when a pause ends and whom it awaits. */
   public static String describe(Pause pause) {
     String time = Math.max(1, pause.remaining().plusMillis(500).toSeconds()) + "s";
+    String reason = pause.awaited().contains("") ? NEW_SERVER : "";
     return pause.awaited().isEmpty()
         ? "the pause ends in " + time
         : pause.awaited().stream()
@@ -113,7 +127,7 @@ public final class GracePeriod {
             .distinct()
             .collect(
                 Collectors.joining(
-                    ", ", "the pause ends in " + time + " at the latest, and awaits ", ""));
+                    ", ", "the pause ends in " + time + " at the latest, and awaits ", reason));
   }
 
   private static String describeClient(String description) {
@@ -192,10 +206,31 @@ public final class GracePeriod {
     endedSessions.updateAndGet(
         earlier ->
             Stream.concat(ids.stream(), earlier.stream()).limit(ENDED_SESSIONS_MAX).toList());
+    unreported.addAll(ids);
+    unreported.removeIf(id -> !endedSessions().contains(id));
     // At once, because the client may be closed before the next poll.
     if (isPaused() || (!closed && options.reclaim() == Reclaim.GUARANTEED)) {
       report();
     }
+  }
+
+  /** Follows {@link #onSessionsEnded} for a session that was closed in the normal way. */
+  public void onCloseReply(String id, boolean confirmed) {
+    if (confirmed) {
+      unreported.remove(id);
+    } else if (options.reclaim() == Reclaim.GUARANTEED) {
+      report();
+    }
+  }
+
+  /** Whether a new primary would await a session that is recovering, or whose end is unreported. */
+  public boolean awaitsClient() {
+    ShardConnection connection = latestConnection;
+    // After a restart, the pause is long whoever reports.
+    return connection != null
+        && options.reclaim() == Reclaim.GUARANTEED
+        && (options.topology() != Topology.SINGLE || connection.node().serverInfo().isReplicated())
+        && (!unreported.isEmpty() || sessions.attachedTo(connection).isEmpty());
   }
 
   private void report() {
@@ -228,11 +263,13 @@ public final class GracePeriod {
    */
   private CompletionStage<Optional<Pause>> send(ShardConnection connection) {
     Optional<List<String>> attached = sessions.attachedTo(connection);
-    return awaitGrace(
-        connection,
-        keys,
-        attached.orElse(List.of()),
-        attached.isPresent() ? endedSessions() : List.of());
+    List<String> ended = attached.isPresent() ? endedSessions() : List.of();
+    return awaitGrace(connection, keys, attached.orElse(List.of()), ended)
+        .thenApply(
+            pause -> {
+              ended.forEach(unreported::remove);
+              return pause;
+            });
   }
 
   /** Returns the client's last sessions in this shard that have ended, the latest first. */
@@ -246,6 +283,7 @@ public final class GracePeriod {
     final long startNanos = context.time().nanos();
     volatile long endNanos = startNanos + OVERLAP.toNanos();
     volatile String status = "";
+    private volatile long lastReplyNanos;
     private volatile long nextLogNanos = FIRST_LOG_NANOS;
 
     Wait(ShardConnection connection) {
@@ -275,12 +313,18 @@ public final class GracePeriod {
       if (connection.isDown()) {
         return;
       }
+      // A pause in a shard that the client does not use delays none of its calls.
+      boolean inUse = !sessions.attachedTo(connection).map(List::isEmpty).orElse(false);
+      if (inUse && !status.isEmpty()) {
+        meter.record(lastReplyNanos, context.time().nanos());
+      }
+      lastReplyNanos = context.time().nanos();
       if (pause.isEmpty()) {
         end();
         return;
       }
       status = "; " + pause.get();
-      if (elapsedNanos() >= nextLogNanos) {
+      if (inUse && elapsedNanos() >= nextLogNanos) {
         nextLogNanos = elapsedNanos() + LOG_INTERVAL_NANOS;
         log(Level.WARNING, PAUSED + status);
       }

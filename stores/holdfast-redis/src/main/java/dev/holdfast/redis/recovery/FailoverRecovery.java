@@ -88,6 +88,10 @@ final class FailoverRecovery {
    * @return the requests that the client holds but the server has lost
    */
   CompletionStage<Set<RequestId>> moveToNewSession(List<String> oldIds, String newId) {
+    if (session.state().isEnded()) {
+      // It has been reported, and opening its successor would put it on the roster again.
+      return CompletableFuture.completedFuture(Set.of());
+    }
     SessionIdentity caller = connection.sessionIdentity(newId);
     // The server may also lack the moves of earlier recoveries.
     List<String> sourceIds =

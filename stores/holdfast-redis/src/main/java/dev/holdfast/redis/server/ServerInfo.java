@@ -113,6 +113,11 @@ public record ServerInfo(
     return parseNumber(field("second_repl_offset")) > 0;
   }
 
+  /** Whether it has a replica, or was one. */
+  public boolean isReplicated() {
+    return replicas > 0 || wasPromoted();
+  }
+
   /**
    * Returns the id of the stream that this process received before its promotion, or an empty
    * string. A primary that has loaded a snapshot names a stream too, but its backlog begins where

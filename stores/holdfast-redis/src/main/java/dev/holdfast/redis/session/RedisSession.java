@@ -308,6 +308,8 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
         "",
         SessionScripts.close(connection, shard.keys, before.identity(), "")
             .thenApply(result -> unwrapResult(before, "", false, result))
+            .whenComplete(
+                (closed, failure) -> shard.grace.onCloseReply(before.id(), failure == null))
             .thenCompose(closed -> connection.subscriptions().awaitPendingMessages())
             .whenComplete(
                 (closed, failure) ->

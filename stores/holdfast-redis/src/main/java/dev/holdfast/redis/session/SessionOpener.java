@@ -11,6 +11,9 @@ import java.util.concurrent.CompletionStage;
 /** Opens a session in the store under a new id. This works even when Redis is out of memory. */
 public final class SessionOpener {
 
+  /** In place of an id: only begins a grace period, if one is due. */
+  public static final String NO_SESSION = "";
+
   private SessionOpener() {}
 
   /**
@@ -55,6 +58,9 @@ public final class SessionOpener {
                   shard.sweeper.start(connection);
                 } else if (opened.state() != ShardState.OPENED) {
                   shard.grace.awaitEnd(connection);
+                  if (!id.equals(NO_SESSION)) {
+                    shard.shared.beginPauses().run();
+                  }
                 }
                 return opened.state();
               } else if (reply instanceof SessionScripts.OtherLayout other) {

@@ -39,6 +39,7 @@ public final class ShardContext {
   public final ShardAdmin admin;
   final ShardSweeper sweeper;
   final OutOfMemoryRetry outOfMemoryRetry;
+  final SharedByShards shared;
   public final ClosedSessionCleanup closedSessionCleanup = new ClosedSessionCleanup();
   public final SessionIds sessionIds = new SessionIds();
   public final CrashDetector crashDetector;
@@ -56,7 +57,7 @@ public final class ShardContext {
       StoreContext storeContext,
       RedisOptions options,
       ClockStepDetector clockStepDetector,
-      OutOfMemoryRetry outOfMemoryRetry,
+      SharedByShards shared,
       Supplier<CompletionStage<ShardConnection>> currentConnection) {
     this.keys = keys;
     this.errors = errors;
@@ -64,11 +65,14 @@ public final class ShardContext {
     this.timeout = options.timeout();
     this.requiresReplicas = options.minReplicas() > 0;
     this.crashDetector = new CrashDetector(options, storeContext.time());
-    this.grace = new GracePeriod(keys, options, storeContext, errors, new LiveSessions());
+    this.grace =
+        new GracePeriod(
+            keys, options, storeContext, errors, new LiveSessions(), shared.pauseMeter());
     this.clockStepDetector = clockStepDetector;
     this.sweeper = new ShardSweeper(keys, errors, storeContext);
     this.admin = new ShardAdmin(keys, errors, storeContext, sweeper, currentConnection);
-    this.outOfMemoryRetry = outOfMemoryRetry;
+    this.outOfMemoryRetry = shared.outOfMemoryRetry();
+    this.shared = shared;
     this.currentConnection = currentConnection;
   }
 

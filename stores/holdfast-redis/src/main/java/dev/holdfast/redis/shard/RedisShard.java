@@ -11,13 +11,13 @@ import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.redis.recovery.SessionReattachment;
 import dev.holdfast.redis.script.AdminScripts;
 import dev.holdfast.redis.session.ClockStepDetector;
-import dev.holdfast.redis.session.OutOfMemoryRetry;
 import dev.holdfast.redis.session.RedisSession;
 import dev.holdfast.redis.session.ReplicaConfirmation;
 import dev.holdfast.redis.session.SessionOpener;
 import dev.holdfast.redis.session.SessionState;
 import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.redis.session.ShardContext;
+import dev.holdfast.redis.session.SharedByShards;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
@@ -41,6 +42,7 @@ public final class RedisShard {
   private final ShardContext shardContext;
   private final ShardReconnector reconnector;
   private final boolean requiresReplicas;
+  private final AtomicBoolean pauseCheckPending = new AtomicBoolean();
 
   public RedisShard(
       int number,
@@ -48,7 +50,7 @@ public final class RedisShard {
       StoreContext context,
       RedisErrors errors,
       ConnectionManager connectionManager,
-      OutOfMemoryRetry outOfMemoryRetry) {
+      SharedByShards shared) {
     this.requiresReplicas = options.minReplicas() > 0;
     this.shardContext =
         new ShardContext(
@@ -59,7 +61,7 @@ public final class RedisShard {
             context,
             options,
             new ClockStepDetector(),
-            outOfMemoryRetry,
+            shared,
             this::connection);
     this.reconnector =
         connectionManager.addShard(
@@ -79,9 +81,29 @@ public final class RedisShard {
     return reconnector.connect();
   }
 
-  /** Whether grants are paused, because holders are reclaiming their leases. */
+  /** Whether the client uses this shard, and its grants are paused. */
   public boolean isPaused() {
-    return shardContext.grace.isPaused();
+    return shardContext.grace.isPaused() && !shardContext.sessionsByChannel.isEmpty();
+  }
+
+  public boolean awaitsClient() {
+    return shardContext.grace.awaitsClient();
+  }
+
+  /** Begins a grace period as a new session would. A failed call is repeated after a reconnect. */
+  public void beginPauseIfDue() {
+    if (!shardContext.grace.isPaused()) {
+      pauseCheckPending.set(true);
+      connection().thenAccept(this::sendPauseCheck);
+    }
+  }
+
+  private void sendPauseCheck(ShardConnection connection) {
+    if (pauseCheckPending.getAndSet(false)) {
+      SessionOpener.open(shardContext, connection, SessionOpener.NO_SESSION, Duration.ZERO)
+          .whenComplete(
+              (state, failure) -> pauseCheckPending.compareAndSet(false, failure != null));
+    }
   }
 
   public ShardAdmin admin() {
@@ -187,6 +209,7 @@ public final class RedisShard {
             .ifPresent(
                 attaching -> new SessionReattachment(shardContext, session).start(attaching));
       }
+      sendPauseCheck(connection);
     }
 
     @Override

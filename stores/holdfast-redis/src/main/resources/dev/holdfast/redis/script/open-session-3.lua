@@ -7,7 +7,7 @@ KEYS[2] descriptions  the client of each session
 KEYS[3] layout        version of all that is stored under the prefix
 Further ones          with longestTtl, the roster
 
-ARGV[1] session       the fresh id
+ARGV[1] session       the fresh id; '' only begins a grace period, if one is due
 ARGV[2] epoch         number of the caller's connection, 1 or more
 ARGV[3] seen          highest sequence that the client has seen in this shard, 0 for none
 ARGV[4] ttl           milliseconds to live, up to 9,999,999,999
@@ -83,8 +83,10 @@ if roster and shard.grace and predecessor ~= '' then
   redis.call('HSET', roster, predecessor, description)
 end
 
-redis.call('HSET', sessions, session, encodeSession(now + ttl, tonumber(ttl), epoch))
-redis.call('HSET', descriptions, session, description)
+if session ~= '' then
+  redis.call('HSET', sessions, session, encodeSession(now + ttl, tonumber(ttl), epoch))
+  redis.call('HSET', descriptions, session, description)
+end
 if not stored then
   redis.call('SET', layout, version)
 end
