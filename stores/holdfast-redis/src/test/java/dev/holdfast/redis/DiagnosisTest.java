@@ -10,6 +10,7 @@ import dev.holdfast.engine.time.TimerThread;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.testing.Prerequisites;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
@@ -19,6 +20,7 @@ import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import dev.holdfast.testing.server.SteppableClock;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -289,6 +291,32 @@ class DiagnosisTest {
           Status.OK,
           Status.OK,
           Status.UNSAFE);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void longestTtl_beforeRedis627_isUnsafeOnlyWithReplicas() throws Exception {
+    String program = System.getenv().getOrDefault("HOLDFAST_TEST_REDIS626", "");
+    Prerequisites.assume(!program.isEmpty(), "no Redis 6.2.6: run dev/test --ci");
+    try (RedisSentinel group =
+            RedisSentinel.builder().servers(each -> each.executable(Path.of(program))).start();
+        RedisServer alone = RedisServer.builder().executable(Path.of(program)).start();
+        LockClient client = LockClient.connect(group.uri() + "?longestTtl=30s")) {
+      assertThat(client.storeWarnings())
+          .singleElement()
+          .asString()
+          .contains("6.2.6", "two holders", "6.2.7");
+      assertCheck(
+          checkSettings(group.uri() + "?longestTtl=30s"),
+          "version",
+          Status.UNSAFE,
+          Status.UNSAFE,
+          Status.UNSAFE);
+      assertCheck(
+          checkSettings(group.primary().uri() + "?longestTtl=30s"), "version", Status.UNSAFE);
+      assertCheck(checkSettings(group.uri()), "version", Status.OK);
+      assertCheck(checkSettings(alone.uri() + "?longestTtl=30s"), "version", Status.OK);
     }
   }
 

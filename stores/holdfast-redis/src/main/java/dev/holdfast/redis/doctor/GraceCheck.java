@@ -95,7 +95,7 @@ final class GraceCheck {
   /** Like {@link #sentinelOverlap}, for a node of a Cluster. */
   static StoreFinding clusterOverlap(String server, Map<String, String> config) {
     StoreCheck check = new StoreCheck("failover", server);
-    String remedy = "Set cluster-node-timeout to at most " + NODE_TIMEOUT_MAX_MILLIS + ".";
+    String remedy = "Set cluster-node-timeout to 5000.";
     OptionalLong timeout = number(config, "cluster-node-timeout");
     if (timeout.isEmpty()) {
       return check.problem(

@@ -166,7 +166,7 @@ public final class RedisDoctor {
         .thenApply(ServerInfo::parse)
         .thenCompose(
             info -> {
-              findings.add(new StoreCheck("version", server).ok(info.product()));
+              findings.add(checkVersion("version", node.server(), info));
               findings.add(checkEviction(node.server(), info));
               findings.add(DurabilityCheck.replication(server, info, options));
               return Probes.latency(
@@ -262,6 +262,13 @@ public final class RedisDoctor {
         .orElseThrow();
   }
 
+  private StoreFinding checkVersion(String name, Endpoint server, ServerInfo info) {
+    return new ServerCheck(options, errors)
+        .forServer(server)
+        .versionProblem(info)
+        .orElse(new StoreCheck(name, server.toString()).ok(info.product()));
+  }
+
   private StoreFinding checkEviction(Endpoint server, ServerInfo info) {
     return new ServerCheck(options, errors).forServer(server).evictionFinding(info);
   }
@@ -319,7 +326,10 @@ public final class RedisDoctor {
                     .thenCombine(
                         commands.info().thenApply(ServerInfo::parse),
                         (clock, info) ->
-                            List.of(check.ok(info.product()), checkEviction(server, info), clock)))
+                            List.of(
+                                checkVersion("replica", server, info),
+                                checkEviction(server, info),
+                                clock)))
         .exceptionally(
             failure ->
                 List.of(

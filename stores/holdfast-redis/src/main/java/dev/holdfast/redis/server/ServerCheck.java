@@ -69,12 +69,38 @@ public final class ServerCheck {
     }
     List<String> warnings = new ArrayList<>();
     checkEviction(info).ifPresent(warnings::add);
+    versionProblem(info)
+        .ifPresent(
+            it ->
+                warnings.add(
+                    "is version %s. %s %s"
+                        .formatted(info.version(), it.consequence(), it.remedy())));
     if (options.isRedlock() && !info.reportsIdentity()) {
       warnings.add(
           "does not report run_id and master_replid, so a restart just before this client started"
               + " may go unnoticed; use Redlock nodes that are not behind a proxy");
     }
     return warnings.stream().map(text -> "Redis at " + errors.hostAndPort() + " " + text).toList();
+  }
+
+  /** Reports a version on which {@code longestTtl} cannot keep its guarantee in a failover. */
+  public Optional<StoreFinding> versionProblem(ServerInfo info) {
+    // A Cluster stops an isolated primary by other means.
+    boolean needsMinReplicas =
+        options.topology() == Topology.SENTINEL
+            || (options.topology() == Topology.SINGLE && info.isReplicated());
+    if (options.reclaim() != Reclaim.GUARANTEED
+        || !needsMinReplicas
+        || !info.scriptsIgnoreMinReplicas()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new StoreCheck("version", errors.hostAndPort())
+            .problem(
+                Status.UNSAFE,
+                info.product(),
+                "Its scripts ignore min-replicas-to-write, so a partition allows two holders despite longestTtl.",
+                "Upgrade to Redis 6.2.7 or later."));
   }
 
   /** Reports whether held locks can be evicted, regardless of the address's eviction option. */

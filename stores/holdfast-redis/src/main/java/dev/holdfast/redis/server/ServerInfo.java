@@ -143,6 +143,11 @@ public record ServerInfo(
         || (actualMajor == major && Integer.parseInt(matcher.group(2)) >= minor);
   }
 
+  /** Whether scripts write even while {@code min-replicas-to-write} is not met. */
+  public boolean scriptsIgnoreMinReplicas() {
+    return version.matches("6\\.2\\.[0-6]");
+  }
+
   /** Whether to use sharded pub/sub, which a Cluster supports from Redis 7. */
   public boolean usesShardedPubSub() {
     return mode.equals("cluster") && isAtLeast(7, 0);

@@ -80,4 +80,11 @@ class ServerInfoTest {
     assertThat(ServerInfo.parse("role:slave\r\n").replica()).isTrue();
     assertThat(ServerInfo.parse("role:master\r\n").replica()).isFalse();
   }
+
+  @ParameterizedTest
+  @CsvSource({"6.2.0, true", "6.2.6, true", "6.2.7, false", "6.2.11, false", "7.0.0, false"})
+  void scriptsIgnoreMinReplicas_before627(String version, boolean ignored) {
+    assertThat(ServerInfo.parse("redis_version:" + version).scriptsIgnoreMinReplicas())
+        .isEqualTo(ignored);
+  }
 }
