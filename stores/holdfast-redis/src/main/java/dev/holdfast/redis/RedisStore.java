@@ -9,6 +9,7 @@ import dev.holdfast.redis.connection.ConnectionManager;
 import dev.holdfast.redis.connection.ShardReconnector;
 import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.redis.error.RedisErrors;
+import dev.holdfast.redis.grace.MissingOptionWarning;
 import dev.holdfast.redis.grace.PauseMeter;
 import dev.holdfast.redis.layout.ShardCharset;
 import dev.holdfast.redis.layout.ShardKeys;
@@ -44,6 +45,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,6 +88,7 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
         new SharedByShards(
             new OutOfMemoryRetry(context, options.timeout(), this::reclaimMemory),
             new PauseMeter(context.time().nanos()),
+            new MissingOptionWarning(description(), context.time()),
             this::beginPauses);
     this.shards =
         IntStream.range(0, ShardKeys.shardCount(options.topology() == Topology.CLUSTER))
@@ -195,7 +198,8 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
 
   @Override
   public List<String> warnings() {
-    return connectionManager.warnings();
+    return Stream.concat(connectionManager.warnings().stream(), shared.missingOption().current())
+        .toList();
   }
 
   @Override

@@ -244,7 +244,7 @@ class DiagnosisTest {
   }
 
   /** Runs only the store's own checks, which open no session and so begin no pause. */
-  private static List<StoreFinding> checkSettings(String uri) throws Exception {
+  static List<StoreFinding> checkSettings(String uri) throws Exception {
     TimerThread timer = new TimerThread("doctor");
     StoreContext context = new StoreContext("doctor", "host", 1, new SystemTime(), timer);
     LockStore store = new RedisStoreProvider().create(StoreAddress.parse(uri), context);

@@ -55,7 +55,7 @@ final class GraceCheck {
             detail,
             "A holder that reaches a new server with 3s or less of its TTL left loses its leases.",
             "Use a TTL of at least " + DurationText.of(TTL_MIN) + ".")
-        : check.ok(detail + "; other clients are not checked, and need the same longestTtl");
+        : check.ok(detail);
   }
 
   /**

@@ -12,6 +12,8 @@ import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.options.RedisOptions.Topology;
+import dev.holdfast.redis.script.AdminScripts;
+import dev.holdfast.redis.script.AdminScripts.LiveSession;
 import dev.holdfast.redis.server.ServerCheck;
 import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.redis.topology.SentinelQuorumQuery;
@@ -19,19 +21,23 @@ import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Probes;
 import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -100,7 +106,28 @@ public final class RedisDoctor {
               .thenCompose(connection -> GraceCheck.pause(connection, keys))
               .exceptionally(unreachable -> List.of()));
     }
+    checks.add(checkRollout());
     return Probes.all(checks).thenApply(all -> all.stream().distinct().toList());
+  }
+
+  private CompletionStage<List<StoreFinding>> checkRollout() {
+    boolean hasOption = options.reclaim() == Reclaim.GUARANTEED;
+    Queue<LiveSession> sessions = new ConcurrentLinkedQueue<>();
+    return Futures.forEach(
+            IntStream.range(0, shards.size()).boxed().toList(),
+            i ->
+                shards
+                    .get(i)
+                    .awaitConnection()
+                    .thenCompose(connection -> AdminScripts.listSessions(connection, keys(i)))
+                    .thenAccept(sessions::addAll))
+        .handle(
+            (done, failure) ->
+                failure != null && hasOption
+                    ? List.of(
+                        RolloutCheck.unreadable(
+                            String.valueOf(errors.translate(failure, "").getMessage())))
+                    : RolloutCheck.rate(List.copyOf(sessions), hasOption));
   }
 
   /**

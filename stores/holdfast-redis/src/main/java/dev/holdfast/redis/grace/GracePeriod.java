@@ -130,7 +130,7 @@ public final class GracePeriod {
                     ", ", "the pause ends in " + time + " at the latest, and awaits ", reason));
   }
 
-  private static String describeClient(String description) {
+  public static String describeClient(String description) {
     Party client = ClientDescriptionCodec.parse(description, "");
     return description.isEmpty()
         ? "any clients from before the server started"

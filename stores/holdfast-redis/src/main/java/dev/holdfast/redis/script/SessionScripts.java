@@ -31,8 +31,10 @@ public final class SessionScripts {
    * The session is open.
    *
    * @param serverMillis the server time, in Unix milliseconds
+   * @param lacksOption whether others have {@code longestTtl}, unlike this client
    */
-  public record Opened(long serverMillis, ShardState state) implements OpenReply {}
+  public record Opened(long serverMillis, ShardState state, boolean lacksOption)
+      implements OpenReply {}
 
   /** What opening a session found. A grace period may be running in all but the first two. */
   public enum ShardState {
@@ -85,8 +87,10 @@ public final class SessionScripts {
    * @param missing the indexes, among the held requests passed to {@link #renew}, of those that no
    *     longer hold their locks
    * @param revocations the encoded revocations that the client has not acknowledged
+   * @param lacksOption whether others have {@code longestTtl}, unlike this client
    */
-  public record Renewed(long serverMillis, List<Integer> missing, List<String> revocations) {}
+  public record Renewed(
+      long serverMillis, List<Integer> missing, List<String> revocations, boolean lacksOption) {}
 
   /**
    * Opens a session under a fresh id.
@@ -131,7 +135,9 @@ public final class SessionScripts {
     return switch (reply.prefix()) {
       case "opened ", "sweep ", "untouched ", "marked ", "paused " ->
           new Opened(
-              reply.toLong(reply.textFrom(1)), reply.toEnum(reply.word(0), ShardState.class));
+              reply.toLong(reply.word(1)),
+              reply.toEnum(reply.word(0), ShardState.class),
+              reply.text().endsWith(" mixed"));
       case "layout " -> new OtherLayout(reply.textFrom(1));
       case "exists" -> new IdInUse();
       default -> throw reply.unexpected();
@@ -180,13 +186,14 @@ public final class SessionScripts {
   }
 
   private static Renewed parseRenewal(ScriptReply reply) {
-    if (!reply.prefix().equals("extended ")) {
+    boolean mixed = reply.prefix().equals("mixed ");
+    if (!mixed && !reply.prefix().equals("extended ")) {
       throw reply.unexpected();
     }
     List<String> lines = List.of(reply.textFrom(1).split("\n", -1));
     String[] numbers = lines.get(0).split(" ", -1);
     List<Integer> missing = Stream.of(numbers).skip(1).map(word -> reply.toInt(word) - 1).toList();
-    return new Renewed(reply.toLong(numbers[0]), missing, lines.subList(1, lines.size()));
+    return new Renewed(reply.toLong(numbers[0]), missing, lines.subList(1, lines.size()), mixed);
   }
 
   /**

@@ -54,6 +54,9 @@ public final class SessionOpener {
                     opened.serverMillis(),
                     sentNanos,
                     shard.storeContext.time().nanos());
+                if (opened.lacksOption()) {
+                  shard.shared.missingOption().onOthersSeen(ttl);
+                }
                 if (opened.state() == ShardState.SWEEP) {
                   shard.sweeper.start(connection);
                 } else if (opened.state() != ShardState.OPENED) {

@@ -108,6 +108,9 @@ final class SessionRenewal {
                   .map(index -> heldRequests.get(index).id())
                   .collect(toSet()));
     }
+    if (renewed.lacksOption()) {
+      shard.shared.missingOption().onOthersSeen(session.ttl());
+    }
     shard.sweeper.startIfDue(state.connection());
     return RenewAnswer.RENEWED;
   }

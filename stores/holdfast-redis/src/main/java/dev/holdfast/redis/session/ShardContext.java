@@ -10,6 +10,7 @@ import dev.holdfast.redis.grace.GracePeriod;
 import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions.Reclaim;
 import dev.holdfast.redis.session.SessionState.Phase;
 import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
@@ -41,7 +42,7 @@ public final class ShardContext {
   final OutOfMemoryRetry outOfMemoryRetry;
   final SharedByShards shared;
   public final ClosedSessionCleanup closedSessionCleanup = new ClosedSessionCleanup();
-  public final SessionIds sessionIds = new SessionIds();
+  public final SessionIds sessionIds;
   public final CrashDetector crashDetector;
   public final GracePeriod grace;
 
@@ -64,6 +65,7 @@ public final class ShardContext {
     this.storeContext = storeContext;
     this.timeout = options.timeout();
     this.requiresReplicas = options.minReplicas() > 0;
+    this.sessionIds = new SessionIds(options.reclaim() == Reclaim.GUARANTEED);
     this.crashDetector = new CrashDetector(options, storeContext.time());
     this.grace =
         new GracePeriod(

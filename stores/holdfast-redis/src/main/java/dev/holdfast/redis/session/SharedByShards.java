@@ -1,5 +1,6 @@
 package dev.holdfast.redis.session;
 
+import dev.holdfast.redis.grace.MissingOptionWarning;
 import dev.holdfast.redis.grace.PauseMeter;
 
 /**
@@ -8,4 +9,7 @@ import dev.holdfast.redis.grace.PauseMeter;
  * @param beginPauses makes every shard begin the grace period that is due there, if any
  */
 public record SharedByShards(
-    OutOfMemoryRetry outOfMemoryRetry, PauseMeter pauseMeter, Runnable beginPauses) {}
+    OutOfMemoryRetry outOfMemoryRetry,
+    PauseMeter pauseMeter,
+    MissingOptionWarning missingOption,
+    Runnable beginPauses) {}

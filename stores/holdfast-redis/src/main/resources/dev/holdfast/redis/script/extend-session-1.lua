@@ -14,6 +14,7 @@ Returns 'extended MILLISECONDS'  the session lives; the server's time. Behind it
                                  holder than these requests: 1 for the first. Then, each after a
                                  line feed, what operators have taken away and the client has not
                                  acknowledged: REQUEST TOKEN RECORD BY
+        'mixed MILLISECONDS'     the same, and others have longestTtl, which the caller lacks
         'gone'                   the session has ended
         'stale'                  a newer connection has taken over
 
@@ -27,7 +28,7 @@ local sessions = KEYS[1]
 local session, epoch = ARGV[1], ARGV[2]
 local records, requests = {unpack(KEYS, 2)}, {unpack(ARGV, 3)}
 
-local fields = redis.call('HMGET', sessions, session, '!' .. session)
+local fields = redis.call('HMGET', sessions, session, '!' .. session, OPTION_FIELD)
 local shard = newShard(sessions, session, fields[1])
 local rejected = checkCaller(shard, epoch)
 if rejected then
@@ -49,4 +50,5 @@ local now, ttl = math.ceil(shard.now), sessionTtl(shard.entry)
 local _, notes = decodeRevocations(fields[2])
 redis.call('HDEL', sessions, session)
 redis.call('HSET', sessions, session, encodeSession(now + ttl, ttl, epoch))
-return 'extended ' .. integer(now) .. missing .. notes
+local mixed = trackOption(shard, now + ttl, fields[3])
+return (mixed and 'mixed ' or 'extended ') .. integer(now) .. missing .. notes

@@ -12,6 +12,13 @@ local MARK_FIELD = '^'
 -- In the session table: the last sequence.
 local COUNTER_FIELD = '#'
 
+-- In the session table: the deadline of the session with longestTtl that was renewed last. Every
+-- release removes it like an expired session.
+local OPTION_FIELD = '+'
+
+-- The last character of such a session's id.
+local OPTION_SUFFIX = 'L'
+
 -- In the roster of awaited sessions: the run id and replication id of the last server in use.
 local HISTORY_FIELD = '#'
 
@@ -181,4 +188,13 @@ local function beginGuaranteedPause(shard, descriptions, roster, longest, server
     redis.call('HSET', roster, FORGOTTEN_FIELD, '')
   end
   writePause(shard, now + OVERLAP_MILLIS, now + OVERLAP_MILLIS + longest)
+end
+
+-- Records that the caller has longestTtl. Returns true if it lacks the option while others have it.
+local function trackOption(shard, deadline, stored)
+  if string.sub(shard.session, -1) == OPTION_SUFFIX then
+    redis.call('HSET', shard.sessions, OPTION_FIELD, timestamp(deadline))
+    return false
+  end
+  return stored and tonumber(stored) > shard.now
 end

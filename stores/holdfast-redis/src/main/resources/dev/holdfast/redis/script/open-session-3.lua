@@ -29,6 +29,7 @@ Returns 'opened MILLISECONDS'     it is open; the server's time
         'paused MILLISECONDS'     the same, but a lock was granted since the crash
         'exists'                  the id was used before, nothing is changed
         'layout VERSION'          something else is stored here, nothing is changed
+        The word 'mixed' follows the time if others have longestTtl, which the caller lacks.
 
 Complexity  O(1), with up to 20 sessions that have ended removed; O(n) with n sessions when a
             guaranteed grace period begins
@@ -83,16 +84,20 @@ if roster and shard.grace and predecessor ~= '' then
   redis.call('HSET', roster, predecessor, description)
 end
 
+local time = integer(now)
 if session ~= '' then
   redis.call('HSET', sessions, session, encodeSession(now + ttl, tonumber(ttl), epoch))
   redis.call('HSET', descriptions, session, description)
+  if trackOption(shard, now + ttl, redis.call('HGET', sessions, OPTION_FIELD)) then
+    time = time .. ' mixed'
+  end
 end
 if not stored then
   redis.call('SET', layout, version)
 end
 if mark and (shard.grace or predecessor and predecessor ~= '') then
-  return (mark.base == 0 and 'untouched ' or 'marked ') .. integer(now)
+  return (mark.base == 0 and 'untouched ' or 'marked ') .. time
 elseif shard.grace then
-  return 'paused ' .. integer(now)
+  return 'paused ' .. time
 end
-return (#sweepSample(shard, descriptions, sample) > 0 and 'sweep ' or 'opened ') .. integer(now)
+return (#sweepSample(shard, descriptions, sample) > 0 and 'sweep ' or 'opened ') .. time

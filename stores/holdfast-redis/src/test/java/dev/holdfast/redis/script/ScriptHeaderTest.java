@@ -169,6 +169,7 @@ class ScriptHeaderTest {
                 script != Script.INSPECT_LOCK
                     && script != Script.INSPECT_HEAD
                     && script != Script.READ_ACTIVITY
+                    && script != Script.LIST_SESSIONS
                     && script != Script.SAMPLE_SWEEP_CANDIDATES
                     && script != Script.BATCH_LOCKS);
   }
