@@ -105,13 +105,20 @@ class LockMetricsTest {
           Lease third = client.lock("job:1").acquire(TIMEOUT)) {
         await().atMost(TIMEOUT).untilAsserted(() -> assertThat(reclaims("job")).isZero());
 
+        assertThat(pausedSeconds()).isZero();
+
         redis.restartWithoutData();
 
         await().atMost(TIMEOUT).until(() -> reclaims("order") == 2 && reclaims("job") == 1);
         assertThat(List.of(first, second, third)).allMatch(Lease::isHeld);
+        await().atMost(TIMEOUT).until(() -> pausedSeconds() > 0);
         assertThat(reclaims(LockMetrics.NO_GROUP)).isZero();
       }
     }
+  }
+
+  private double pausedSeconds() {
+    return registry.get("holdfast.store.paused").counter().count();
   }
 
   private double reclaims(String group) {

@@ -14,6 +14,9 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
+import dev.holdfast.redis.script.Script;
+import dev.holdfast.testing.proxy.FaultTrap;
+import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -76,6 +79,44 @@ class RestartTest {
       leases.forEach(Lease::close);
       next.get(30, SECONDS).close();
     }
+  }
+
+  @Test
+  @Tag("full")
+  void holderOnASlowLink_keepsEveryLock_whileARivalWaits() throws Exception {
+    redis = new RestartFixture(server().start(), "");
+    List<Lease> leases = redis.hold("n", 5_000);
+    LockClient rival = redis.rival();
+    redis.proxy.limitBandwidth(350_000);
+    redis.server.restartWithoutData();
+    await().atMost(WAIT_TIMEOUT).until(redis::isPaused);
+
+    TestClients.assertCanLock(rival);
+
+    await().atMost(WAIT_TIMEOUT).until(() -> RestartFixture.isAttached(redis.holder));
+    assertThat(leases.stream().filter(Lease::isHeld).count()).isEqualTo(5_000);
+    redis.assertKept(leases, rival);
+  }
+
+  @Test
+  @Tag("full")
+  void extendedLease_needsNoFurtherCallAfterItsReclaim() throws Exception {
+    redis = new RestartFixture(server().start(), "");
+    DistributedLock lock = redis.holder.lock("n");
+    assertThat(lock.tryLock(30, 20, SECONDS)).isTrue();
+    assertThat(lock.tryLock(30, 600, SECONDS)).isTrue();
+    Script extend =
+        Script.NATIVE.stream()
+            .filter(it -> it.file().startsWith("extend-lock"))
+            .findAny()
+            .orElseThrow();
+    FaultTrap repetition = redis.proxy.cutAfter(MessageMatcher.containing(extend.digest()));
+
+    redis.restartEmpty();
+    redis.restartEmpty();
+
+    redis.assertKept(List.of(lock.currentLease().orElseThrow()), redis.rival());
+    assertThat(repetition.isTriggered()).isFalse();
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.holdfast.redis.simulation;
 import static dev.holdfast.redis.simulation.MixedWorkload.FAULT_PHASE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.redis.shard.RedisShard;
 import dev.holdfast.redis.simulation.HoldingChecker.Rule;
 import dev.holdfast.redis.simulation.RedisProcess.Lineage;
 import dev.holdfast.redis.simulation.ServerCrashes.Kind;
@@ -230,9 +231,19 @@ class CrashSimulationTest {
     sim.repeat(period, Duration.ofSeconds(25), crashes::save);
     sim.repeat(period, Duration.ofSeconds(25), crashes::replicate);
     sim.repeat(period, Duration.ofMinutes(3), crashes::changeReplicationId);
+    if (scenario.options().equals(WITH_OPTION)) {
+      sim.repeat(
+          period, Duration.ofSeconds(10), () -> checkAsAnotherShardWould(sim.clients.get(0)));
+    }
     if (faulty) {
       sim.repeat(period, Duration.ofSeconds(30), () -> sim.injectOutage(LONGEST_TTL));
     }
+  }
+
+  /** In a Cluster, a client also begins grace periods without opening a session. */
+  private static void checkAsAnotherShardWould(RedisSimulation.Client client) {
+    List<?> shards = (List<?>) PrivateFields.get(client.locks(), "context", "store", "shards");
+    ((RedisShard) shards.get(0)).beginPauseIfDue();
   }
 
   private static String replayHint(long seed) {

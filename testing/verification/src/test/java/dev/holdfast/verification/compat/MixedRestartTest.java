@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
+import dev.holdfast.StoreFinding;
 import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
@@ -143,6 +144,31 @@ class MixedRestartTest implements UsesReleases {
         assertThat(next.fencingToken()).isGreaterThan(token);
       }
     }
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @MethodSource("dev.holdfast.verification.compat.Version#testedReleases")
+  void earlierRelease_isNamedByTheDoctor_andSweepsTheFieldOfTheOption(Version old)
+      throws Exception {
+    try (LockClient older = old.connect(server.uri());
+        LockClient current = LockClient.connect(server.uri() + "?ttl=3s&longestTtl=3s")) {
+      current.lock("n").acquire(WAIT).close();
+      older.lock("n").acquire(WAIT).close();
+
+      assertThat(current.diagnose())
+          .filteredOn(it -> it.check().equals("rollout"))
+          .singleElement()
+          .returns(StoreFinding.Status.UNKNOWN, StoreFinding::status)
+          .extracting(StoreFinding::detail)
+          .asString()
+          .contains("before 0.7", "pid " + ProcessHandle.current().pid());
+    }
+    assertThat(command("HSET", "{hf:0}:s", "+", "1700000000000")).as("new fields").isEqualTo(0L);
+    try (LockClient older = old.connect(server.uri())) {
+      older.lock("n").acquire(WAIT).close();
+    }
+    assertThat(command("HGET", "{hf:0}:s", "+")).isNull();
   }
 
   @Tag("full")
