@@ -5,33 +5,47 @@ import dev.holdfast.StoreUnavailableException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Repeats a job's attempt through a grace period. A queued job would run in every instance. */
+/**
+ * Repeats a job's attempt through a grace period. It does not queue, because the job would then run
+ * in every instance. Attempts follow one another, on the caller's thread or a timer.
+ */
 public final class PauseWait {
-  public static final long DELAY_MILLIS = 50;
-  private static final System.Logger LOGGER = System.getLogger(PauseWait.class.getName());
-  private final Supplier<Long> nanos;
-  private final Supplier<Boolean> stopped;
-  private final CompletableFuture<Lease> result = new CompletableFuture<>();
-  private volatile @Nullable Long endNanos;
 
-  public PauseWait(Supplier<Long> nanos, Supplier<Boolean> stopped) {
+  public static final long DELAY_MILLIS = 50;
+
+  private static final System.Logger LOGGER = System.getLogger(PauseWait.class.getName());
+
+  /** How far reclaims and further failovers may postpone the first known end. */
+  private static final long POSTPONEMENT_MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final LongSupplier nanos;
+  private final BooleanSupplier stopped;
+  private final CompletableFuture<Lease> result = new CompletableFuture<>();
+
+  // Written by the first attempt that meets the pause.
+  private volatile @Nullable Long limitNanos;
+
+  public PauseWait(LongSupplier nanos, BooleanSupplier stopped) {
     this.nanos = nanos;
     this.stopped = stopped;
   }
 
-  /** Whether to try again. Reclaims and crashes may postpone the first known end by a minute. */
+  /** Whether to try again. An outage ends the wait: another instance may run the job meanwhile. */
   public boolean repeats(StoreUnavailableException failure) {
     var pause = GrantsPausedException.causing(failure);
-    if (endNanos == null && pause.isPresent() && !stopped.get()) {
-      endNanos = pause.get().endNanos();
+    if (pause.isEmpty() || stopped.getAsBoolean()) {
+      return false;
+    }
+    if (limitNanos == null) {
+      limitNanos = pause.get().endNanos() + POSTPONEMENT_MAX_NANOS;
       LOGGER.log(System.Logger.Level.WARNING, "The job is postponed: " + failure.getMessage());
     }
-    // An outage gets no extra time, because another instance may have run the job by then.
-    long extra = pause.isPresent() ? TimeUnit.MINUTES.toNanos(1) : 0;
-    return endNanos != null && nanos.get() - endNanos < extra && !stopped.get();
+    return nanos.getAsLong() - limitNanos < 0;
   }
 
   /** Repeats without blocking. Cancelling the future withdraws the current attempt. */

@@ -30,12 +30,11 @@ class PauseWaitTest {
   }
 
   @Test
-  void outage_isRepeatedOnlyWithinAKnownPause() {
+  void outage_endsTheWait() {
     var outage = new StoreUnavailableException("down", "job", "redis", null);
     assertThat(wait.repeats(outage)).isFalse();
     assertThat(wait.repeats(pausedUntil(30))).isTrue();
-    assertThat(wait.repeats(outage)).isTrue();
-    seconds = 30;
+
     assertThat(wait.repeats(outage)).isFalse();
   }
 

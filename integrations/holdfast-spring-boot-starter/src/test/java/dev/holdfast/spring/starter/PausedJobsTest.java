@@ -9,6 +9,7 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spring.EnableLocked;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
+import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
@@ -126,16 +127,19 @@ class PausedJobsTest {
 
   @Test
   @Tag("full")
-  void secondCrash_postponesTheJobsAgain() {
-    try (var context = start("?ttl=15s&longestTtl=15s")) {
+  void pauseThatEndsEarly_startsTheJobsEarly() {
+    try (var context = start("?longestTtl=10m");
+        RawRedis raw = redis.raw()) {
       await().atMost(TIMEOUT).until(() -> warnings.size() == JOBS.size());
-      redis.restartWithoutData();
+      // As if the last awaited client had returned.
+      raw.command("HDEL", "{hf:0}:g", "*");
       await().atMost(TIMEOUT).until(() -> hasFinished(context));
       assertThat(runs).containsExactlyInAnyOrderElementsOf(JOBS);
     }
   }
 
   @Test
+  @Tag("full")
   void contextClose_endsTheWait_whichADirectCallNeverBegins() {
     try (var context = start("?longestTtl=10m")) {
       assertThatThrownBy(context.getBean(Jobs.class)::blocking)
