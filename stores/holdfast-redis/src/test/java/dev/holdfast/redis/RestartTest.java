@@ -15,7 +15,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
 import dev.holdfast.redis.script.Script;
-import dev.holdfast.testing.proxy.FaultTrap;
+import dev.holdfast.testing.proxy.HeldRequest;
 import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
@@ -100,23 +100,55 @@ class RestartTest {
 
   @Test
   @Tag("full")
-  void extendedLease_needsNoFurtherCallAfterItsReclaim() throws Exception {
+  void extendedLease_survivesASecondCrashJustAfterItsReclaim() throws Exception {
     redis = new RestartFixture(server().start(), "");
     DistributedLock lock = redis.holder.lock("n");
     assertThat(lock.tryLock(30, 20, SECONDS)).isTrue();
     assertThat(lock.tryLock(30, 600, SECONDS)).isTrue();
-    Script extend =
+    Lease lease = lock.currentLease().orElseThrow();
+    var unused = redis.proxy.hold(callOf("extend-lock"));
+    redis.server.restartWithoutData();
+    await().atMost(WAIT_TIMEOUT).until(() -> !redis.reclaimed.isEmpty());
+
+    redis.disconnect();
+    redis.server.restartWithoutData();
+    // Longer than the command timeout.
+    await().during(ofSeconds(3)).until(lease::isHeld);
+    redis.reconnect();
+
+    redis.assertKept(List.of(lease), redis.rival());
+  }
+
+  @Test
+  @Tag("full")
+  void extendedLease_thatIsTakenBetweenItsMoveAndItsReclaim_isLost() throws Exception {
+    redis = new RestartFixture(server().config("appendonly no").start(), "?timeout=20s");
+    DistributedLock lock = redis.holder.readWriteLock("n").readLock();
+    lock.lock(8, SECONDS);
+    redis.saveSnapshot();
+    lock.lock(600, SECONDS);
+    Lease reader = lock.currentLease().orElseThrow();
+    // Lets the holder see that the snapshot is stale.
+    redis.hold("other", 1).forEach(Lease::close);
+    HeldRequest reclaim = redis.proxy.hold(callOf("reclaim-lock"));
+    redis.server.kill();
+    redis.server.restartWithData();
+    reclaim.awaitIntercepted(WAIT_TIMEOUT);
+
+    Lease writer = redis.rival().lock("n").acquire(WAIT_TIMEOUT);
+    reclaim.release();
+
+    redis.assertLost(List.of(reader));
+    assertThat(writer.isHeld()).isTrue();
+  }
+
+  private static MessageMatcher callOf(String script) {
+    return MessageMatcher.containing(
         Script.NATIVE.stream()
-            .filter(it -> it.file().startsWith("extend-lock"))
+            .filter(it -> it.file().startsWith(script))
             .findAny()
-            .orElseThrow();
-    FaultTrap repetition = redis.proxy.cutAfter(MessageMatcher.containing(extend.digest()));
-
-    redis.restartEmpty();
-    redis.restartEmpty();
-
-    redis.assertKept(List.of(lock.currentLease().orElseThrow()), redis.rival());
-    assertThat(repetition.isTriggered()).isFalse();
+            .orElseThrow()
+            .digest());
   }
 
   @Test

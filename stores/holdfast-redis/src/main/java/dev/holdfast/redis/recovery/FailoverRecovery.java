@@ -196,13 +196,8 @@ final class FailoverRecovery {
   /** A grant that survived may still lack an extension of its lease time. */
   private CompletionStage<MovedRequest> reclaimIfLost(
       SessionIdentity caller, Known request, MovedRequest moved) {
-    // Before the time is read, so that an extension that is confirmed later removes it again.
-    session.restoredLeaseTimes().add(request.id());
     HeldGrant grant =
         mayReclaim && request.held() ? session.holder().heldGrant(request.id()) : null;
-    if (grant == null || grant.request().leaseTime().isEmpty()) {
-      session.restoredLeaseTimes().remove(request.id());
-    }
     boolean lost = moved.heldUnits() == 0;
     if (grant == null || (!lost && grant.request().leaseTime().isEmpty())) {
       return CompletableFuture.completedFuture(moved);
@@ -217,8 +212,19 @@ final class FailoverRecovery {
     if (certain.isPresent() && !shard.grace.outlastsOldPrimary(certain.get())) {
       session.endingSoon().add(request.id());
     }
+    long sentNanos = shard.storeContext.time().nanos();
     return reclaim(caller, grant)
-        .thenApply(stored -> lost && stored ? new MovedRequest(true, grant.units()) : moved);
+        .thenApply(
+            stored -> {
+              if (stored) {
+                grant
+                    .request()
+                    .leaseTime()
+                    .ifPresent(
+                        time -> session.restoredLeaseTimes().add(request.id(), sentNanos, time));
+              }
+              return lost && stored ? new MovedRequest(true, grant.units()) : moved;
+            });
   }
 
   private CompletionStage<Boolean> reclaim(SessionIdentity caller, HeldGrant grant) {

@@ -73,8 +73,7 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
   /** The leases that, at the last recovery, could end on an old primary while that still runs. */
   private final Set<RequestId> endingSoon = ConcurrentHashMap.newKeySet();
 
-  /** The leases whose remaining time the last recovery writes itself. */
-  private final Set<RequestId> restoredLeaseTimes = ConcurrentHashMap.newKeySet();
+  private final RestoredLeaseTimes restoredLeaseTimes = new RestoredLeaseTimes();
 
   private final LockOperations lockOperations;
   private final PermitOperations permitOperations;
@@ -129,7 +128,7 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
     return endingSoon;
   }
 
-  public Set<RequestId> restoredLeaseTimes() {
+  public RestoredLeaseTimes restoredLeaseTimes() {
     return restoredLeaseTimes;
   }
 
@@ -231,16 +230,14 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
   @Override
   public CompletionStage<HoldAnswer> extendLeaseTime(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return lockOperations
-        .extendLeaseTime(resource, id, leaseTime, /* durable= */ true)
-        .whenComplete((answer, failure) -> restoredLeaseTimes.remove(id));
+    return lockOperations.extendLeaseTime(resource, id, leaseTime, /* durable= */ true);
   }
 
   @Override
   public CompletionStage<HoldAnswer> repeatExtension(
       ResourceId resource, RequestId id, Duration leaseTime) {
     // A needless call could fail in a second crash, and that would end the lease.
-    return restoredLeaseTimes.contains(id)
+    return restoredLeaseTimes.covers(id, shard.storeContext.time().nanos(), leaseTime)
         ? CompletableFuture.completedFuture(HoldAnswer.STORED)
         : lockOperations.extendLeaseTime(resource, id, leaseTime, /* durable= */ false);
   }
