@@ -150,6 +150,13 @@ local function mayHaveForgottenSessions(server, known, newest, now, longest)
     and not hasFollowedLastPrimary(known, server.followed)
 end
 
+-- A period that was begun without a session stays in place if its client exits. Once its time is
+-- up, the shard is like one that nobody has visited.
+local function isUnfinishedPeriod(shard, entries)
+  local _, ends = readPause(shard)
+  return ends and (ends > shard.now or next(entries))
+end
+
 local function clearRoster(roster)
   for _, id in ipairs(listFields(roster)) do
     if id ~= HISTORY_FIELD then
@@ -177,7 +184,7 @@ local function beginGuaranteedPause(shard, descriptions, roster, longest, server
   local entries, newest = findRecentSessions(shard, descriptions)
   redis.call('HSET', roster, HISTORY_FIELD, server.history)
   -- The roster of an unfinished period carries over.
-  if not shard.grace then
+  if not isUnfinishedPeriod(shard, entries) then
     clearRoster(roster)
   end
   -- Without a stored history the option was just enabled, and live sessions would never report.

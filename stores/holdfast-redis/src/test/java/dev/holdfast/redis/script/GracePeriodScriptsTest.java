@@ -105,6 +105,20 @@ class GracePeriodScriptsTest extends ScriptTestBase {
   }
 
   @Test
+  void periodThatNobodyEnded_carriesOver_unlessItsTimeIsUpAndTheShardIsUnused() {
+    history("a 1");
+    fixture.redis().command("HSET", "{hf:0}:g", "*", "");
+    fixture.pause(-30_000, -1);
+    openOn("b 2", true, LONG_AGO);
+    assertThat(roster()).isEmpty();
+
+    fixture.redis().command("HSET", "{hf:0}:g", "*", "");
+    fixture.pause(-30_000, -1);
+    openOn("c 3", true, LONG_AGO);
+    assertThat(roster()).containsExactlyInAnyOrder("*", "new0");
+  }
+
+  @Test
   void youngProcess_awaitsForgottenClients_unlessItHasCopiedAPrimary() {
     assertThat(openOn("a 1", false, 0)).isEqualTo("untouched");
     assertThat(roster()).containsExactly("*");

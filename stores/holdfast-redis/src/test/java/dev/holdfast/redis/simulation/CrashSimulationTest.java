@@ -241,7 +241,7 @@ class CrashSimulationTest {
   }
 
   /** In a Cluster, a client also begins grace periods without opening a session. */
-  private static void checkAsAnotherShardWould(RedisSimulation.Client client) {
+  static void checkAsAnotherShardWould(RedisSimulation.Client client) {
     List<?> shards = (List<?>) PrivateFields.get(client.locks(), "context", "store", "shards");
     ((RedisShard) shards.get(0)).beginPauseIfDue();
   }

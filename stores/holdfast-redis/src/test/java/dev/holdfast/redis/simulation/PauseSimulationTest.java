@@ -20,6 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How long grants pause, in virtual time, for a holder and a rival that may be of release 0.6. */
@@ -45,7 +47,7 @@ class PauseSimulationTest {
     redis = new VirtualRedis();
   }
 
-  private List<Lease> startAndHold(String options, Duration ttl, int count) {
+  private void start(String options, Duration ttl) {
     if (rivalOf06) {
       ReleasedScripts.assumeAvailable();
     }
@@ -58,6 +60,10 @@ class PauseSimulationTest {
     holder = sim.connect("redis", options, ttl);
     rival = sim.connect("redis", options, ttl);
     route(rival).runsReleasedScripts = rivalOf06;
+  }
+
+  private List<Lease> startAndHold(String options, Duration ttl, int count) {
+    start(options, ttl);
     var unused = result(rival.locks().lock("own").acquireAsync(LIMIT));
     var calls =
         IntStream.range(0, count)
@@ -111,6 +117,40 @@ class PauseSimulationTest {
 
     assertThat(untilRivalAcquires()).isBetween(ofSeconds(3), ofSeconds(4));
     assertThat(leases).allMatch(Lease::isHeld);
+  }
+
+  /** The process loaded the snapshot itself, or followed a restarted primary that had. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void youngServerWithAStaleSnapshot_awaitsAHolderThatItLacks(boolean followed) {
+    var unused = startAndHold("longestTtl=30s", ofSeconds(30), 0);
+    String snapshot = server.copyData();
+    Client absent = sim.connect("redis", "longestTtl=30s", ofSeconds(30));
+    Lease lease = result(absent.locks().lock("free").acquireAsync(LIMIT));
+    replaceServer(snapshot, new Lineage(followed ? "unseen" : server.replicationId(), followed));
+    route(absent).refuseConnections(ofSeconds(34));
+
+    assertThat(untilRivalAcquires()).isBetween(ofSeconds(33), ofSeconds(34));
+    assertThat(lease.isHeld()).isFalse();
+  }
+
+  /** A short-lived client of a Cluster leaves such a pause in the shards that it does not use. */
+  @ParameterizedTest
+  @CsvSource({"20, 33", "40, 3"})
+  void abandonedPause_carriesOverOnlyUntilItsEnd(int laterSeconds, int pauseSeconds) {
+    start("longestTtl=30s", ofSeconds(30));
+    restartEmpty();
+    CrashSimulationTest.checkAsAnotherShardWould(holder);
+    sim.time.advance(ofSeconds(2));
+    route(holder).cut(LIMIT);
+    sim.time.advance(ofSeconds(laterSeconds));
+    server.kill();
+    route(rival).server =
+        new RedisProcess(
+            redis, sim.time, 2, server.copyData(), OLD, new Lineage(server.replicationId(), true));
+    route(rival).cut(Duration.ZERO);
+
+    assertThat(untilRivalAcquires().toSeconds()).isEqualTo(rivalOf06 ? 33 : pauseSeconds);
   }
 
   @Test
