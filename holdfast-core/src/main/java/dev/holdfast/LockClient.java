@@ -379,9 +379,9 @@ public interface LockClient extends AutoCloseable {
    * LossReason#EXPIRED}, and expires in the store within the session TTL.
    *
    * <p>Returns at once if nothing is held, unless Redis with {@code longestTtl} is failing over: it
-   * then uses {@code grace} to reach the new primary. Blocks for a few seconds beyond {@code grace}
-   * if the store does not respond; not interruptible. The default implementation only calls {@link
-   * #close}: a decorator must override it.
+   * then uses up to 15 s of {@code grace} to reach the new primary. Blocks for a few seconds beyond
+   * {@code grace} if the store does not respond; not interruptible. The default implementation only
+   * calls {@link #close}: a decorator must override it.
    *
    * @param grace how long to wait for holders, not negative
    * @throws IllegalArgumentException if it is negative

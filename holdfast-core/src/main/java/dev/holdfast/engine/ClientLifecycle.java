@@ -51,6 +51,7 @@ final class ClientLifecycle {
   private static final Logger LOGGER = System.getLogger(HoldfastClient.class.getName());
   private static final long CLOSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long MIN_DISCONNECT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long FAILOVER_WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(15);
   private static final long DISCONNECT_RESERVE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long MAX_THREADS_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
   static final long MIN_THREADS_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -190,7 +191,7 @@ final class ClientLifecycle {
     awaitReleases(drain, closeDeadlineNanos);
     List<EngineLease> inUse = drain.inUse();
     // Outlasting a failover spares the other clients a pause of one TTL.
-    long spareNanos = Math.min(deadlineNanos - time.nanos(), components.sessionTtl().toNanos());
+    long spareNanos = Math.min(deadlineNanos - time.nanos(), FAILOVER_WAIT_MAX_NANOS);
     long leaveByNanos = Math.max(closeDeadlineNanos, time.nanos() + spareNanos);
     if (inUse.isEmpty() && isAwaited()) {
       poll(drain::allReleasesConfirmed, leaveByNanos);
@@ -261,6 +262,8 @@ final class ClientLifecycle {
     try {
       await("ending leases and sessions", pending, untilNanos);
       if (isAwaited()) {
+        LOGGER.log(
+            Level.INFO, "The lock client of {0} waits for a primary to end its session", store());
         poll(() -> !isAwaited(), leaveByNanos - DISCONNECT_RESERVE_NANOS);
         untilNanos = Math.max(untilNanos, time.nanos() + DISCONNECT_RESERVE_NANOS);
       }
