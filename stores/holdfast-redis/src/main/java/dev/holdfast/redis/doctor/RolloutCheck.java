@@ -46,7 +46,11 @@ final class RolloutCheck {
               "Upgrade them, or check that they run 0.6 with longestTtl."));
     }
     return findings.isEmpty()
-        ? List.of(CHECK.ok("clients with a session: " + with.size() + ", none without longestTtl"))
+        ? List.of(
+            CHECK.ok(
+                "clients with a session: "
+                    + with.size()
+                    + ", none without longestTtl; its values and other clients are not checked"))
         : findings;
   }
 
