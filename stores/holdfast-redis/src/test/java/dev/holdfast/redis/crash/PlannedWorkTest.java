@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Restarts of replicas and orderly departures of clients do not cause the long pause. */
 @Tag("slow")
-class MaintenanceTest {
+class PlannedWorkTest {
 
   /** A long pause outlasts every wait of these tests, and no session is renewed. */
   private static final Duration TTL = ofMinutes(10);
