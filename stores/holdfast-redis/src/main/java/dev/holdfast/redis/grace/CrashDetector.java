@@ -2,12 +2,15 @@ package dev.holdfast.redis.grace;
 
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.options.RedisOptions;
+import dev.holdfast.redis.options.RedisOptions.Topology;
 import dev.holdfast.redis.script.SessionScripts.CrashCheck;
 import dev.holdfast.redis.server.ServerInfo;
 import dev.holdfast.spi.TimeSource;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -61,19 +64,29 @@ public final class CrashDetector {
   }
 
   /** Returns the arguments with which opening a session can begin a grace period, if it may. */
-  public Optional<CrashCheck> checkFor(
+  public CompletionStage<Optional<CrashCheck>> checkFor(
       ShardConnection connection, Duration ttl, String predecessor) {
-    ServerInfo server = connection.node().serverInfo();
     return mayReclaim(connection, ttl, /* confirmedBy= */ null)
-        ? Optional.of(
-            new CrashCheck(
-                server.startMillis(),
-                server.identity(),
-                server.wasPromoted(),
-                server.followedStream(),
-                predecessor,
-                options.longestTtl()))
-        : Optional.empty();
+        ? currentInfo(connection)
+            .thenApply(
+                server ->
+                    Optional.of(
+                        new CrashCheck(
+                            server.startMillis(),
+                            server.identity(),
+                            server.wasPromoted(),
+                            server.followedStream(),
+                            predecessor,
+                            options.longestTtl())))
+        : CompletableFuture.completedFuture(Optional.empty());
+  }
+
+  /** A client can be back before the replicas. The roster needs the id that they then follow. */
+  private CompletionStage<ServerInfo> currentInfo(ShardConnection connection) {
+    ServerInfo atConnect = connection.node().serverInfo();
+    return atConnect.hasBacklog() || options.topology() == Topology.SINGLE
+        ? CompletableFuture.completedFuture(atConnect)
+        : connection.node().info().thenApply(ServerInfo::parse);
   }
 
   /**

@@ -113,6 +113,11 @@ public record ServerInfo(
     return parseNumber(field("second_repl_offset")) > 0;
   }
 
+  /** Without one, its replication id changes when a replica attaches. */
+  public boolean hasBacklog() {
+    return field("repl_backlog_active").equals("1");
+  }
+
   /** Whether it has a replica, or was one. */
   public boolean isReplicated() {
     return replicas > 0 || wasPromoted();
@@ -126,9 +131,7 @@ public record ServerInfo(
   public String followedStream() {
     long backlogStart = parseNumber(field("repl_backlog_first_byte_offset"));
     boolean received =
-        field("repl_backlog_active").equals("1")
-            && backlogStart > 0
-            && backlogStart < parseNumber(field("second_repl_offset"));
+        hasBacklog() && backlogStart > 0 && backlogStart < parseNumber(field("second_repl_offset"));
     return received ? field("master_replid2") : "";
   }
 

@@ -38,14 +38,19 @@ public final class SessionOpener {
       Duration ttl,
       String predecessor) {
     long sentNanos = shard.storeContext.time().nanos();
-    return SessionScripts.open(
-            runner,
-            shard.keys,
-            connection.sessionIdentity(id),
-            shard.highestSequence(),
-            ttl.toMillis(),
-            shard.clientDescription(),
-            shard.crashDetector.checkFor(connection, ttl, predecessor))
+    return shard
+        .crashDetector
+        .checkFor(connection, ttl, predecessor)
+        .thenCompose(
+            check ->
+                SessionScripts.open(
+                    runner,
+                    shard.keys,
+                    connection.sessionIdentity(id),
+                    shard.highestSequence(),
+                    ttl.toMillis(),
+                    shard.clientDescription(),
+                    check))
         .thenApply(
             reply -> {
               if (reply instanceof SessionScripts.Opened opened) {

@@ -62,6 +62,28 @@ class PlannedWorkTest {
     }
   }
 
+  /** A primary changes its replication id when its first replica attaches. */
+  @Test
+  @Tag("full")
+  void rollingRestart_pausesBriefly_ifTheClientConnectedBeforeTheReplicas() throws Exception {
+    try (SentinelDeployment deployment = Topology.startSentinel()) {
+      deployment.replicas().forEach(RedisServer::kill);
+      deployment.firstPrimary().restartWithoutData();
+      try (LockClient early = LockClient.connect(deployment.uri() + "?ttl=2s&longestTtl=2s")) {
+        deployment.replicas().forEach(RedisServer::restartWithoutData);
+        deployment.awaitReplication();
+        early.lock("job").acquire(WAIT).close();
+      }
+      deployment.awaitReplication();
+
+      deployment.awaitAgreementOn(deployment.group().failOver());
+
+      try (LockClient next = LockClient.connect(deployment.uri() + "?longestTtl=10m")) {
+        assertThat(next.lock("job").tryAcquire(WAIT)).isPresent();
+      }
+    }
+  }
+
   @Test
   @Tag("full")
   void clientsThatShutDownAfterACrash_areNotAwaited() throws Exception {
