@@ -15,6 +15,11 @@ final class NoticeLogger implements System.Logger {
           "dev.holdfast.lease.overrun",
           "dev.holdfast.engine.admin.RevokeOperation");
 
+  /** The loggers whose warnings a cron job must show, although it runs with {@code --quiet}. */
+  private static final Set<String> NEVER_QUIET =
+      Set.of(
+          "dev.holdfast.redis.grace.MissingOptionWarning", "dev.holdfast.store.support.PauseWait");
+
   private final String name;
 
   NoticeLogger(String name) {
@@ -45,7 +50,7 @@ final class NoticeLogger implements System.Logger {
       @Nullable Throwable thrown) {
     if (isLoggable(level)) {
       String text = String.valueOf(message);
-      NoticeLoggerFinder.notices().log(level, thrown == null ? text : text + " (" + thrown + ")");
+      print(level, thrown == null ? text : text + " (" + thrown + ")");
     }
   }
 
@@ -58,8 +63,15 @@ final class NoticeLogger implements System.Logger {
     if (isLoggable(level)) {
       String text = String.valueOf(format);
       boolean hasNoParameters = parameters == null || parameters.length == 0;
-      NoticeLoggerFinder.notices()
-          .log(level, hasNoParameters ? text : MessageFormat.format(text, parameters));
+      print(level, hasNoParameters ? text : MessageFormat.format(text, parameters));
+    }
+  }
+
+  private void print(Level level, String text) {
+    if (NEVER_QUIET.contains(name)) {
+      NoticeLoggerFinder.notices().exclusionWarning(text);
+    } else {
+      NoticeLoggerFinder.notices().log(level, text);
     }
   }
 }

@@ -2,7 +2,6 @@ package dev.holdfast.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.cli.process.CliProcess.Result;
 import dev.holdfast.testing.server.RedisServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,11 +32,21 @@ class PausedCronTest {
   }
 
   @Test
-  void twoServers_runTheJobOnce_quietly() throws IOException {
+  void twoServers_runTheJobOnce() throws IOException {
     CliProcess first = start("-qn", "?ttl=5s&longestTtl=5s");
     CliProcess second = start("-qn", "?ttl=5s&longestTtl=5s");
     assertThat(List.of(first.awaitExit(), second.awaitExit()))
-        .containsExactlyInAnyOrder(new Result(0, "ran\n", ""), new Result(0, "", ""));
+        .extracting(result -> result.expect(0).out())
+        .containsExactlyInAnyOrder("ran\n", "");
+  }
+
+  @Test
+  @Tag("full")
+  void quietJobWithoutTheOption_warnsThatOthersUseIt() throws IOException {
+    start("-qn", "?longestTtl=10m").awaitErr("The job is postponed");
+
+    assertThat(start("-qw1", "").awaitExit().err())
+        .contains("longestTtl, but this client lacks it");
   }
 
   @Test
