@@ -98,6 +98,7 @@ class CrashSimulationTest {
   }
 
   @Test
+  @Tag("full")
   void longestTtl_youngServers_allowNoOverlap() {
     assertKept(new Scenario(WITH_OPTION, Network.FAULTY, YOUNG_SERVERS), SAFETY);
   }
