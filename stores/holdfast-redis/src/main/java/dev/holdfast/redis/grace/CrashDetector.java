@@ -84,7 +84,10 @@ public final class CrashDetector {
   /** A client can be back before the replicas. The roster needs the id that they then follow. */
   private CompletionStage<ServerInfo> currentInfo(ShardConnection connection) {
     ServerInfo atConnect = connection.node().serverInfo();
-    return atConnect.hasBacklog() || options.topology() == Topology.SINGLE
+    // The change of id would also erase the trace of a promotion.
+    return atConnect.hasBacklog()
+            || atConnect.wasPromoted()
+            || options.topology() == Topology.SINGLE
         ? CompletableFuture.completedFuture(atConnect)
         : connection.node().info().thenApply(ServerInfo::parse);
   }
