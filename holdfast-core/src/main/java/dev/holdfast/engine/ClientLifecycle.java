@@ -188,13 +188,13 @@ final class ClientLifecycle {
     // A lease may have been granted since the last check. No more are granted from here on.
     poll(drain::advanceAndCheckDrained, deadlineNanos);
     long closeDeadlineNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
-    awaitReleases(drain, closeDeadlineNanos);
-    List<EngineLease> inUse = drain.inUse();
     // Outlasting a failover spares the other clients a pause of one TTL.
     long spareNanos = Math.min(deadlineNanos - time.nanos(), FAILOVER_WAIT_MAX_NANOS);
     long leaveByNanos = Math.max(closeDeadlineNanos, time.nanos() + spareNanos);
+    awaitReleases(drain, closeDeadlineNanos);
+    List<EngineLease> inUse = drain.inUse();
     if (inUse.isEmpty() && isAwaited()) {
-      poll(drain::allReleasesConfirmed, leaveByNanos);
+      awaitFailover(drain::allReleasesConfirmed, leaveByNanos);
     }
     // Close the sessions only if they hold nothing. Closing a session frees all its locks, even a
     // revoked one whose holder has not stopped working yet.
@@ -204,6 +204,14 @@ final class ClientLifecycle {
     } else {
       abandon(inUse, pending);
       disconnect(pending, closeDeadlineNanos, time.nanos());
+    }
+  }
+
+  private void awaitFailover(BooleanSupplier done, long untilNanos) {
+    if (!done.getAsBoolean() && untilNanos - time.nanos() > 0) {
+      LOGGER.log(
+          Level.INFO, "The lock client of {0} waits for a primary to end its session", store());
+      poll(done, untilNanos);
     }
   }
 
@@ -262,9 +270,7 @@ final class ClientLifecycle {
     try {
       await("ending leases and sessions", pending, untilNanos);
       if (isAwaited()) {
-        LOGGER.log(
-            Level.INFO, "The lock client of {0} waits for a primary to end its session", store());
-        poll(() -> !isAwaited(), leaveByNanos - DISCONNECT_RESERVE_NANOS);
+        awaitFailover(() -> !isAwaited(), leaveByNanos - DISCONNECT_RESERVE_NANOS);
         untilNanos = Math.max(untilNanos, time.nanos() + DISCONNECT_RESERVE_NANOS);
       }
       await(

@@ -229,8 +229,7 @@ public final class GracePeriod {
     // After a restart, the pause is long whoever reports.
     return connection != null
         && options.reclaim() == Reclaim.GUARANTEED
-        && (options.topology() == Topology.SENTINEL
-            || connection.node().serverInfo().isReplicated())
+        && (options.topology() != Topology.SINGLE || connection.node().serverInfo().isReplicated())
         && (!unreported.isEmpty() || sessions.attachedTo(connection).isEmpty());
   }
 
