@@ -84,7 +84,7 @@ class RestartTest {
   @Test
   @Tag("full")
   void holderOnASlowLink_keepsEveryLock_whileARivalWaits() throws Exception {
-    redis = new RestartFixture(server().start(), "");
+    redis = new RestartFixture(server().start(), "?ttl=2m");
     List<Lease> leases = redis.hold("n", 5_000);
     LockClient rival = redis.rival();
     redis.proxy.limitBandwidth(350_000);

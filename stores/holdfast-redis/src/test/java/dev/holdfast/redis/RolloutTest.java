@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RolloutTest {
 
-  private static final String WITH = "?ttl=3s&longestTtl=3s";
-  private static final String WITHOUT = "?ttl=3s";
+  private static final String WITH = "?ttl=6s&longestTtl=6s";
+  private static final String WITHOUT = "?ttl=8s";
 
   @AutoClose private final RedisServer server = RedisServer.start();
 

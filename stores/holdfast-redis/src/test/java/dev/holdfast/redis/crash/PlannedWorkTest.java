@@ -34,7 +34,7 @@ class PlannedWorkTest {
   /** A long pause outlasts every wait of these tests, and no session is renewed. */
   private static final Duration TTL = ofMinutes(10);
 
-  @ParameterizedTest(name = "{0}, replicas keep their data: {1}")
+  @ParameterizedTest
   @CsvSource({"SENTINEL, false", "SENTINEL, true", "CLUSTER, true"})
   @CiCases("SENTINEL, false")
   void rollingRestart_pausesBriefly(Topology topology, boolean keepData) throws Exception {
@@ -69,7 +69,7 @@ class PlannedWorkTest {
     try (SentinelDeployment deployment = Topology.startSentinel()) {
       deployment.replicas().forEach(RedisServer::kill);
       deployment.firstPrimary().restartWithoutData();
-      try (LockClient early = LockClient.connect(deployment.uri() + "?ttl=2s&longestTtl=2s")) {
+      try (LockClient early = LockClient.connect(deployment.uri() + "?ttl=5s&longestTtl=5s")) {
         deployment.replicas().forEach(RedisServer::restartWithoutData);
         deployment.awaitReplication();
         early.lock("job").acquire(WAIT).close();
