@@ -181,7 +181,7 @@ final class RunCommand implements Callable<Integer> {
 
   @Option(
       names = {"-q", "--quiet"},
-      description = "Print only errors.")
+      description = "Print only errors and essential warnings.")
   private boolean quiet;
 
   @Option(
