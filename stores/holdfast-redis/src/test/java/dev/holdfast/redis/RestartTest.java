@@ -124,9 +124,9 @@ class RestartTest {
   void extendedLease_thatIsTakenBetweenItsMoveAndItsReclaim_isLost() throws Exception {
     redis = new RestartFixture(server().config("appendonly no").start(), "?timeout=20s");
     DistributedLock lock = redis.holder.readWriteLock("n").readLock();
-    lock.lock(8, SECONDS);
+    assertThat(lock.tryLock(30, 8, SECONDS)).isTrue();
     redis.saveSnapshot();
-    lock.lock(600, SECONDS);
+    assertThat(lock.tryLock(30, 600, SECONDS)).isTrue();
     Lease reader = lock.currentLease().orElseThrow();
     // Lets the holder see that the snapshot is stale.
     redis.hold("other", 1).forEach(Lease::close);
