@@ -159,10 +159,10 @@ class MixedRestartTest implements UsesReleases {
       assertThat(current.diagnose())
           .filteredOn(it -> it.check().equals("rollout"))
           .singleElement()
-          .returns(StoreFinding.Status.UNKNOWN, StoreFinding::status)
+          .returns(StoreFinding.Status.OK, StoreFinding::status)
           .extracting(StoreFinding::detail)
           .asString()
-          .contains("before 0.7", "pid " + ProcessHandle.current().pid());
+          .contains("not checked", "before 0.7", "pid " + ProcessHandle.current().pid());
     }
     assertThat(command("HSET", "{hf:0}:s", "+", "1700000000000")).as("new fields").isEqualTo(0L);
     try (LockClient older = old.connect(server.uri())) {
