@@ -226,7 +226,7 @@ public final class GracePeriod {
   /** Whether a new primary would await a session that is recovering, or whose end is unreported. */
   public boolean awaitsClient() {
     ShardConnection connection = latestConnection;
-    // After a restart, the pause is long whoever reports.
+    // A server without replicas can only restart, and no report shortens that pause.
     return connection != null
         && options.reclaim() == Reclaim.GUARANTEED
         && (options.topology() != Topology.SINGLE || connection.node().serverInfo().isReplicated())
