@@ -129,6 +129,10 @@
       <groupId>org.mariadb.jdbc</groupId>
       <artifactId>mariadb-java-client</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.mysql</groupId>
+      <artifactId>mysql-connector-j</artifactId>
+    </dependency>
     <!-- For the deposit. Declared last, so that the libraries above keep their versions. -->
     <dependency>
       <groupId>dev.holdfast</groupId>

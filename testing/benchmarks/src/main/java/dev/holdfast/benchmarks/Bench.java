@@ -1,6 +1,7 @@
 package dev.holdfast.benchmarks;
 
 import dev.holdfast.benchmarks.contestant.ContestantKind;
+import dev.holdfast.benchmarks.deposit.Database;
 import dev.holdfast.benchmarks.deposit.DepositResult;
 import dev.holdfast.benchmarks.deposit.DepositRun;
 import dev.holdfast.benchmarks.report.DepositReport;
@@ -48,6 +49,7 @@ import picocli.CommandLine.Option;
       "  dev/bench --case handoff --contestant redisson,holdfast --rounds 3",
       "  dev/bench --case etcd-handoff,etcd-held-5,etcd-held-50,etcd-held-150",
       "  dev/bench --case={postgresql,mariadb}-{own-key-32,own-key-1,handoff}",
+      "  dev/bench --deposit=mysql",
       "  dev/bench --micro --jvm-option=-XX:StartFlightRecording=filename=/tmp/{name}.jfr",
       "",
       "A cycle is one acquire and one release. Times in the tables are in microseconds.",
@@ -178,11 +180,17 @@ public final class Bench implements Callable<Integer> {
 
   @Option(
       names = "--deposit",
+      arity = "0..1",
+      split = ",",
+      fallbackValue = "postgresql,mysql",
+      paramLabel = "DB",
       description =
-          "Instead of the cases, measure a deposit on PostgreSQL: without a lock, with"
-              + " FOR UPDATE, locked and fenced. Takes under 4 minutes, with 2s slices and a 1ms"
-              + " delay. Writes one file, and no chart.")
-  private boolean deposit;
+          "Instead of the cases, measure a deposit on postgresql, mysql or, by default, both:"
+              + " without a lock, with FOR UPDATE, with Redisson, locked, guarded and fenced. Uses"
+              + " 1, 16 and 100 threads. Takes about 7 minutes per database, with 2s slices and a"
+              + " 1ms delay. Writes one file, and no chart. MySQL needs micromamba, or the path of"
+              + " mysqld in HOLDFAST_TEST_MYSQL.")
+  private List<Database> deposit = List.of();
 
   @Option(
       names = "--out",
@@ -224,6 +232,7 @@ public final class Bench implements Callable<Integer> {
         .registerConverter(Integer.class, converter(Bench::parseCount))
         .registerConverter(BenchCase.class, converter(BenchCase::of))
         .registerConverter(ContestantKind.class, converter(ContestantKind::of))
+        .registerConverter(Database.class, converter(Database::of))
         .setParameterExceptionHandler(Bench::usageError)
         .execute(arguments);
   }
@@ -244,7 +253,7 @@ public final class Bench implements Callable<Integer> {
     }
     Settings settings = settings(otherBuilds);
     String command = ("dev/bench " + String.join(" ", arguments)).strip();
-    if (deposit) {
+    if (!deposit.isEmpty()) {
       return runDeposit(settings, command);
     }
     if (!settings.comparesBuilds()
@@ -260,8 +269,13 @@ public final class Bench implements Callable<Integer> {
       throws IOException, InterruptedException {
     Duration roundTrip = settings.delay().orElse(DEPOSIT_DELAY);
     List<String> report = new ArrayList<>(Environment.depositLines(command, settings, roundTrip));
-    List<DepositResult> results = DepositRun.run(settings, roundTrip, report::add);
-    report.addAll(DepositReport.lines(results));
+    boolean valid = true;
+    for (Database database : deposit) {
+      report.add("");
+      List<DepositResult> results = DepositRun.run(database, settings, roundTrip, report::add);
+      report.addAll(DepositReport.lines(results));
+      valid &= results.stream().allMatch(DepositResult::isValid);
+    }
     report.forEach(System.out::println);
     Path file = reportFile();
     if (file != null) {
@@ -272,7 +286,7 @@ public final class Bench implements Callable<Integer> {
       Files.write(file, report);
       System.err.println("Written to " + file);
     }
-    return results.stream().allMatch(DepositResult::isValid) ? 0 : 1;
+    return valid ? 0 : 1;
   }
 
   /** Checks the other options first, because compiling a commit takes a minute. */
@@ -282,7 +296,7 @@ public final class Bench implements Callable<Integer> {
           "--instances needs --against, and a number from 2 to " + INSTANCES_MAX);
     }
     if (!against.isEmpty()
-        && (deposit
+        && (!deposit.isEmpty()
             || details
             || micro
             || !cases().stream().allMatch(c -> c.scenario() instanceof Scenario.Cycles))) {
@@ -320,7 +334,7 @@ public final class Bench implements Callable<Integer> {
                         new IllegalStateException(
                             "No redis-server in PATH; specify one with --redis"));
     Duration sliceDefault =
-        quick ? Duration.ofMillis(500) : Duration.ofSeconds(micro || deposit ? 2 : 1);
+        quick ? Duration.ofMillis(500) : Duration.ofSeconds(micro || !deposit.isEmpty() ? 2 : 1);
     Duration fixedSlice = slice == null && !against.isEmpty() ? COMPARISON_SLICE : slice;
     Duration warmUpDefault = quick ? Duration.ofMillis(500) : null;
     int locksDefault = quick ? 1_000 : 1_000_000;

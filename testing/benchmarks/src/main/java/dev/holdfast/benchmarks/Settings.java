@@ -22,7 +22,8 @@ import java.util.Optional;
  * @param keyDeletionWait how long the many-locks case waits for the keys of released locks to be
  *     deleted
  * @param recoveryTtl the session TTL of a holder that is killed
- * @param jvmsMax the maximum number of processes per contestant in a case
+ * @param jvmsMax the maximum number of processes per contestant in a case, and of instances of the
+ *     deposit's application
  * @param redis the redis-server executable
  * @param jvmOptions additional options for the measured processes
  * @param details whether to report a breakdown of CPU time

@@ -2,6 +2,8 @@ package dev.holdfast.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.Prerequisites;
+import dev.holdfast.testing.server.DatabaseProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BenchTest {
 
   private static final int USAGE = 64;
+  private static final int DEPOSIT_ROWS = 11 + 11 + 6;
 
   @TempDir Path folder;
 
@@ -69,11 +72,40 @@ class BenchTest {
 
   @Test
   void deposit_measuresEveryVariantAndChecksItsBalance() throws IOException {
-    List<String> report = quickRun("--deposit");
+    Path file = folder.resolve("report.txt");
 
+    int exitCode =
+        Bench.run(
+            "--deposit=postgresql",
+            "--quick",
+            "--slice=10ms",
+            "--warm-up=1ms",
+            "--delay=0",
+            "--out=" + file);
+
+    assertThat(exitCode).isZero();
+    List<String> report = Files.readAllLines(file);
     assertThat(report)
-        .filteredOn(line -> line.matches(".*\\| (correct|loses updates) \\|"))
-        .hasSize(16);
+        .contains("100 threads in 2 instances on one account:")
+        .anyMatch(line -> line.contains("| ratio to Redisson | longest call, ms |"))
+        .filteredOn(BenchTest::isValidDeposit)
+        .hasSize(DEPOSIT_ROWS);
+    assertThat(report)
+        .filteredOn(line -> line.startsWith("| Redisson |"))
+        .map(row -> row.split("\\|", -1)[4].strip())
+        .containsOnly("1.00 (1.00 to 1.00)");
+  }
+
+  @Test
+  @Tag("full")
+  void deposit_withoutADatabase_measuresBoth() throws IOException {
+    Prerequisites.assume(DatabaseProgram.MYSQL.isAvailable(), "no MySQL");
+
+    assertThat(quickRun("--deposit"))
+        .anyMatch(line -> line.startsWith("server    PostgreSQL "))
+        .anyMatch(line -> line.startsWith("server    MySQL "))
+        .filteredOn(BenchTest::isValidDeposit)
+        .hasSize(2 * DEPOSIT_ROWS);
   }
 
   @Test
@@ -159,6 +191,7 @@ class BenchTest {
         "--against=HEAD --deposit",
         "--against=HEAD --case=recovery",
         "--case=none",
+        "--deposit=mariadb",
         "--contestant=none",
         "--slice=12",
         "--slice=0s",
@@ -199,6 +232,10 @@ class BenchTest {
         .skip(1)
         .takeWhile(line -> !line.isEmpty())
         .toList();
+  }
+
+  private static boolean isValidDeposit(String line) {
+    return line.matches(".*\\| (correct|loses updates) \\|");
   }
 
   private static String name(String row) {

@@ -1,5 +1,7 @@
 package dev.holdfast.benchmarks.deposit;
 
+import dev.holdfast.Lease;
+import dev.holdfast.guard.spring.JdbcTemplateGuard;
 import dev.holdfast.spring.Locked;
 import java.util.Objects;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -33,6 +35,11 @@ class Accounts {
 
   @Locked(name = "account:#{#id}", fenced = true)
   public void depositFenced(long id) {
+    deposit(READ, id);
+  }
+
+  public void depositGuarded(long id, JdbcTemplateGuard guard, Lease lease) {
+    guard.check(lease);
     deposit(READ, id);
   }
 

@@ -1,49 +1,84 @@
 package dev.holdfast.benchmarks.deposit;
 
+import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.benchmarks.network.DelayProxy;
 import dev.holdfast.guard.jdbc.FencedDatabase;
+import dev.holdfast.guard.spring.JdbcTemplateGuard;
 import dev.holdfast.testing.server.DatabaseServer;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.locks.Lock;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.redisson.Redisson;
+import org.redisson.api.RedissonClient;
+import org.redisson.config.Config;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.Banner;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * An application that connects through the proxy. Each has a database of its own, because a guard
- * table that another one created would add work to fenced calls with the SQL store.
+ * The instances of an application, each with its own pool and lock clients, which connect through
+ * the proxy. Each bank has a database of its own, because a guard table that another one created
+ * would add work to fenced calls with the SQL store.
  */
 final class Bank implements AutoCloseable {
 
   @EnableAutoConfiguration
-  static class Application {}
+  static class Application {
+    /** Lazy, because only one variant needs its threads and connections. */
+    @Bean
+    @Lazy
+    RedissonLocks redissonLocks(Environment environment) {
+      Config config = new Config();
+      config.useSingleServer().setAddress(environment.getRequiredProperty("holdfast.url"));
+      return new RedissonLocks(Redisson.create(config));
+    }
+  }
+
+  /** Wraps the client, because Holdfast warns about a bean of that type. */
+  record RedissonLocks(RedissonClient client) implements AutoCloseable {
+    @Override
+    public void close() {
+      client.shutdown();
+    }
+  }
 
   private final JdbcTemplate database;
-  private final ConfigurableApplicationContext context;
+  private final Supplier<ConfigurableApplicationContext> application;
+  private final List<ConfigurableApplicationContext> instances = new ArrayList<>();
   private long accounts;
 
-  Bank(DelayProxy proxy, DatabaseServer server, String name, String... properties) {
+  Bank(DelayProxy proxy, Database kind, DatabaseServer server, String name, String... properties) {
     connect(server.jdbcUrl()).execute("CREATE DATABASE " + name);
-    String url = server.jdbcUrl().replace("/postgres?", "/" + name + "?");
+    String url = kind.url(server.port(), name);
     database = connect(url);
     database.execute("CREATE TABLE account (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)");
-    context =
-        new SpringApplicationBuilder(Application.class, Accounts.class)
-            .web(WebApplicationType.NONE)
-            .bannerMode(Banner.Mode.OFF)
-            .registerShutdownHook(false)
-            .properties(properties)
-            .properties("spring.datasource.url=" + proxy.route(url), "logging.level.root=warn")
-            .run();
+    application =
+        () ->
+            new SpringApplicationBuilder(Application.class, Accounts.class)
+                .web(WebApplicationType.NONE)
+                .bannerMode(Banner.Mode.OFF)
+                .registerShutdownHook(false)
+                .properties(properties)
+                .properties("spring.datasource.url=" + proxy.route(url), "logging.level.root=warn")
+                .run();
   }
 
   private static JdbcTemplate connect(String url) {
@@ -51,7 +86,12 @@ final class Bank implements AutoCloseable {
   }
 
   String serverVersion() {
-    return "PostgreSQL " + database.queryForObject("SHOW server_version", String.class);
+    return Objects.requireNonNull(
+        database.execute(
+            (Connection connection) -> {
+              DatabaseMetaData server = connection.getMetaData();
+              return server.getDatabaseProductName() + " " + server.getDatabaseProductVersion();
+            }));
   }
 
   long openAccount() {
@@ -63,20 +103,51 @@ final class Bank implements AutoCloseable {
     return Objects.requireNonNull(database.queryForObject(Accounts.READ, Long.class, account));
   }
 
-  /** Returns the method that deposits to an account. */
-  LongConsumer deposit(Variant variant) {
+  /** Returns the method that deposits to an account in an instance, which starts if necessary. */
+  LongConsumer deposit(Variant variant, int instance) {
+    while (instances.size() <= instance) {
+      instances.add(application.get());
+    }
+    BeanFactory context = instances.get(instance);
     Accounts bean = context.getBean(Accounts.class);
     return switch (variant) {
       case NO_LOCK -> bean::depositWithoutLock;
       case FOR_UPDATE -> bean::depositForUpdate;
+      case REDISSON -> depositWithRedisson(context, bean);
       case LOCKED_REDIS, LOCKED_SQL -> bean::depositLocked;
-      case FENCED_REDIS, FENCED_SQL -> bean::depositFenced;
-      case DATABASE_REDIS, DATABASE_SQL -> depositWithoutSpring();
+      case GUARD_REDIS -> depositWithGuard(context, bean);
+      case FENCED_REDIS, FENCED_REDIS_NO_AUTO_COMMIT, FENCED_SQL -> bean::depositFenced;
+      case DATABASE_REDIS, DATABASE_SQL -> depositWithoutSpring(context);
+    };
+  }
+
+  private static LongConsumer depositWithRedisson(BeanFactory context, Accounts bean) {
+    RedissonClient redisson = context.getBean(RedissonLocks.class).client();
+    return id -> {
+      Lock lock = redisson.getLock("account:" + id);
+      lock.lock();
+      try {
+        bean.depositWithoutLock(id);
+      } finally {
+        lock.unlock();
+      }
+    };
+  }
+
+  private static LongConsumer depositWithGuard(BeanFactory context, Accounts bean) {
+    JdbcTemplateGuard guard = new JdbcTemplateGuard(context.getBean(JdbcTemplate.class));
+    LockClient locks = context.getBean(LockClient.class);
+    return id -> {
+      try (Lease lease = locks.lock("account:" + id).acquire()) {
+        bean.depositGuarded(id, guard, lease);
+      } catch (InterruptedException failure) {
+        throw new IllegalStateException(failure);
+      }
     };
   }
 
   /** Uses the same pool, beneath Spring's proxy. */
-  private LongConsumer depositWithoutSpring() {
+  private static LongConsumer depositWithoutSpring(BeanFactory context) {
     FencedDatabase fenced =
         FencedDatabase.of(
             (DataSource)
@@ -98,6 +169,6 @@ final class Bank implements AutoCloseable {
 
   @Override
   public void close() {
-    context.close();
+    instances.forEach(ConfigurableApplicationContext::close);
   }
 }

@@ -7,23 +7,31 @@ import java.util.List;
  *
  * @param variant how the deposit was protected
  * @param threads how many threads deposited to the one account
+ * @param instances how many instances of the application shared those threads
  * @param slices one for each round
  * @param lostDeposits the calls that returned, including the warm-up's, minus those in the final
  *     balance
  */
-public record DepositResult(Variant variant, int threads, List<Slice> slices, long lostDeposits) {
+public record DepositResult(
+    Variant variant, int threads, int instances, List<Slice> slices, long lostDeposits) {
 
   /**
    * One measured period.
    *
    * @param calls how many calls returned
    * @param elapsedNanos until the last of them returned
+   * @param longestCallNanos the time of the slowest call, including its wait
    * @param roundTrips to the database and the lock store
    * @param cpuNanos the CPU time of the application
    * @param jitNanos how long the JIT compilers were busy
    */
   public record Slice(
-      long calls, long elapsedNanos, long roundTrips, long cpuNanos, long jitNanos) {
+      long calls,
+      long elapsedNanos,
+      long longestCallNanos,
+      long roundTrips,
+      long cpuNanos,
+      long jitNanos) {
 
     /** The throughput. */
     public double callsPerSecond() {

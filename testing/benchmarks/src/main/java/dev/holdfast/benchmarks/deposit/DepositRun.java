@@ -4,7 +4,6 @@ import dev.holdfast.benchmarks.Settings;
 import dev.holdfast.benchmarks.deposit.DepositResult.Slice;
 import dev.holdfast.benchmarks.driver.JitTime;
 import dev.holdfast.benchmarks.network.DelayProxy;
-import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RedisServer;
 import java.io.IOException;
@@ -17,8 +16,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
 
 /**
  * Measures every variant of the deposit, in slices of rotating order. All variants run in this JVM,
@@ -26,44 +27,58 @@ import java.util.function.LongConsumer;
  */
 public final class DepositRun {
 
-  private static final List<Integer> THREADS = List.of(1, 16);
+  private static final List<Load> LOADS =
+      List.of(new Load(1, 1), new Load(16, 1), new Load(100, 4));
   private static final Duration WARM_UP_MAX = Duration.ofSeconds(60);
   private static final Duration WARM_UP_SLICE = Duration.ofMillis(250);
   private static final double IDLE_JIT_SHARE_MAX = 0.1;
 
-  /** A variant with a number of threads, and an account of its own. */
+  /** Threads that are divided evenly among instances of the application. */
+  private record Load(int threads, int instances) {}
+
+  /** A variant with a load, and an account of its own. */
   private static final class Series {
     final Variant variant;
-    final int threads;
+    final Load load;
     final Bank bank;
     final long account;
-    final LongConsumer deposit;
+    final List<LongConsumer> depositByInstance;
     final List<Slice> slices = new ArrayList<>();
     long calls;
 
-    Series(Variant variant, int threads, Bank bank) {
+    Series(Variant variant, Load load, int instancesMax, Bank bank) {
       this.variant = variant;
-      this.threads = threads;
+      this.load = load;
       this.bank = bank;
       account = bank.openAccount();
-      deposit = bank.deposit(variant);
+      depositByInstance =
+          IntStream.range(0, Math.min(load.instances(), instancesMax))
+              .mapToObj(i -> bank.deposit(variant, i))
+              .toList();
     }
 
     DepositResult result() {
       long lost = calls - bank.balance(account) / Accounts.AMOUNT;
-      return new DepositResult(variant, threads, slices, lost);
+      return new DepositResult(variant, load.threads(), depositByInstance.size(), slices, lost);
     }
   }
 
   private final DelayProxy proxy;
-  private final ExecutorService workers = Executors.newFixedThreadPool(Collections.max(THREADS));
+  private final ExecutorService workers =
+      Executors.newFixedThreadPool(LOADS.stream().mapToInt(Load::threads).max().orElseThrow());
   private final List<Series> allSeries = new ArrayList<>();
 
-  private DepositRun(DelayProxy proxy, Bank onRedis, Bank onSqlStore) {
+  private DepositRun(
+      DelayProxy proxy, int instancesMax, Bank onRedis, Bank noAutoCommit, Bank onSqlStore) {
     this.proxy = proxy;
-    for (int threads : THREADS) {
+    for (Load load : LOADS) {
       for (Variant variant : Variant.values()) {
-        allSeries.add(new Series(variant, threads, variant.usesSqlStore() ? onSqlStore : onRedis));
+        if (load.instances() == 1 || variant.runsInSeveralInstances()) {
+          Bank redisBank = variant == Variant.FENCED_REDIS_NO_AUTO_COMMIT ? noAutoCommit : onRedis;
+          allSeries.add(
+              new Series(
+                  variant, load, instancesMax, variant.usesSqlStore() ? onSqlStore : redisBank));
+        }
       }
     }
   }
@@ -74,22 +89,33 @@ public final class DepositRun {
    * @param delay the time added to each round trip
    * @param report receives the report's line about the database server
    */
-  public static List<DepositResult> run(Settings settings, Duration delay, Consumer<String> report)
+  public static List<DepositResult> run(
+      Database database, Settings settings, Duration delay, Consumer<String> report)
       throws IOException, InterruptedException {
-    try (DatabaseServer postgres =
-            DatabaseServer.startOnDisk(DatabaseProgram.POSTGRESQL, "--shared_buffers=128MB");
+    try (DatabaseServer server = database.start();
         RedisServer redis = RedisServer.builder().executable(settings.redis()).start();
         DelayProxy proxy = new DelayProxy();
         Bank onRedis =
             new Bank(
                 proxy,
-                postgres,
+                database,
+                server,
                 "on_redis",
                 "holdfast.url=" + proxy.route(redis.uri()),
                 "holdfast.jdbc.initialize-schema=always");
-        Bank onSqlStore = new Bank(proxy, postgres, "on_sql_store", "holdfast.store=jdbc")) {
+        Bank noAutoCommit =
+            new Bank(
+                proxy,
+                database,
+                server,
+                "no_auto_commit",
+                "holdfast.url=" + proxy.route(redis.uri()),
+                "holdfast.jdbc.initialize-schema=always",
+                "spring.datasource.hikari.auto-commit=false");
+        Bank onSqlStore =
+            new Bank(proxy, database, server, "on_sql_store", "holdfast.store=jdbc")) {
       report.accept("server    " + onRedis.serverVersion());
-      DepositRun run = new DepositRun(proxy, onRedis, onSqlStore);
+      DepositRun run = new DepositRun(proxy, settings.jvmsMax(), onRedis, noAutoCommit, onSqlStore);
       try {
         run.warmUp(settings);
         proxy.setDelay(delay);
@@ -123,9 +149,9 @@ public final class DepositRun {
   private List<DepositResult> measure(Settings settings) throws InterruptedException {
     for (int round = 0; round < settings.rounds(); round++) {
       System.err.println("round " + (round + 1) + " of " + settings.rounds());
-      for (int threads : THREADS) {
+      for (Load load : LOADS) {
         List<Series> order = new ArrayList<>(allSeries);
-        order.removeIf(series -> series.threads != threads);
+        order.removeIf(series -> !series.load.equals(load));
         Collections.rotate(order, -round);
         for (Series series : order) {
           series.slices.add(runSlice(series, settings.slice()));
@@ -140,17 +166,24 @@ public final class DepositRun {
     long jit = JitTime.nanos();
     long roundTrips = proxy.roundTrips();
     long start = System.nanoTime();
-    Callable<Long> worker =
-        () -> {
-          long done = 0;
-          do {
-            series.deposit.accept(series.account);
-            done++;
-          } while (System.nanoTime() - start < length.toNanos());
-          return done;
-        };
+    LongAccumulator longestCall = new LongAccumulator(Math::max, 0);
+    List<Callable<Long>> tasks = new ArrayList<>();
+    for (int thread = 0; thread < series.load.threads(); thread++) {
+      LongConsumer deposit = series.depositByInstance.get(thread % series.depositByInstance.size());
+      tasks.add(
+          () -> {
+            long done = 0;
+            do {
+              long called = System.nanoTime();
+              deposit.accept(series.account);
+              longestCall.accumulate(System.nanoTime() - called);
+              done++;
+            } while (System.nanoTime() - start < length.toNanos());
+            return done;
+          });
+    }
     long calls = 0;
-    for (Future<Long> done : workers.invokeAll(Collections.nCopies(series.threads, worker))) {
+    for (Future<Long> done : workers.invokeAll(tasks)) {
       try {
         calls += done.get();
       } catch (ExecutionException e) {
@@ -161,6 +194,7 @@ public final class DepositRun {
     return new Slice(
         calls,
         System.nanoTime() - start,
+        longestCall.get(),
         proxy.roundTrips() - roundTrips,
         cpuNanos() - cpu,
         JitTime.nanos() - jit);

@@ -16,6 +16,8 @@ public final class DepositReport {
           "deposit",
           "calls/s",
           "ratio to FOR UPDATE",
+          "ratio to Redisson",
+          "longest call, ms",
           "round trips",
           "client µs",
           "JIT %",
@@ -28,34 +30,50 @@ public final class DepositReport {
     List<String> lines = new ArrayList<>();
     for (DepositResult baseline : results) {
       if (baseline.variant() == Variant.FOR_UPDATE) {
-        int threads = baseline.threads();
-        String title = threads == 1 ? "One thread:" : threads + " threads on one account:";
-        lines.addAll(List.of("", title, "", row(HEADER), "|" + " --- |".repeat(HEADER.size())));
-        results.stream()
-            .filter(result -> result.threads() == threads)
-            .forEach(result -> lines.add(row(cells(result, baseline))));
+        List<DepositResult> table =
+            results.stream().filter(result -> result.threads() == baseline.threads()).toList();
+        DepositResult redisson =
+            table.stream()
+                .filter(result -> result.variant() == Variant.REDISSON)
+                .findFirst()
+                .orElseThrow();
+        lines.addAll(
+            List.of("", title(baseline), "", row(HEADER), "|" + " --- |".repeat(HEADER.size())));
+        table.forEach(result -> lines.add(row(cells(result, baseline, redisson))));
       }
     }
     return lines;
   }
 
-  private static List<String> cells(DepositResult result, DepositResult baseline) {
+  private static String title(DepositResult result) {
+    String instances = result.instances() == 1 ? "" : " in " + result.instances() + " instances";
+    return result.threads() == 1
+        ? "One thread:"
+        : result.threads() + " threads" + instances + " on one account:";
+  }
+
+  private static List<String> cells(
+      DepositResult result, DepositResult forUpdate, DepositResult redisson) {
     List<Slice> slices = result.slices();
-    Spread ratio =
-        Spread.of(
-            IntStream.range(0, slices.size())
-                .mapToDouble(
-                    round ->
-                        slices.get(round).callsPerSecond()
-                            / baseline.slices().get(round).callsPerSecond()));
     return List.of(
         result.variant().title(),
         Spread.of(slices.stream().mapToDouble(Slice::callsPerSecond)).text(),
-        ratio.text(),
+        ratio(slices, forUpdate.slices()).text(),
+        ratio(slices, redisson.slices()).text(),
+        Numbers.format(
+            slices.stream().mapToLong(Slice::longestCallNanos).max().orElseThrow() / 1e6),
         Numbers.format(median(slices, Slice::roundTrips, Slice::calls)),
         Numbers.micros(median(slices, Slice::cpuNanos, Slice::calls)),
         Numbers.formatInteger(100 * median(slices, Slice::jitNanos, Slice::elapsedNanos)),
         balance(result));
+  }
+
+  private static Spread ratio(List<Slice> slices, List<Slice> baseline) {
+    return Spread.of(
+        IntStream.range(0, slices.size())
+            .mapToDouble(
+                round ->
+                    slices.get(round).callsPerSecond() / baseline.get(round).callsPerSecond()));
   }
 
   private static double median(

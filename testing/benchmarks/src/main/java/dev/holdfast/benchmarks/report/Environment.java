@@ -108,13 +108,18 @@ public final class Environment {
       throws IOException {
     List<String> lines = machineLines(command);
     lines.add(
-        "clients   Holdfast %s, Spring Boot %s, HikariCP %s, PostgreSQL JDBC %s, Lettuce %s"
+        "clients   Holdfast %s, Redisson %s, Spring Boot %s, HikariCP %s, Lettuce %s"
             .formatted(
                 holdfastVersion(),
+                version(RedissonClient.class),
                 version(SpringApplication.class),
                 version(HikariDataSource.class),
-                driverVersion("jdbc:postgresql://localhost/"),
                 version(RedisClient.class)));
+    lines.add(
+        "drivers   PostgreSQL JDBC %s, MySQL Connector/J %s"
+            .formatted(
+                driverVersion("jdbc:postgresql://localhost/"),
+                driverVersion("jdbc:mysql://localhost/")));
     lines.add(
         "rounds    %d, with slices of %d ms"
             .formatted(settings.rounds(), settings.slice().toMillis()));
