@@ -3,6 +3,7 @@ package dev.holdfast.guard.fence.call;
 import dev.holdfast.guard.fence.call.TransactionState.Event;
 import dev.holdfast.guard.fence.protocol.TransactionFence;
 import dev.holdfast.guard.fence.statement.SqlKind;
+import dev.holdfast.guard.fence.statement.SqlScript;
 import dev.holdfast.sql.SqlTransactions;
 import dev.holdfast.sql.SqlTransactions.Status;
 import dev.holdfast.sql.Trait;
@@ -58,6 +59,22 @@ public final class StatementAdmission {
       }
     }
     transaction().addStatement(next);
+  }
+
+  /**
+   * MySQL's driver looks the procedure up, which begins the transaction. A read-only one could not
+   * record its token afterwards.
+   */
+  public void beforePrepareCall(String sql) throws SQLException {
+    FencedCall call = connection.currentCall();
+    if (call != null
+        && connection.isReadOnly()
+        && !transaction().hasRunStatements()
+        && connection.dialect().enforcesReadOnlyFlag(connection.target)
+        && !connection.autoCommit.isOn()) {
+      call.requireActiveLeases();
+      transaction().opener.prove(call, new SqlScript(connection.dialect()).add(sql).kind());
+    }
   }
 
   public void beforeSavepoint() throws SQLException {

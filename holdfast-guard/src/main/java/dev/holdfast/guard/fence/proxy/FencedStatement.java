@@ -60,6 +60,9 @@ final class FencedStatement implements InvocationHandler {
       @Nullable Object @Nullable [] args)
       throws SQLException {
     String sql = args != null && args[0] instanceof String text ? text : "";
+    if (method.getName().equals("prepareCall")) {
+      connection.statements.beforePrepareCall(sql);
+    }
     Object target = Objects.requireNonNull(invokeTarget(connection.target, method, args));
     return new FencedStatement(proxy, connection, sql, target, null).as(method.getReturnType());
   }
