@@ -139,7 +139,7 @@ abstract class InnoDbDialect extends SqlDialect {
   /** The timeout belongs to the session. A shorter one is kept. */
   @Override
   public void limitIdle(SqlBatch batch, Duration idle) {
-    batch.execute(setIdleTimeouts(LOWER_TIMEOUT, seconds(idle)));
+    batch.executeOnce(setIdleTimeouts(LOWER_TIMEOUT, seconds(idle)));
   }
 
   @Override

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** MariaDB, with its own driver or MySQL's. A batch is one compound statement. */
 public final class MariadbDialect extends InnoDbDialect {
@@ -52,6 +53,16 @@ public final class MariadbDialect extends InnoDbDialect {
       throws SQLException {
     return ServerTransaction.of(
         runner.ask("SELECT @@in_transaction") ? Content.SNAPSHOT_OR_WORK : Content.NOTHING);
+  }
+
+  @Override
+  public @Nullable Object directSessionId(Connection pooled) throws SQLException {
+    Class<?> type = pooled.unwrap(Connection.class).getClass();
+    // Only the URL shows a failover or replication mode.
+    return type.getName().equals("org.mariadb.jdbc.Connection")
+            && pooled.getMetaData().getURL().matches("jdbc:\\w+://.*")
+        ? SqlTransactions.askDriver(pooled, type, "getThreadId")
+        : MysqlDialect.INSTANCE.directSessionId(pooled);
   }
 
   @Override

@@ -7,6 +7,7 @@ import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -19,9 +20,74 @@ public final class MysqlDialect extends InnoDbDialect {
   private static final @Nullable Class<?> DRIVER =
       SqlTransactions.findClass("com.mysql.cj.jdbc.JdbcConnection");
   private static final int SEVERAL_CHANNELS = 3079;
+  private static final int IN_TRANSACTION = 1;
+  private static final int AUTO_COMMIT = 2;
+  private static final Pattern WITHOUT_TIMEOUTS =
+      Pattern.compile(
+          "(?i)maxPerformance|enableQueryTimeouts=(false|no)|queryTimeoutKillsConnection=(true|yes)");
 
   private MysqlDialect() {
     super(List.of("wait_timeout"), Trait.NO_SNAPSHOT_CONFLICTS, Trait.SEATA_PASSES_LOCK_ROWS);
+  }
+
+  /** A replica that repeats statements would test the requirement again, and fail. */
+  @Override
+  public String claimQuery() {
+    return "SELECT @@binlog_format <> 'STATEMENT'";
+  }
+
+  /** Each false condition causes an overflow. The last assignment sees the stored token. */
+  @Override
+  public void claimToken(
+      SqlBatch batch,
+      String table,
+      Object key,
+      long token,
+      String requirement,
+      Runnable ifChanged) {
+    batch.update(
+        ("INSERT INTO %1$s (resource, token, checks)"
+                + " VALUES (?, ?%2$s + (@@binlog_format = 'STATEMENT') - %3$s + 1)"
+                + " ON DUPLICATE KEY UPDATE checks = checks + (token < ?), token = GREATEST(token, ?),"
+                + " checks = %3$s + (? NOT IN (0, CAST(token AS SIGNED))) - %3$s + checks")
+            .formatted(table, requirement, Long.MAX_VALUE),
+        2,
+        ifChanged,
+        key,
+        token,
+        token,
+        token,
+        token);
+  }
+
+  /** Some commands clear all status flags, so the absence of one is no proof. */
+  @Override
+  public boolean hasAutoCommitted(Connection connection) {
+    try {
+      Object state = connection.unwrap(Connection.class);
+      for (String getter : List.of("getSession", "getServerSession", "getStatusFlags")) {
+        state = state.getClass().getMethod(getter).invoke(state);
+      }
+      return state instanceof Integer flags
+          && (flags & (IN_TRANSACTION | AUTO_COMMIT)) == AUTO_COMMIT;
+    } catch (SQLException | ReflectiveOperationException otherVersion) {
+      return false;
+    }
+  }
+
+  /** Interceptors have the driver's connection, and can commit. */
+  @Override
+  public @Nullable Object directSessionId(Connection pooled) throws SQLException {
+    return pooled
+                .unwrap(Connection.class)
+                .getClass()
+                .getName()
+                .equals("com.mysql.cj.jdbc.ConnectionImpl")
+            && SqlTransactions.askDriver(pooled, DRIVER, "getProperties")
+                instanceof Properties options
+            && options.stringPropertyNames().stream().noneMatch(it -> it.endsWith("Interceptors"))
+        ? SqlTransactions.askDriver(pooled, DRIVER, "getId")
+        : null;
   }
 
   @Override
@@ -105,10 +171,13 @@ public final class MysqlDialect extends InnoDbDialect {
 
   /** Whether the driver ignores query timeouts, or closes the connection after one. */
   private static boolean lacksQueryTimeouts(Connection connection) throws SQLException {
-    return SqlTransactions.askDriver(connection, DRIVER, "getProperties")
-            instanceof Properties options
-        && (options.getProperty("enableQueryTimeouts", "").matches("(?i)false|no")
-            || options.getProperty("queryTimeoutKillsConnection", "").matches("(?i)true|yes"));
+    if (SqlTransactions.askDriver(connection, DRIVER, "getProperties")
+        instanceof Properties options) {
+      return options.getProperty("enableQueryTimeouts", "").matches("(?i)false|no")
+          || options.getProperty("queryTimeoutKillsConnection", "").matches("(?i)true|yes");
+    }
+    // A wrapper or class loader hides the driver.
+    return WITHOUT_TIMEOUTS.matcher(String.valueOf(connection.getMetaData().getURL())).find();
   }
 
   @Override

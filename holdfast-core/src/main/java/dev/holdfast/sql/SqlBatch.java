@@ -7,7 +7,10 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,12 +37,13 @@ public final class SqlBatch {
 
   static final Step COMMIT = new Step("COMMIT", false, null, List.of());
   private static final long[] NO_ROW = {};
-  private static final String CARDINALITY_VIOLATION = "21000";
+  public static final String CARDINALITY_VIOLATION = "21000";
 
   private final Connection connection;
   private final SqlDialect dialect;
   private final boolean pipelined;
   private final List<Step> steps = new ArrayList<>();
+  private final Map<Integer, BooleanSupplier> skipConditions = new HashMap<>();
   private @Nullable Duration lockWait;
   private @Nullable Duration queryTimeout;
 
@@ -65,6 +69,18 @@ public final class SqlBatch {
   /** Adds a statement whose result does not matter. */
   public void execute(String sql, Object... parameters) {
     steps.add(new Step(sql, false, null, List.of(parameters)));
+  }
+
+  /** Like {@link #execute}, unless the batch already has the statement. */
+  void executeOnce(String sql) {
+    if (steps.stream().noneMatch(it -> it.sql().equals(sql))) {
+      execute(sql);
+    }
+  }
+
+  /** Lets the results of earlier statements spare the last one its own round trip. */
+  public void skipLastIf(BooleanSupplier condition) {
+    skipConditions.put(steps.size() - 1, condition);
   }
 
   /** Adds a write, and runs the action if it has this update count. */
@@ -147,6 +163,9 @@ public final class SqlBatch {
     int size = pipelined ? MAX_STEPS_PER_TRIP : 1;
     for (int from = 0; from < steps.size(); from += size) {
       List<Step> part = steps.subList(from, Math.min(steps.size(), from + size));
+      if (!pipelined && skipConditions.getOrDefault(from, () -> false).getAsBoolean()) {
+        continue;
+      }
       if (part.equals(List.of(COMMIT))) {
         SqlTransactions.commit(connection, dialect);
       } else if (!dialect.canPrepare(part.get(0).sql())) {

@@ -121,6 +121,27 @@ public abstract class SqlDialect {
         token);
   }
 
+  /** A query for whether {@link #claimToken} can succeed; null if it would save no round trip. */
+  public @Nullable String claimQuery() {
+    return null;
+  }
+
+  /**
+   * Like {@link #raiseToken}, but fails unless the row then has exactly this token. A reader's zero
+   * accepts any.
+   *
+   * @param requirement a comma and an expression that is {@link Long#MAX_VALUE}, or fails
+   */
+  public void claimToken(
+      SqlBatch batch,
+      String table,
+      Object key,
+      long token,
+      String requirement,
+      Runnable ifChanged) {
+    throw new UnsupportedOperationException("Needs a claimQuery");
+  }
+
   /** Statements that keep each key's row with the highest rank, and add the primary key. */
   public Optional<String> keyRepair(String table, String key, String rank) {
     return Optional.empty();
@@ -156,6 +177,19 @@ public abstract class SqlDialect {
   public ServerTransaction findTransaction(SqlRunner runner, boolean anyIsWork)
       throws SQLException {
     return ServerTransaction.of(ServerTransaction.Content.NOTHING);
+  }
+
+  /**
+   * The session id that the driver was greeted with, if the pool holds the driver's own connection
+   * to a single host. Null otherwise, or if knowing that would save no round trip.
+   */
+  public @Nullable Object directSessionId(Connection pooled) throws SQLException {
+    return null;
+  }
+
+  /** Whether the server's last response has shown auto-commit mode, and no open transaction. */
+  public boolean hasAutoCommitted(Connection connection) {
+    return false;
   }
 
   /** Undoes what {@link #findTransaction} has left on an idle connection. */

@@ -41,6 +41,7 @@ public final class TransactionMark {
   private final String name;
 
   private Form form = Form.NONE;
+  private boolean readOnly;
   private @Nullable Savepoint savepoint;
   private Seen seen = Seen.UNKNOWN;
 
@@ -65,7 +66,7 @@ public final class TransactionMark {
 
   /** Follows the batch. Uses JDBC, because SQL firewalls refuse the statement. */
   public void finishWithJdbc() throws SQLException {
-    if (isSavepoint() && form == Form.NONE) {
+    if (isSavepoint() && form == Form.NONE && !readOnly) {
       try {
         savepoint = connection.setSavepoint(savepointName());
         form = Form.JDBC_SAVEPOINT;
@@ -76,6 +77,16 @@ public final class TransactionMark {
         }
       }
     }
+  }
+
+  /** MySQL's driver could not release a savepoint once it has received the read-only flag. */
+  public void setReadOnly(boolean flag) {
+    readOnly = flag;
+  }
+
+  /** Whether {@link #read} adds no round trip to its further statements. */
+  public boolean isInBatch() {
+    return form == Form.IN_BATCH;
   }
 
   /** Like {@link #add}, in a transaction that was not prepared. {@link #finishWithSql} follows. */

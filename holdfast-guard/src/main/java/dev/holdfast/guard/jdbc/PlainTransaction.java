@@ -86,6 +86,7 @@ final class PlainTransaction {
 
   private <T extends @Nullable Object, X extends Exception> T runOn(
       FencedConnection handler, FencedDatabase.Function<T, X> work) throws SQLException, X {
+    handler.tracked().loan.begin();
     BorrowedConnection lent = new BorrowedConnection(handler);
     Connection connection = lent.newProxy();
     TrackedConnection tracked = handler.resolve();

@@ -39,12 +39,21 @@ public record Case(Database database, Store store, int index) {
   public static List<Case> on(Database database) {
     List<Case> cases = new ArrayList<>();
     for (Store store : List.of(Store.MEMORY, Store.SQL)) {
-      for (int index : replayedOr(2, IntStream.range(0, WRAPPERS))) {
+      for (int index :
+          replayedOr(2, IntStream.concat(IntStream.range(0, WRAPPERS), direct(database)))) {
         cases.add(new Case(database, store, index));
       }
     }
     cases.removeIf(it -> ONLY.isEmpty() ? it.isLeftToFullDepth() : !it.isReplayed());
     return cases;
+  }
+
+  /** A bare pool, a tenant's router, wrapper and provider, and a pool with a test query. */
+  private static IntStream direct(Database database) {
+    IntStream families = Depth.isFull() ? IntStream.of(0, 3, 8, 9, 10) : IntStream.of(0);
+    return database.isPostgresql()
+        ? IntStream.empty()
+        : families.map(it -> Traits.FIRST_DIRECT + it);
   }
 
   /** To save time, only the scope of dynamic-datasource and the replica meet both stores. */

@@ -33,7 +33,11 @@ public final class PoolGroup implements AutoCloseable {
       SpyDataSource spy = new SpyDataSource(urls.apply(target) + traits.options());
       spy.listener = listeners.apply(target);
       HikariDataSource pool = new HikariDataSource();
-      pool.setDataSource(spy);
+      if (traits.has(Trait.DIRECT)) {
+        pool.setJdbcUrl(spy.getUrl());
+      } else {
+        pool.setDataSource(spy);
+      }
       pool.setMinimumIdle(0);
       pool.setAutoCommit(!traits.has(Trait.AUTO_COMMIT_OFF));
       if (traits.has(Trait.POOL_SETS_SCHEMA)) {

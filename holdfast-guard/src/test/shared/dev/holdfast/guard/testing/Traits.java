@@ -65,7 +65,9 @@ public record Traits(Set<Trait> all, @Nullable Database database, String options
     READ_COMMITTED,
     REPEATABLE_READ,
     /** Programs may send several statements in one string. */
-    SCRIPTS
+    SCRIPTS,
+    /** The pools hold the driver's own connections. No spy can then lose the lock within a step. */
+    DIRECT
   }
 
   /** How that library behaves under {@code @DSTransactional}. */
@@ -74,6 +76,9 @@ public record Traits(Set<Trait> all, @Nullable Database database, String options
 
   /** The number of consecutive indexes that cover every family of wrappers. */
   public static final int FAMILIES = 11;
+
+  /** Indexes from this one on draw {@link Trait#DIRECT} wrappers. */
+  static final int FIRST_DIRECT = 100 * FAMILIES;
 
   public Traits(Set<Trait> all) {
     this(all, null, "");
@@ -114,6 +119,10 @@ public record Traits(Set<Trait> all, @Nullable Database database, String options
       }
     }
     drawSettings(all, family, database.isPostgresql(), random);
+    if (index >= FIRST_DIRECT) {
+      all.add(Trait.DIRECT);
+      addIf(all, Trait.POOL_IS_BEAN, !new Traits(all).isBarePool());
+    }
     Map<String, String> options = DriverOptions.draw(database, random);
     if (!all.contains(Trait.REJECTS_CHECKED)
         && !all.contains(Trait.REJECTS_UNCHECKED)

@@ -33,12 +33,17 @@ public final class StatementAdmission {
   public void admit(SqlKind next) throws SQLException {
     connection.unseenWrites.beforeStatement();
     FencedCall call = connection.currentCall();
+    if (call == null) {
+      // Its result set gets no proxy.
+      connection.loan.end();
+    }
     if (next == SqlKind.SCHEMA_SWITCH) {
       transaction().checks.beforeSchemaSwitch();
     } else if (call != null && !next.isSetting()) {
       call.requireActiveLeases();
     }
-    if (connection.target.getAutoCommit()) {
+    if (!connection.loan.beginPostponed && connection.target.getAutoCommit()) {
+      connection.loan.sendPostponed();
       return;
     }
     if (transaction().is(TransactionState.IDLE)) {
@@ -58,6 +63,7 @@ public final class StatementAdmission {
         fenceStatement(call, next);
       }
     }
+    connection.loan.sendPostponed();
     transaction().addStatement(next);
   }
 

@@ -30,6 +30,7 @@ public final class TrackedConnection {
   public final AutoCommit autoCommit;
   public final StatementAdmission statements = new StatementAdmission(this);
   public final UnseenWrites unseenWrites = new UnseenWrites(this);
+  public final DirectLoan loan = new DirectLoan(this);
 
   private FencedTransaction transaction = new FencedTransaction(this);
   private Begin begin = Begin.UNSEEN;
@@ -68,6 +69,8 @@ public final class TrackedConnection {
   }
 
   void replaceTransaction() {
+    // A failed rollback may have left work open.
+    loan.intact &= transaction.is(TransactionState.IDLE);
     transaction = new FencedTransaction(this);
   }
 
@@ -132,8 +135,9 @@ public final class TrackedConnection {
     return router;
   }
 
-  void proven(TransactionFence fence) {
+  void proven(TransactionFence fence) throws SQLException {
     onPrimary = fence.isOnPrimary();
+    loan.sendPostponed();
   }
 
   public boolean isOnPrimary() {
@@ -168,6 +172,7 @@ public final class TrackedConnection {
   }
 
   public void commit() throws SQLException {
+    loan.sendPostponed();
     FencedCall cleaning = transaction.endsWithSetting() ? transaction.owner() : null;
     try {
       unseenWrites.beforeCommit();
@@ -185,9 +190,13 @@ public final class TrackedConnection {
   public void setAutoCommit(boolean on) throws SQLException {
     if (!on) {
       begin = target.getAutoCommit() || sawBegin() ? Begin.SEEN : Begin.ANNOUNCED;
-      target.setAutoCommit(false);
+      loan.beginPostponed = sawBegin() && loan.canPostpone() && dialect().claimQuery() != null;
+      if (!loan.beginPostponed) {
+        target.setAutoCommit(false);
+      }
       return;
     }
+    loan.sendPostponed();
     unseenWrites.beforeCommit();
     // A failed check has rolled the transaction back.
     try (SqlReset unused = () -> target.setAutoCommit(true)) {
@@ -198,7 +207,13 @@ public final class TrackedConnection {
     }
   }
 
-  public void beforeSetReadOnly(boolean flag) throws SQLException {
+  public void setReadOnly(boolean flag) throws SQLException {
+    if (flag && !readOnly && loan.canPostpone()) {
+      readOnly = true;
+      loan.flagPostponed = true;
+      return;
+    }
+    loan.sendPostponed();
     // If the flag is already set, the pool has set it. Some drivers need a round trip to tell, so
     // outside a fenced call, assume that it has not.
     FencedCall call = runningCall();
@@ -209,6 +224,13 @@ public final class TrackedConnection {
     router = flag ? router : null;
     // With some drivers, the flag selects the server, which must then prove itself.
     transaction.opener.ifOpen(TransactionFence::forget);
+    target.setReadOnly(flag);
+  }
+
+  /** Whether the pool had set it already matters only on a possible replica. */
+  void sendReadOnlyFlag() throws SQLException {
+    readOnly = onPrimary || !target.isReadOnly();
+    target.setReadOnly(true);
   }
 
   /**

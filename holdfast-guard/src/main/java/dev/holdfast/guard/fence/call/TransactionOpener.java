@@ -81,10 +81,14 @@ public final class TransactionOpener {
   }
 
   private void open(FencedCall call, SqlKind next, TransactionFence open) throws SQLException {
-    AccessIntent intent = intent(call, next);
     boolean isLate = transaction.hasRunStatements() && !transaction.provesAfterSettings();
+    boolean direct = !isLate && connection.loan.isDirect(call);
+    if (!direct) {
+      connection.loan.end();
+    }
+    AccessIntent intent = intent(call, next);
     if (!isLate) {
-      mode = findMode(call, open, intent);
+      mode = findMode(call, open, intent, direct);
     }
     if (isLate || mode.sharesTransaction() || open.isKept()) {
       boolean extendsEarlier = provenCall != null && call.callChain.includes(provenCall);
@@ -131,7 +135,8 @@ public final class TransactionOpener {
   }
 
   /** Asks the server what is open, and so finds out who commits and how long that may take. */
-  private CommitMode findMode(FencedCall call, TransactionFence open, AccessIntent intent)
+  private CommitMode findMode(
+      FencedCall call, TransactionFence open, AccessIntent intent, boolean direct)
       throws SQLException {
     boolean emulated = connection.autoCommit.isEmulated();
     boolean managed =
@@ -149,6 +154,9 @@ public final class TransactionOpener {
         (pooled && !connection.sawBegin() && !emulated) || transaction.continuesEarlierUse()
             ? SourceKind.POOL
             : isAlone(call) || emulated ? SourceKind.UNKNOWN : SourceKind.SHARING;
+    if (direct) {
+      source = connection.isReadOnly() ? SourceKind.DIRECT_READ_ONLY : SourceKind.DIRECT;
+    }
     if (open.findOpenWork(call.callChain, intent, source, origin())) {
       call.connections.markSharing(connection.source);
       return new CommitMode.Wrapper();
@@ -195,7 +203,7 @@ public final class TransactionOpener {
 
   private AccessIntent intent(FencedCall call, SqlKind next) {
     return new AccessIntent(
-        connection.isReadOnly(),
+        connection.isReadOnly() && !connection.loan.flagPostponed,
         connection.router() != null,
         next.writes(),
         call.replicasOf(connection),

@@ -92,6 +92,25 @@ final class ClaimQuery {
     }
   }
 
+  /**
+   * Replaces {@link #record} and {@link #readRecordedTokens}. Only a raised token spares the read:
+   * a reader needs the row's counter, and an insert may mean that the table has lost its key.
+   */
+  void claim(SqlBatch batch, Claim claim, String requirement) {
+    Row raised = new Row(claim.history.token(), 1);
+    session.table.claim(
+        batch,
+        claim.lease.name(),
+        raised.token(),
+        requirement,
+        () -> {
+          locked.put(claim, raised);
+          seen.put(claim, raised);
+        });
+    readRecordedTokens(batch, List.of(claim), "");
+    batch.skipLastIf(() -> admits(claim));
+  }
+
   void readGrants(SqlBatch batch, List<Claim> claims) {
     claims.forEach(claim -> claim.requireLockRow().read(batch, grant -> note(claim, grant)));
   }

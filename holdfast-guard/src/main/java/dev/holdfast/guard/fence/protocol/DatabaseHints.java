@@ -2,7 +2,13 @@ package dev.holdfast.guard.fence.protocol;
 
 import dev.holdfast.guard.fence.replica.Primaries;
 import dev.holdfast.sql.RestoreTools;
+import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.sql.SqlRunner;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +24,9 @@ final class DatabaseHints {
   private volatile @Nullable Set<String> tables;
   private volatile boolean endsUnseen;
 
+  /** By the query's text. Each discovery of the tables discards them. */
+  private final Map<String, Boolean> answers = new ConcurrentHashMap<>();
+
   /** The guard and lock tables that were found, if the server was writable. */
   @Nullable Set<String> tables() {
     return tables;
@@ -25,6 +34,33 @@ final class DatabaseHints {
 
   void foundTables(Set<String> names) {
     tables = Set.copyOf(names);
+    answers.clear();
+  }
+
+  void forgetTables() {
+    tables = null;
+  }
+
+  /**
+   * Asks once whether a shortcut is safe. A server or firewall that refuses the query allows none.
+   */
+  boolean allows(SqlRunner runner, String query, Object... parameters) throws SQLException {
+    if (tables == null || batchesRefused.get()) {
+      return false;
+    }
+    Boolean answer = answers.get(query);
+    if (answer == null) {
+      try {
+        answer = Arrays.equals(runner.row(query, parameters), new long[] {1});
+      } catch (SQLException error) {
+        if (SqlDialect.hasState(error, "08")) {
+          throw error;
+        }
+        answer = false;
+      }
+      answers.put(query, answer);
+    }
+    return answer;
   }
 
   /** Whether a transaction has been ended beneath the proxy. */

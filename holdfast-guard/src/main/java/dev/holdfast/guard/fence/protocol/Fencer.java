@@ -4,6 +4,7 @@ import dev.holdfast.guard.fence.table.GuardTable;
 import dev.holdfast.sql.LockRow;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
+import dev.holdfast.sql.SqlRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -66,6 +67,19 @@ public final class Fencer {
     }
 
     return hints.computeIfAbsent(address, unused -> new DatabaseHints());
+  }
+
+  /** Whether no wrapper or SQL proxy lies between a pool's connection and its one server. */
+  public boolean reachesServerDirectly(Connection pooled) throws SQLException {
+    SqlDialect dialect = SqlDialect.of(pooled);
+    Object id = dialect.directSessionId(pooled);
+    if (id == null) {
+      return false;
+    }
+    DatabaseHints hint = hint(DatabaseAddress.of(pooled));
+    // A proxy that routes statements greets the driver itself, with an id of its own.
+    return hint.allows(
+        new SqlRunner(pooled, dialect, hint.batchesRefused), "SELECT ? = CONNECTION_ID()", id);
   }
 
   /**

@@ -94,11 +94,13 @@ final class Opening {
     // the flag, but enforces it.
     boolean enforced = session.dialect.enforcesReadOnlyFlag(connection);
     Set<String> tables = session.hint.tables();
-    if (tables != null && (enforced || !connection.isReadOnly())) {
-      Proof proof = openInOneBatch(tables, prepare);
-      if (proof != null) {
-        prepared = prepare != null;
-        return proof;
+    try (SqlReset unused = session.ownership::endAutoCommit) {
+      if (tables != null && (enforced || !connection.isReadOnly())) {
+        Proof proof = openInOneBatch(tables, prepare);
+        if (proof != null) {
+          prepared = prepare != null;
+          return proof;
+        }
       }
     }
     return discover(!connection.isReadOnly());
@@ -135,10 +137,22 @@ final class Opening {
     List<Claim> unrecorded = byRecorded.getOrDefault(false, List.of());
     ClaimQuery query = new ClaimQuery(session);
     AtomicBoolean changed = new AtomicBoolean();
+    boolean merged = !unrecorded.isEmpty() && canClaimInOneStatement(unrecorded);
+    if (!merged && !unrecorded.isEmpty()) {
+      session.ownership.endAutoCommit();
+    }
+    boolean autoCommits = session.ownership.autoCommits();
     try {
       session.run(
           batch -> {
-            if (!unrecorded.isEmpty()) {
+            if (merged) {
+              begin(
+                  batch,
+                  autoCommits ? Duration.ZERO : session.preparation.idleTimeoutFor(lockRows));
+              batch.limitLockWait(last.maxWait);
+              unrecorded.forEach(it -> query.claim(batch, it, requirement));
+              query.readGrants(batch, lockRows);
+            } else if (!unrecorded.isEmpty()) {
               record(batch, query, unrecorded, lockRows, requirement);
             } else {
               begin(batch, Duration.ZERO);
@@ -151,6 +165,8 @@ final class Opening {
             absent.forEach(
                 table -> session.dialect.findTable(batch, table, () -> changed.set(true)));
             session.ownership.commit(batch);
+            // An earlier borrower may have begun a transaction in SQL.
+            batch.skipLastIf(() -> autoCommits && session.dialect.hasAutoCommitted(connection));
             if (prepare != null) {
               session.preparation.beginWork(batch, prepare, lockRows);
             }
@@ -165,6 +181,10 @@ final class Opening {
       }
       session.ownership.rollBack();
     } catch (SQLException error) {
+      if (autoCommits && SqlDialect.hasState(error, SqlBatch.CARDINALITY_VIOLATION)) {
+        // The table has lost its key, so each further call would commit a duplicate row.
+        session.hint.forgetTables();
+      }
       // If the error has nothing to do with the hint, discover meets it again.
       if (session.dialect.isLockTimeout(error) || !tryRollBack(error)) {
         throw error;
@@ -172,6 +192,15 @@ final class Opening {
     }
     session.preparation.restoreIdleTimeout();
     return null;
+  }
+
+  /** Validating an earlier read needs the counter that the write has left. */
+  private boolean canClaimInOneStatement(List<Claim> tokens) throws SQLException {
+    String query = session.dialect.claimQuery();
+    return query != null
+        && !session.parsedBySeata
+        && tokens.stream().noneMatch(it -> it.history.hasReads())
+        && session.hint.allows(session.runner, query);
   }
 
   /** Finds out step by step what the connection leads to. */

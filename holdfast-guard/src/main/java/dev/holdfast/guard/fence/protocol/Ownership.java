@@ -50,6 +50,9 @@ final class Ownership {
 
   private Found found = Found.UNKNOWN;
 
+  /** See {@link SourceKind#DIRECT}. */
+  boolean direct;
+
   Ownership(SqlRunner runner, TransactionMark mark, Connection lent) {
     this.runner = runner;
     this.connection = runner.connection();
@@ -70,6 +73,13 @@ final class Ownership {
    * the application's next statement.
    */
   void find(SourceKind sourceKind, LongSupplier callAgeNanos) throws SQLException {
+    direct = sourceKind == SourceKind.DIRECT || sourceKind == SourceKind.DIRECT_READ_ONLY;
+    if (direct) {
+      // The opening's commit ends any transaction of the pool, the driver or an earlier borrower.
+      found = Found.NOTHING;
+      mark.setReadOnly(sourceKind == SourceKind.DIRECT_READ_ONLY);
+      return;
+    }
     boolean sharing = sourceKind == SourceKind.SHARING;
     ServerTransaction open = dialect.findTransaction(runner, sharing);
     if (open.content() == Content.SNAPSHOT_OR_WORK && sourceKind == SourceKind.POOL) {
@@ -130,6 +140,17 @@ final class Ownership {
   /** Called before a statement that may write, after which only the application commits. */
   void beforeWrite() {
     found = found == Found.NOTHING ? Found.UNKNOWN : found;
+  }
+
+  /** Whether auto-commit is still on, so that each of Holdfast's statements commits itself. */
+  boolean autoCommits() throws SQLException {
+    return direct && connection.getAutoCommit();
+  }
+
+  void endAutoCommit() throws SQLException {
+    if (autoCommits()) {
+      connection.setAutoCommit(false);
+    }
   }
 
   /** Adds the commit of Holdfast's own statements. */

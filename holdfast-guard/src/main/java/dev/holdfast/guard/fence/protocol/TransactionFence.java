@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * because the server has shown that the transaction changed nothing. If a method throws, the caller
  * must not commit.
  *
- * <p>Auto-commit must be off. Confined to the connection's thread.
+ * <p>Auto-commit must be off, except when a direct connection is opened. Confined to the
+ * connection's thread.
  */
 public final class TransactionFence implements AutoCloseable {
 
@@ -349,7 +350,10 @@ public final class TransactionFence implements AutoCloseable {
       }
       return Verdict.DISCARD;
     }
-    boolean readsMark = timing == CheckTiming.COMMIT && kind.mayWrite();
+    boolean readsMark =
+        timing == CheckTiming.COMMIT
+            && kind.mayWrite()
+            && (!session.ownership.direct || session.mark.isInBatch());
     try {
       SqlKind done = believes(kind, timing, readOnly) ? kind : askServer(kind);
       if (isUnconfirmed() && !confirm(done, timing)) {
@@ -460,6 +464,11 @@ public final class TransactionFence implements AutoCloseable {
   /** Rolls back after a failed check, even if a wrapper ignores that. */
   public void abort() throws SQLException {
     session.ownership.abort();
+  }
+
+  /** Called when the connection stops being {@linkplain SourceKind#DIRECT direct}. */
+  public void expose() {
+    session.ownership.direct = false;
   }
 
   /** Whether a check or rollback has found that the transaction had ended beneath the proxy. */

@@ -177,6 +177,7 @@ public final class FencedConnection implements InvocationHandler {
         if (tracked.currentCall() != null) {
           return FencedStatement.create(proxy, tracked, method, args);
         }
+        tracked.loan.end();
       }
       case "getAutoCommit" -> {
         return tracked.autoCommit.isOn();
@@ -186,6 +187,7 @@ public final class FencedConnection implements InvocationHandler {
         return null;
       }
       case "rollback" -> {
+        tracked.loan.sendPostponed();
         if (args == null) {
           tracked.transaction().end.rollback();
           return null;
@@ -196,7 +198,13 @@ public final class FencedConnection implements InvocationHandler {
         tracked.setAutoCommit(flag);
         return null;
       }
-      case "setReadOnly" -> tracked.beforeSetReadOnly(flag);
+      case "setReadOnly" -> {
+        tracked.setReadOnly(flag);
+        return null;
+      }
+      case "isReadOnly" -> tracked.loan.sendPostponed();
+      // Druid's connection has these.
+      case "getConnection", "getConnectionHolder" -> tracked.loan.end();
       case "setSavepoint" -> tracked.statements.beforeSavepoint();
       case "unwrap" -> tracked.unseenWrites.beforeUnwrap();
       case "setCatalog" -> tracked.transaction().checks.beforeSchemaSwitch();

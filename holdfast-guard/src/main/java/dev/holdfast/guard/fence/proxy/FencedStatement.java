@@ -90,6 +90,8 @@ final class FencedStatement implements InvocationHandler {
     String sql = firstArgument instanceof String text ? text : null;
     if (name.equals("unwrap") && !(target instanceof DatabaseMetaData)) {
       connection.unseenWrites.beforeUnwrap();
+    } else if (name.equals("unwrap")) {
+      connection.loan.end();
     } else if (name.equals("addBatch") && sql != null) {
       tracked.addBatch(sql);
     } else if (name.equals("clearBatch")) {

@@ -123,6 +123,12 @@ public final class GuardTable {
         .raiseToken(batch, name, key(batch, resource), token, count ? "<=" : "<", ifAccepted);
   }
 
+  /** See {@link SqlDialect#claimToken}. */
+  public void claim(
+      SqlBatch batch, String resource, long token, String requirement, Runnable ifRaised) {
+    batch.dialect().claimToken(batch, name, key(batch, resource), token, requirement, ifRaised);
+  }
+
   private static Object key(SqlBatch batch, String resource) {
     return batch.dialect().has(Trait.BINARY_KEYS)
         ? resource.getBytes(StandardCharsets.UTF_8)

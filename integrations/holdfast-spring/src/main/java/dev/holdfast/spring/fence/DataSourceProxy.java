@@ -122,11 +122,13 @@ final class DataSourceProxy implements MethodInterceptor {
 
   /** Proxies a connection as the type that its data source declares, such as Druid's own class. */
   private Connection fence(Connection connection, Class<?> type) throws SQLException {
-    if (type == Connection.class) {
-      return SpringConnections.create(connection, target);
-    }
     if (type.isInterface() || ClassProxies.canSubclass(connection)) {
-      return SpringConnections.createSubtype(connection, type, target);
+      Connection proxy =
+          type == Connection.class
+              ? SpringConnections.create(connection, target)
+              : SpringConnections.createSubtype(connection, type, target);
+      FencedConnection.require(proxy).tracked().loan.begin();
+      return proxy;
     }
     MethodCall call = MethodCall.current();
     if (call == null) {

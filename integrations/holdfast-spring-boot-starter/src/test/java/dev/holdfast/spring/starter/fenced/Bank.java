@@ -75,6 +75,7 @@ final class Bank extends AbstractBank {
     private String store = "memory:";
     private Store kind = Store.MEMORY;
     private boolean manuallyWired;
+    private boolean direct;
     private UnaryOperator<DataSource> wrapper;
     private Consumer<GenericApplicationContext> initializer = app -> {};
 
@@ -118,6 +119,12 @@ final class Bank extends AbstractBank {
      */
     Setup manuallyWired(boolean enabled) {
       manuallyWired = enabled;
+      return this;
+    }
+
+    /** If enabled, Boot's pool holds the driver's own connections, and the spy sees nothing. */
+    Setup direct(boolean enabled) {
+      direct = enabled;
       return this;
     }
 
@@ -265,7 +272,7 @@ final class Bank extends AbstractBank {
                 public Object postProcessBeforeInitialization(Object bean, String name) {
                   if (bean instanceof HikariDataSource autoConfigured) {
                     pool = autoConfigured;
-                    pool.setDataSource(spy);
+                    pool.setDataSource(setup.direct ? null : spy);
                   }
                   return bean;
                 }

@@ -11,6 +11,7 @@ import dev.holdfast.guard.jdbc.FencedDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.Store;
+import dev.holdfast.guard.testing.Wrapper;
 import dev.holdfast.jdbc.JdbcFence;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Driver options that change how Holdfast's own statements are sent or cancelled. */
 @Tag("slow")
@@ -82,6 +84,40 @@ class DriverSettingsTest {
   void busyGuardRow_endsTheCallInTime_withRareOptions(Database product, String option)
       throws Exception {
     busyGuardRow_endsTheCallInTime(product, option);
+  }
+
+  @Test
+  void busyGuardRow_endsTheCallInTime_behindAWrapperThatHidesTheDriver() throws Exception {
+    String url =
+        Database.MYSQL.create()
+            + "&useConfigs=maxPerformance&sessionVariables=innodb_lock_wait_timeout=150";
+    FencedDatabase database =
+        FencedDatabase.of(
+            new DriverManagerDataSource(url) {
+              @Override
+              public Connection getConnection() throws SQLException {
+                Connection driver = super.getConnection();
+                return Wrapper.proxy(
+                    Connection.class,
+                    (self, method, args) ->
+                        method.getName().equals("isWrapperFor")
+                            ? false
+                            : Wrapper.forward(driver, method, args));
+              }
+            });
+    database.createGuardTable();
+    try (LockClient locks = LockClient.connect("memory:");
+        Connection blocker = DriverManager.getConnection(url)) {
+      blocker.setAutoCommit(false);
+      JdbcGuard.create().check(blocker, "a", Long.MAX_VALUE);
+      long start = System.nanoTime();
+
+      assertThatThrownBy(
+              () -> database.run(locks.lock("a"), Duration.ZERO, DriverSettingsTest::add))
+          .isInstanceOf(LockNotAcquiredException.class);
+
+      assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(100));
+    }
   }
 
   @Test

@@ -34,6 +34,12 @@ class Accounts {
     balances.write(id, balance + amount);
   }
 
+  @Locked(name = "account:#{#id}", fenced = true)
+  @Transactional(readOnly = true)
+  public long balance(long id) {
+    return balances.read(id);
+  }
+
   /** Uses the transactions of a repository's {@code findById} and {@code save}. */
   @Locked(name = "account:#{#id}", fenced = true)
   public void depositInTwoTransactions(long id, long amount, Runnable afterRead) {

@@ -37,8 +37,8 @@ final class Instance implements AutoCloseable {
    *
    * @param storeUrl not used if the SQL store can copy the settings of the pool
    */
-  Instance(Setup setup, String url, String storeUrl) {
-    List<String> properties = new ArrayList<>();
+  Instance(Setup setup, String url, String storeUrl, String... further) {
+    List<String> properties = new ArrayList<>(List.of(further));
     properties.add(
         setup.store() == Store.SQL && setup.isCopiedByTheSqlStore()
             ? "holdfast.store=jdbc"

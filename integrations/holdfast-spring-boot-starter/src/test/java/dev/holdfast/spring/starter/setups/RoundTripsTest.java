@@ -22,6 +22,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Counts the round trips of a deposit, to the database and the lock store together. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -46,10 +47,66 @@ class RoundTripsTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @CsvSource({"MARIADB, REDIS, 10", "MARIADB, SQL, 11", "MYSQL, REDIS, 14", "MYSQL, SQL, 17"})
-  @CiCases({"MARIADB, REDIS", "MYSQL, SQL"})
+  @CsvSource({"MARIADB, REDIS, 9", "MARIADB, SQL, 10", "MYSQL, REDIS, 10", "MYSQL, SQL, 14"})
+  @CiCases({"MARIADB, REDIS", "MYSQL, REDIS", "MYSQL, SQL"})
   void fencedDeposit_onOtherDatabases_staysWithinItsLimit(Topology on, Store store, int limit) {
     assertFencedDeposit(Setup.on(on, store), limit);
+  }
+
+  /** DBCP2 and Agroal add a round trip of their own. */
+  @ParameterizedTest
+  @CsvSource({
+    "HIKARI, JPA, 10",
+    "DRUID, JDBC, 10",
+    "DRUID_FILTERS, JDBC, 14",
+    "DBCP2, JDBC, 14",
+    "TOMCAT, JDBC, 13",
+    "C3P0, JDBC, 13",
+    "AGROAL, JDBC, 14"
+  })
+  @CiCases("HIKARI, JPA")
+  void fencedDeposit_onMysql_staysWithinThePoolsLimit(Pool pool, Access access, int limit) {
+    assertFencedDeposit(Setup.on(Topology.MYSQL, Store.REDIS).with(pool).with(access), limit);
+  }
+
+  /** The counts exclude the lock's two round trips. */
+  @ParameterizedTest
+  @CsvSource({
+    "MYSQL, REDIS, 0, 3, 2",
+    "MYSQL, SQL, 0, 7, 6",
+    "MARIADB, REDIS, 0, 2, 2",
+    "MARIADB, SQL, 0, 3, 4",
+    "MYSQL, REDIS, 30, 5, 4"
+  })
+  @CiCases({"MYSQL, REDIS, 0", "MYSQL, REDIS, 30"})
+  void fence_addsTheseRoundTrips_toAWriteAndARead(
+      Topology on, Store store, int idleSeconds, int toWrite, int toRead) {
+    assumeTrue(on.program.isAvailable(), "No MySQL; dev/test --ci installs it");
+    Setup setup = Setup.on(on, store);
+    try (Database database = new Database(servers, setup);
+        RoundTrips roundTrips = new RoundTrips();
+        Instance instance =
+            start(
+                setup,
+                database,
+                roundTrips,
+                "holdfast.fencing.idle-timeout=" + idleSeconds + "s")) {
+      long id = database.openAccount();
+      DataSource pool = instance.pools.get(0).source();
+      JdbcTransactionManager manager = new JdbcTransactionManager(pool);
+      Accounts bare = new Accounts(new Access.Jdbc(new JdbcTemplate(pool), "account"), manager);
+      TransactionTemplate transaction = new TransactionTemplate(manager);
+      int write =
+          roundTrips
+              .of(() -> transaction.executeWithoutResult(it -> bare.deposit(id, 1, () -> {})))
+              .size();
+      transaction.setReadOnly(true);
+      int read = roundTrips.of(() -> transaction.execute(it -> bare.balance(id))).size();
+
+      assertThat(roundTrips.of(() -> instance.accounts.deposit(id, 1, () -> {})))
+          .hasSize(write + 2 + toWrite);
+      assertThat(roundTrips.of(() -> instance.accounts.balance(id))).hasSize(read + 2 + toRead);
+    }
   }
 
   @ParameterizedTest
@@ -129,12 +186,18 @@ class RoundTripsTest {
     };
   }
 
-  private Instance start(Setup setup, Database database, RoundTrips roundTrips) {
+  private Instance start(
+      Setup setup, Database database, RoundTrips roundTrips, String... properties) {
+    if (setup.pool() == Pool.DRUID) {
+      // Druid discards a connection whose statement is denied.
+      database.primary.execute("GRANT REPLICATION CLIENT ON *.* TO " + Servers.USER);
+    }
     int databasePort = roundTrips.proxyTo("database", servers.entryPort(setup.topology()));
     int redisPort = roundTrips.proxyTo("Redis", servers.redis().port());
     return new Instance(
         setup,
         database.applicationUrl(databasePort),
-        "redis://" + Deployment.HOST + ":" + redisPort);
+        "redis://" + Deployment.HOST + ":" + redisPort,
+        properties);
   }
 }

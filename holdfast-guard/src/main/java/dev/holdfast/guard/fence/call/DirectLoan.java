@@ -1,0 +1,68 @@
+package dev.holdfast.guard.fence.call;
+
+import dev.holdfast.guard.fence.protocol.SourceKind;
+import dev.holdfast.guard.fence.protocol.TransactionFence;
+import java.sql.SQLException;
+
+/**
+ * Tracks whether a connection is {@linkplain SourceKind#DIRECT direct}. If so, two of the
+ * application's settings wait until the token is recorded. Like the connection, it is used by one
+ * thread at a time.
+ */
+public final class DirectLoan {
+  private final TrackedConnection connection;
+
+  /** Whether only the proxy has had the connection since its loan, and no transaction has ended. */
+  boolean intact;
+
+  /** Whether the driver has yet to receive {@code setAutoCommit(false)}. */
+  boolean beginPostponed;
+
+  /** The same for {@code setReadOnly(true)}. */
+  boolean flagPostponed;
+
+  DirectLoan(TrackedConnection connection) {
+    this.connection = connection;
+  }
+
+  /** Called if the proxy has received the connection from the data source itself. */
+  public void begin() {
+    intact = true;
+  }
+
+  boolean isDirect(FencedCall call) throws SQLException {
+    return intact
+        && !connection.isBypassed()
+        && connection.router() == null
+        && KnownPools.lendsUnprepared(connection.source)
+        && call.fencer.reachesServerDirectly(connection.target);
+  }
+
+  boolean canPostpone() throws SQLException {
+    FencedCall call = connection.runningCall();
+    FencedTransaction next = connection.transaction();
+    return call != null
+        && next.is(TransactionState.IDLE)
+        && next.opener.fence() == null
+        && isDirect(call);
+  }
+
+  /** Must precede each of the application's statements, commits and rollbacks. */
+  public void sendPostponed() throws SQLException {
+    if (beginPostponed && connection.target.getAutoCommit()) {
+      connection.target.setAutoCommit(false);
+    }
+    beginPostponed = false;
+    if (flagPostponed) {
+      connection.sendReadOnlyFlag();
+      flagPostponed = false;
+    }
+  }
+
+  /** Called before the application gets an object that leads past the proxy. */
+  public void end() throws SQLException {
+    intact = false;
+    connection.transaction().opener.ifOpen(TransactionFence::expose);
+    sendPostponed();
+  }
+}
