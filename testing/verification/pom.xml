@@ -175,6 +175,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- For the snippets of docs/spring-reference.md. -->
       <groupId>org.springframework</groupId>
       <artifactId>spring-web</artifactId>

@@ -102,7 +102,7 @@ public final class WritableReplica implements AutoCloseable {
   }
 
   /** The changes to the replica that did not come from the primary. */
-  List<String> localWrites() {
+  public List<String> localWrites() {
     if (site.cluster.isPostgresql()) {
       return replica.queryForList("SELECT what FROM local_write", String.class);
     }
