@@ -190,7 +190,11 @@ public final class TrackedConnection {
   public void setAutoCommit(boolean on) throws SQLException {
     if (!on) {
       begin = target.getAutoCommit() || sawBegin() ? Begin.SEEN : Begin.ANNOUNCED;
-      loan.beginPostponed = sawBegin() && loan.canPostpone() && dialect().claimQuery() != null;
+      loan.beginPostponed =
+          sawBegin()
+              && KnownPools.testsIdleConnections(source)
+              && loan.canPostpone()
+              && dialect().claimQuery() != null;
       if (!loan.beginPostponed) {
         target.setAutoCommit(false);
       }

@@ -53,7 +53,7 @@ final class DatabaseHints {
       try {
         answer = Arrays.equals(runner.row(query, parameters), new long[] {1});
       } catch (SQLException error) {
-        if (SqlDialect.hasState(error, "08")) {
+        if (SqlDialect.hasState(error, "08") || runner.dialect().isLockTimeout(error)) {
           throw error;
         }
         answer = false;

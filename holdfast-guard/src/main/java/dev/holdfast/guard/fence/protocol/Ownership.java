@@ -74,10 +74,10 @@ final class Ownership {
    */
   void find(SourceKind sourceKind, LongSupplier callAgeNanos) throws SQLException {
     direct = sourceKind == SourceKind.DIRECT || sourceKind == SourceKind.DIRECT_READ_ONLY;
+    mark.setReadOnly(sourceKind == SourceKind.DIRECT_READ_ONLY);
     if (direct) {
       // The opening's commit ends any transaction of the pool, the driver or an earlier borrower.
       found = Found.NOTHING;
-      mark.setReadOnly(sourceKind == SourceKind.DIRECT_READ_ONLY);
       return;
     }
     boolean sharing = sourceKind == SourceKind.SHARING;

@@ -187,7 +187,6 @@ public final class FencedConnection implements InvocationHandler {
         return null;
       }
       case "rollback" -> {
-        tracked.loan.sendPostponed();
         if (args == null) {
           tracked.transaction().end.rollback();
           return null;

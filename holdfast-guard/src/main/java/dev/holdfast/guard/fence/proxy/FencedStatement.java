@@ -90,7 +90,9 @@ final class FencedStatement implements InvocationHandler {
     String sql = firstArgument instanceof String text ? text : null;
     if (name.equals("unwrap") && !(target instanceof DatabaseMetaData)) {
       connection.unseenWrites.beforeUnwrap();
-    } else if (name.equals("unwrap")) {
+    } else if (name.equals("unwrap") || (name.equals("getMetaData") && self instanceof Statement)) {
+      // MySQL's driver runs a prepared query to describe it.
+
       connection.loan.end();
     } else if (name.equals("addBatch") && sql != null) {
       tracked.addBatch(sql);

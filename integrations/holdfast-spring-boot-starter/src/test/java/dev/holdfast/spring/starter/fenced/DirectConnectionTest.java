@@ -31,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.annotation.Propagation;
@@ -144,8 +145,11 @@ class DirectConnectionTest {
   @Test
   void firstWrite_isInTheTransaction_howeverItReachesTheDriver() {
     start(Database.MYSQL.create());
+    bank.externalJdbc.execute(
+        "CREATE FUNCTION pay() RETURNS INT DETERMINISTIC BEGIN " + ADD + "; RETURN 1; END");
     List<Work> programs =
         List.of(
+            (connection, statement) -> connection.prepareStatement("SELECT pay()").getMetaData(),
             (connection, statement) -> statement.execute(ADD),
             (connection, statement) -> statement.unwrap(JdbcStatement.class).execute(ADD),
             (connection, statement) -> {
@@ -178,6 +182,23 @@ class DirectConnectionTest {
     write((connection, statement) -> {});
 
     assertThat(bank.committedBalance("a")).isZero();
+  }
+
+  @Test
+  void connectionThatBreaksBeforeTheFirstStatement_isNotReportedAsAFailedRollback() {
+    start(Database.MYSQL.create(), "spring.datasource.hikari.maximum-pool-size=1");
+    long session = number("SELECT CONNECTION_ID()");
+    Runnable work =
+        () -> {
+          bank.externalJdbc.execute("KILL " + session);
+          bank.add("a", 1);
+        };
+
+    assertThatThrownBy(() -> bank.calls.transactional("a", work))
+        .isInstanceOf(DataAccessException.class);
+    bank.calls.transactional("a", () -> bank.add("a", 1));
+
+    assertThat(bank.committedBalance("a")).isOne();
   }
 
   @Test

@@ -57,7 +57,7 @@ class RoundTripsTest {
   @ParameterizedTest
   @CsvSource({
     "HIKARI, JPA, 10",
-    "DRUID, JDBC, 10",
+    "DRUID, JDBC, 11",
     "DRUID_FILTERS, JDBC, 14",
     "DBCP2, JDBC, 14",
     "TOMCAT, JDBC, 13",
