@@ -78,11 +78,8 @@ public final class MysqlDialect extends InnoDbDialect {
   /** Interceptors have the driver's connection, and can commit. */
   @Override
   public @Nullable Object directSessionId(Connection pooled) throws SQLException {
-    return pooled
-                .unwrap(Connection.class)
-                .getClass()
-                .getName()
-                .equals("com.mysql.cj.jdbc.ConnectionImpl")
+    Class<?> type = pooled.unwrap(Connection.class).getClass();
+    return type.getName().equals("com.mysql.cj.jdbc.ConnectionImpl")
             && SqlTransactions.askDriver(pooled, DRIVER, "getProperties")
                 instanceof Properties options
             && options.stringPropertyNames().stream().noneMatch(it -> it.endsWith("Interceptors"))

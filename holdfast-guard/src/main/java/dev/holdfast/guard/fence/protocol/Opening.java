@@ -7,6 +7,7 @@ import dev.holdfast.guard.fence.replica.Server;
 import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
+import dev.holdfast.sql.SqlRunner;
 import dev.holdfast.sql.Trait;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -142,8 +143,11 @@ final class Opening {
       session.ownership.endAutoCommit();
     }
     boolean autoCommits = session.ownership.autoCommits();
+    // HikariCP 5 would close the connection after a timeout, which may be only a slow commit.
+    Connection sender = autoCommits ? connection.unwrap(Connection.class) : connection;
+    SqlRunner runner = new SqlRunner(sender, session.dialect, session.hint.batchesRefused);
     try {
-      session.run(
+      runner.run(
           batch -> {
             if (merged) {
               begin(
@@ -186,12 +190,19 @@ final class Opening {
         session.hint.forgetTables();
       }
       // If the error has nothing to do with the hint, discover meets it again.
-      if (session.dialect.isLockTimeout(error) || !tryRollBack(error)) {
+      if ((session.dialect.isLockTimeout(error) && !hasCommittedSlowly(error, autoCommits))
+          || !tryRollBack(error)) {
         throw error;
       }
     }
     session.preparation.restoreIdleTimeout();
     return null;
+  }
+
+  /** The time limit of a statement that commits itself also covers the disk and the replicas. */
+  private boolean hasCommittedSlowly(SQLException timeout, boolean autoCommits)
+      throws SQLException {
+    return autoCommits && tryRollBack(timeout) && shows(List.of());
   }
 
   /** Validating an earlier read needs the counter that the write has left. */

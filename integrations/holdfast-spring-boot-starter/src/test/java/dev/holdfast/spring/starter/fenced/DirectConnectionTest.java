@@ -6,16 +6,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.mysql.cj.jdbc.JdbcConnection;
 import com.mysql.cj.jdbc.JdbcStatement;
 import com.mysql.cj.jdbc.result.ResultSetImpl;
+import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
 import dev.holdfast.sql.SqlTransactions;
 import dev.holdfast.testing.proxy.TcpProxy;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.sql.CallableStatement;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -199,6 +204,43 @@ class DirectConnectionTest {
     bank.calls.transactional("a", () -> bank.add("a", 1));
 
     assertThat(bank.committedBalance("a")).isOne();
+  }
+
+  @Test
+  void busyGuardRow_endsTheCall_andLeavesThePoolUsable() throws SQLException {
+    String url = Database.MYSQL.create();
+    start(url + "&sessionVariables=innodb_lock_wait_timeout=150");
+    try (Connection blocker = DriverManager.getConnection(url)) {
+      blocker.setAutoCommit(false);
+      JdbcGuard.create().check(blocker, "a", Long.MAX_VALUE);
+
+      assertThatThrownBy(() -> bank.calls.shortWait("a", () -> bank.add("a", 1)))
+          .isInstanceOf(LockNotAcquiredException.class);
+    }
+    bank.calls.transactional("a", () -> bank.add("a", 1));
+
+    assertThat(bank.committedBalance("a")).isOne();
+    bank.assertNothingLeaks();
+  }
+
+  /** No replica answers, so the first commit takes three times the method's wait. */
+  @Test
+  @Tag("full")
+  void slowCommitOfTheToken_isNoBusyRow() {
+    Database.MYSQL.assumeAvailable();
+    try (DatabaseServer server =
+        DatabaseServer.startWithLogins(
+            DatabaseProgram.MYSQL,
+            "--log-bin=binlog",
+            "--plugin-load-add=semisync_source.so",
+            "--loose-rpl-semi-sync-source-timeout=3000")) {
+      start(server.jdbcUrl());
+      bank.externalJdbc.execute("SET GLOBAL rpl_semi_sync_source_enabled = ON");
+
+      bank.calls.shortWait("a", () -> bank.add("a", 1));
+
+      assertThat(bank.committedBalance("a")).isOne();
+    }
   }
 
   @Test
