@@ -92,7 +92,6 @@ final class FencedStatement implements InvocationHandler {
       connection.unseenWrites.beforeUnwrap();
     } else if (name.equals("unwrap") || (name.equals("getMetaData") && self instanceof Statement)) {
       // MySQL's driver runs a prepared query to describe it.
-
       connection.loan.end();
     } else if (name.equals("addBatch") && sql != null) {
       tracked.addBatch(sql);
