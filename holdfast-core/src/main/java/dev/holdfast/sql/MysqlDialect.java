@@ -20,8 +20,6 @@ public final class MysqlDialect extends InnoDbDialect {
   private static final @Nullable Class<?> DRIVER =
       SqlTransactions.findClass("com.mysql.cj.jdbc.JdbcConnection");
   private static final int SEVERAL_CHANNELS = 3079;
-  private static final int IN_TRANSACTION = 1;
-  private static final int AUTO_COMMIT = 2;
   private static final Pattern WITHOUT_TIMEOUTS =
       Pattern.compile(
           "(?i)maxPerformance|enableQueryTimeouts=(false|no)|queryTimeoutKillsConnection=(true|yes)");
@@ -58,21 +56,6 @@ public final class MysqlDialect extends InnoDbDialect {
         token,
         token,
         token);
-  }
-
-  /** Some commands clear all status flags, so the absence of one is no proof. */
-  @Override
-  public boolean hasAutoCommitted(Connection connection) {
-    try {
-      Object state = connection.unwrap(Connection.class);
-      for (String getter : List.of("getSession", "getServerSession", "getStatusFlags")) {
-        state = state.getClass().getMethod(getter).invoke(state);
-      }
-      return state instanceof Integer flags
-          && (flags & (IN_TRANSACTION | AUTO_COMMIT)) == AUTO_COMMIT;
-    } catch (SQLException | ReflectiveOperationException otherVersion) {
-      return false;
-    }
   }
 
   /** Interceptors have the driver's connection, and can commit. */

@@ -37,7 +37,7 @@ public final class SqlBatch {
 
   static final Step COMMIT = new Step("COMMIT", false, null, List.of());
   private static final long[] NO_ROW = {};
-  public static final String CARDINALITY_VIOLATION = "21000";
+  private static final String CARDINALITY_VIOLATION = "21000";
 
   private final Connection connection;
   private final SqlDialect dialect;

@@ -187,11 +187,6 @@ public abstract class SqlDialect {
     return null;
   }
 
-  /** Whether the server's last response has shown auto-commit mode, and no open transaction. */
-  public boolean hasAutoCommitted(Connection connection) {
-    return false;
-  }
-
   /** Undoes what {@link #findTransaction} has left on an idle connection. */
   public void afterFindingNothing(SqlRunner runner) throws SQLException {}
 

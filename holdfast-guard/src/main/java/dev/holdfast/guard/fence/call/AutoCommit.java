@@ -52,9 +52,6 @@ public final class AutoCommit {
 
   /** Whether the application takes auto-commit to be on. */
   public boolean isOn() throws SQLException {
-    if (tracked.loan.beginPostponed) {
-      return false;
-    }
     if (isEmulated() || connection.getAutoCommit()) {
       return true;
     }

@@ -5,9 +5,9 @@ import dev.holdfast.guard.fence.protocol.TransactionFence;
 import java.sql.SQLException;
 
 /**
- * Tracks whether a connection is {@linkplain SourceKind#DIRECT direct}. If so, two of the
- * application's settings wait until the token is recorded. Like the connection, it is used by one
- * thread at a time.
+ * Tracks whether a connection is {@linkplain SourceKind#DIRECT direct}. If so, the application's
+ * read-only flag waits until the token is recorded. Like the connection, it is used by one thread
+ * at a time.
  */
 public final class DirectLoan {
   private final TrackedConnection connection;
@@ -15,10 +15,7 @@ public final class DirectLoan {
   /** Whether only the proxy has had the connection since its loan, and no transaction has ended. */
   boolean intact;
 
-  /** Whether the driver has yet to receive {@code setAutoCommit(false)}. */
-  boolean beginPostponed;
-
-  /** The same for {@code setReadOnly(true)}. */
+  /** Whether the driver has yet to receive {@code setReadOnly(true)}. */
   boolean flagPostponed;
 
   DirectLoan(TrackedConnection connection) {
@@ -38,21 +35,20 @@ public final class DirectLoan {
         && call.fencer.reachesServerDirectly(connection.target);
   }
 
+  /** Without auto-commit, the flag is what finds a broken connection before the method runs. */
   boolean canPostpone() throws SQLException {
     FencedCall call = connection.runningCall();
     FencedTransaction next = connection.transaction();
     return call != null
         && next.is(TransactionState.IDLE)
         && next.opener.fence() == null
-        && isDirect(call);
+        && isDirect(call)
+        && (connection.sawBegin() || connection.target.getAutoCommit());
   }
 
-  /** Must precede each of the application's statements, commits and rollbacks. */
+  /** Must precede each of the application's statements. */
   public void sendPostponed() throws SQLException {
-    if (beginPostponed && connection.target.getAutoCommit()) {
-      connection.target.setAutoCommit(false);
-    }
-    beginPostponed = false;
+
     if (flagPostponed) {
       connection.sendReadOnlyFlag();
       flagPostponed = false;

@@ -40,11 +40,6 @@ public final class KnownPools {
         || (isDruids(source) && druidHasNoHooks(source));
   }
 
-  /** If not, programs may rely on the start of a transaction to find a broken connection. */
-  static boolean testsIdleConnections(DataSource source) {
-    return source.getClass().getName().equals("com.zaxxer.hikari.HikariDataSource");
-  }
-
   /** Its filters, its checker and its validation query can each run a SET LOCAL at every loan. */
   private static boolean druidHasNoHooks(DataSource pool) {
     try {

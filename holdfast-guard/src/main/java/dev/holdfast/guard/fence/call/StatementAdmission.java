@@ -42,7 +42,7 @@ public final class StatementAdmission {
     } else if (call != null && !next.isSetting()) {
       call.requireActiveLeases();
     }
-    if (!connection.loan.beginPostponed && connection.target.getAutoCommit()) {
+    if (connection.target.getAutoCommit()) {
       connection.loan.sendPostponed();
       return;
     }

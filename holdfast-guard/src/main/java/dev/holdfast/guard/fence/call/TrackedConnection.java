@@ -172,7 +172,6 @@ public final class TrackedConnection {
   }
 
   public void commit() throws SQLException {
-    loan.sendPostponed();
     FencedCall cleaning = transaction.endsWithSetting() ? transaction.owner() : null;
     try {
       unseenWrites.beforeCommit();
@@ -190,17 +189,9 @@ public final class TrackedConnection {
   public void setAutoCommit(boolean on) throws SQLException {
     if (!on) {
       begin = target.getAutoCommit() || sawBegin() ? Begin.SEEN : Begin.ANNOUNCED;
-      loan.beginPostponed =
-          sawBegin()
-              && KnownPools.testsIdleConnections(source)
-              && loan.canPostpone()
-              && dialect().claimQuery() != null;
-      if (!loan.beginPostponed) {
-        target.setAutoCommit(false);
-      }
+      target.setAutoCommit(false);
       return;
     }
-    loan.sendPostponed();
     unseenWrites.beforeCommit();
     // A failed check has rolled the transaction back.
     try (SqlReset unused = () -> target.setAutoCommit(true)) {

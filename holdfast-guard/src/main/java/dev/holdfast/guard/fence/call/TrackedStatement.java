@@ -47,7 +47,6 @@ public final class TrackedStatement {
    */
   private @Nullable SqlKind kindOf(String sql) throws SQLException {
     return connection.currentCall() != null
-            || connection.loan.beginPostponed
             || !(connection.framework.hasTransaction() || connection.target.getAutoCommit())
         ? new SqlScript(connection.dialect()).add(sql).kind()
         : null;

@@ -36,11 +36,6 @@ public final class TransactionEnd {
   public void rollback() throws SQLException {
     TransactionFence open = opener.fence();
     try {
-      if (connection.loan.beginPostponed && connection.target.isClosed()) {
-        // The application has run nothing, and a failure here would hide that of its statement.
-        return;
-      }
-      connection.loan.sendPostponed();
       if (open == null || transaction.owner() == null || transaction.kind().isSetting()) {
         FencedCall call = connection.runningCall();
         if (call != null && !connection.isPooled()) {

@@ -37,10 +37,6 @@ final class DatabaseHints {
     answers.clear();
   }
 
-  void forgetTables() {
-    tables = null;
-  }
-
   /**
    * Asks once whether a shortcut is safe. A server or firewall that refuses the query allows none.
    */

@@ -7,7 +7,6 @@ import dev.holdfast.guard.fence.replica.Server;
 import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
-import dev.holdfast.sql.SqlRunner;
 import dev.holdfast.sql.Trait;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -95,13 +94,11 @@ final class Opening {
     // the flag, but enforces it.
     boolean enforced = session.dialect.enforcesReadOnlyFlag(connection);
     Set<String> tables = session.hint.tables();
-    try (SqlReset unused = session.ownership::endAutoCommit) {
-      if (tables != null && (enforced || !connection.isReadOnly())) {
-        Proof proof = openInOneBatch(tables, prepare);
-        if (proof != null) {
-          prepared = prepare != null;
-          return proof;
-        }
+    if (tables != null && (enforced || !connection.isReadOnly())) {
+      Proof proof = openInOneBatch(tables, prepare);
+      if (proof != null) {
+        prepared = prepare != null;
+        return proof;
       }
     }
     return discover(!connection.isReadOnly());
@@ -139,20 +136,11 @@ final class Opening {
     ClaimQuery query = new ClaimQuery(session);
     AtomicBoolean changed = new AtomicBoolean();
     boolean merged = !unrecorded.isEmpty() && canClaimInOneStatement(unrecorded);
-    if (!merged && !unrecorded.isEmpty()) {
-      session.ownership.endAutoCommit();
-    }
-    boolean autoCommits = session.ownership.autoCommits();
-    // HikariCP 5 would close the connection after a timeout, which may be only a slow commit.
-    Connection sender = autoCommits ? connection.unwrap(Connection.class) : connection;
-    SqlRunner runner = new SqlRunner(sender, session.dialect, session.hint.batchesRefused);
     try {
-      runner.run(
+      session.run(
           batch -> {
             if (merged) {
-              begin(
-                  batch,
-                  autoCommits ? Duration.ZERO : session.preparation.idleTimeoutFor(lockRows));
+              begin(batch, session.preparation.idleTimeoutFor(lockRows));
               batch.limitLockWait(last.maxWait);
               unrecorded.forEach(it -> query.claim(batch, it, requirement));
               query.readGrants(batch, lockRows);
@@ -169,8 +157,6 @@ final class Opening {
             absent.forEach(
                 table -> session.dialect.findTable(batch, table, () -> changed.set(true)));
             session.ownership.commit(batch);
-            // An earlier borrower may have begun a transaction in SQL.
-            batch.skipLastIf(() -> autoCommits && session.dialect.hasAutoCommitted(connection));
             if (prepare != null) {
               session.preparation.beginWork(batch, prepare, lockRows);
             }
@@ -185,24 +171,13 @@ final class Opening {
       }
       session.ownership.rollBack();
     } catch (SQLException error) {
-      if (autoCommits && SqlDialect.hasState(error, SqlBatch.CARDINALITY_VIOLATION)) {
-        // The table has lost its key, so each further call would commit a duplicate row.
-        session.hint.forgetTables();
-      }
       // If the error has nothing to do with the hint, discover meets it again.
-      if ((session.dialect.isLockTimeout(error) && !hasCommittedSlowly(error, autoCommits))
-          || !tryRollBack(error)) {
+      if (session.dialect.isLockTimeout(error) || !tryRollBack(error)) {
         throw error;
       }
     }
     session.preparation.restoreIdleTimeout();
     return null;
-  }
-
-  /** The time limit of a statement that commits itself also covers the disk and the replicas. */
-  private boolean hasCommittedSlowly(SQLException timeout, boolean autoCommits)
-      throws SQLException {
-    return autoCommits && tryRollBack(timeout) && shows(List.of());
   }
 
   /** Validating an earlier read needs the counter that the write has left. */

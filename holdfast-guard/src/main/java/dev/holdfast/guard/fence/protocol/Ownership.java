@@ -142,17 +142,6 @@ final class Ownership {
     found = found == Found.NOTHING ? Found.UNKNOWN : found;
   }
 
-  /** Whether auto-commit is still on, so that each of Holdfast's statements commits itself. */
-  boolean autoCommits() throws SQLException {
-    return direct && connection.getAutoCommit();
-  }
-
-  void endAutoCommit() throws SQLException {
-    if (autoCommits()) {
-      connection.setAutoCommit(false);
-    }
-  }
-
   /** Adds the commit of Holdfast's own statements. */
   void commit(SqlBatch batch) {
     requireIdle();

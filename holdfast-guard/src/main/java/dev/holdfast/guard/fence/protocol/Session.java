@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One transaction's connection, with the parts and steps that {@link Opening} and {@link
- * CommitCheck} share. Auto-commit is off, unless {@link Ownership#autoCommits}. Confined to the
- * connection's thread.
+ * CommitCheck} share. Auto-commit is off. Confined to the connection's thread.
  */
 final class Session {
 

@@ -28,8 +28,7 @@ import org.jspecify.annotations.Nullable;
  * because the server has shown that the transaction changed nothing. If a method throws, the caller
  * must not commit.
  *
- * <p>Auto-commit must be off, except when a direct connection is opened. Confined to the
- * connection's thread.
+ * <p>Auto-commit must be off. Confined to the connection's thread.
  */
 public final class TransactionFence implements AutoCloseable {
 

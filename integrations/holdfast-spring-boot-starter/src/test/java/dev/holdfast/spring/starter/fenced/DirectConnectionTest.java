@@ -36,7 +36,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.annotation.Propagation;
@@ -190,20 +189,14 @@ class DirectConnectionTest {
   }
 
   @Test
-  void connectionThatBreaksBeforeTheFirstStatement_isNotReportedAsAFailedRollback() {
+  void transaction_beginsOnTheServer_beforeTheMethodRuns() throws SQLException {
     start(Database.MYSQL.create(), "spring.datasource.hikari.maximum-pool-size=1");
-    long session = number("SELECT CONNECTION_ID()");
-    Runnable work =
-        () -> {
-          bank.externalJdbc.execute("KILL " + session);
-          bank.add("a", 1);
-        };
+    Connection driver;
+    try (Connection earlier = bank.pool.getConnection()) {
+      driver = earlier.unwrap(Connection.class);
+    }
 
-    assertThatThrownBy(() -> bank.calls.transactional("a", work))
-        .isInstanceOf(DataAccessException.class);
-    bank.calls.transactional("a", () -> bank.add("a", 1));
-
-    assertThat(bank.committedBalance("a")).isOne();
+    write((connection, statement) -> assertThat(driver.getAutoCommit()).isFalse());
   }
 
   @Test
@@ -428,6 +421,6 @@ class DirectConnectionTest {
     }
 
     assertThat(read).isEmpty();
-    assertThat(number("SELECT COUNT(*) FROM holdfast_guard")).isBetween(1L, 2L);
+    assertThat(number("SELECT COUNT(*) FROM holdfast_guard")).isOne();
   }
 }

@@ -47,7 +47,7 @@ class RoundTripsTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @CsvSource({"MARIADB, REDIS, 9", "MARIADB, SQL, 10", "MYSQL, REDIS, 10", "MYSQL, SQL, 14"})
+  @CsvSource({"MARIADB, REDIS, 9", "MARIADB, SQL, 10", "MYSQL, REDIS, 11", "MYSQL, SQL, 15"})
   @CiCases({"MARIADB, REDIS", "MYSQL, REDIS", "MYSQL, SQL"})
   void fencedDeposit_onOtherDatabases_staysWithinItsLimit(Topology on, Store store, int limit) {
     assertFencedDeposit(Setup.on(on, store), limit);
@@ -56,7 +56,7 @@ class RoundTripsTest {
   /** DBCP2 and Agroal add a round trip of their own. */
   @ParameterizedTest
   @CsvSource({
-    "HIKARI, JPA, 10",
+    "HIKARI, JPA, 11",
     "DRUID, JDBC, 11",
     "DRUID_FILTERS, JDBC, 14",
     "DBCP2, JDBC, 14",
@@ -72,11 +72,11 @@ class RoundTripsTest {
   /** The counts exclude the lock's two round trips. */
   @ParameterizedTest
   @CsvSource({
-    "MYSQL, REDIS, 0, 3, 2",
-    "MYSQL, SQL, 0, 7, 6",
+    "MYSQL, REDIS, 0, 4, 3",
+    "MYSQL, SQL, 0, 8, 7",
     "MARIADB, REDIS, 0, 2, 2",
     "MARIADB, SQL, 0, 3, 4",
-    "MYSQL, REDIS, 30, 5, 4"
+    "MYSQL, REDIS, 30, 6, 7"
   })
   @CiCases({"MYSQL, REDIS, 0", "MYSQL, REDIS, 30"})
   void fence_addsTheseRoundTrips_toAWriteAndARead(
