@@ -14,7 +14,7 @@ final class PageFormat {
    * would miss an untagged one.
    */
   private static final List<String> LANGUAGES =
-      List.of("java", "kotlin", "sh", "text", "xml", "json", "lua");
+      List.of("java", "kotlin", "sh", "text", "xml", "yaml", "json", "lua");
 
   /**
    * The pages that may contain {@code console} blocks. The tests of the Redis and etcd stores
