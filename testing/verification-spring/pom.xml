@@ -14,7 +14,7 @@
   <artifactId>verification-spring</artifactId>
 
   <name>Holdfast chaos workload for Spring</name>
-  <description>A JPA web service under faults, kept apart because Spring Boot sets its own library versions; not published</description>
+  <description>A JPA web service under faults and the manual's recipes, kept apart because Spring Boot sets its own library versions; not published</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.verification.bank</automatic.module.name>
@@ -72,6 +72,11 @@
       <groupId>org.mariadb.jdbc</groupId>
       <artifactId>mariadb-java-client</artifactId>
       <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.mysql</groupId>
+      <artifactId>mysql-connector-j</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

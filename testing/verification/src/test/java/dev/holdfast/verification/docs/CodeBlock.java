@@ -26,6 +26,7 @@ record CodeBlock(
   private static final String DIVIDER = "...";
   private static final String NOT_RUN = "not run";
   private static final String EXIT = "exit ";
+  private static final String FROM = "from ";
 
   /** A line and its number in the page. */
   record Line(int number, String text) {}
@@ -37,6 +38,14 @@ record CodeBlock(
   /** The reason why the block is not run; empty if it is run. */
   Optional<String> skipReason() {
     return directives.stream().filter(text -> text.startsWith(NOT_RUN)).findFirst();
+  }
+
+  /** The tested classes that the block quotes; empty if the block is a program of its own. */
+  List<String> quotedClasses() {
+    return directives.stream()
+        .filter(text -> text.startsWith(FROM))
+        .map(text -> text.substring(FROM.length()))
+        .toList();
   }
 
   /** The expected exit code of a script. */
@@ -72,6 +81,7 @@ record CodeBlock(
 
   private static boolean isKnown(String directive) {
     return List.of("continues", "main", "output").contains(directive)
+        || directive.matches(FROM + "[A-Z]\\w+")
         || directive.matches("exit [0-9]{1,3}")
         || directive.matches(NOT_RUN + ", .{10,}");
   }

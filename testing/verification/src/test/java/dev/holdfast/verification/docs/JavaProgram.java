@@ -59,11 +59,11 @@ record JavaProgram(String location, String className, List<Line> lines, boolean 
         .toList();
   }
 
-  /** Groups each Java block with its continuations. */
+  /** Groups each Java block with its continuations. Quoted classes have their own tests. */
   private static List<List<CodeBlock>> groups(MarkdownPage page) {
     List<List<CodeBlock>> groups = new ArrayList<>();
     for (CodeBlock block : page.blocks()) {
-      if (!block.language().equals("java")) {
+      if (!block.language().equals("java") || !block.quotedClasses().isEmpty()) {
         continue;
       }
       if (!block.hasDirective("continues") || groups.isEmpty()) {

@@ -21,6 +21,9 @@
  *   <li>{@code exit N}: the script exits with code N instead of 0
  *   <li>{@code output}, before a {@code text} block: the expected output of the previous block;
  *       {@code …} matches any text
+ *   <li>{@code from CLASS}: the block quotes a class that another test runs, such as a Spring Boot
+ *       service. Each of its paragraphs must stand in that class's file, apart from indentation.
+ *       Repeat the directive for several classes
  *   <li>{@code not run, REASON}: the block is only compiled, or only parsed
  * </ul>
  *
