@@ -2,8 +2,8 @@ package dev.holdfast.jdbc;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
-import dev.holdfast.jdbc.fence.LeaseFence;
 import dev.holdfast.jdbc.fence.MarkedTransaction;
+import dev.holdfast.jdbc.session.LeaseFence;
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.sql.LockRow;

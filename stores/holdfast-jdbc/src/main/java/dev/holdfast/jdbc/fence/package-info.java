@@ -1,4 +1,4 @@
-/** Checks a lease against its lock's row, in a transaction of the application. */
+/** Marks the transaction of a {@code JdbcFence}, and rolls it back if it must not commit. */
 @NullMarked
 package dev.holdfast.jdbc.fence;
 

@@ -7,7 +7,6 @@ import dev.holdfast.jdbc.commit.Change;
 import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.commit.LocalSession;
 import dev.holdfast.jdbc.connection.DatabaseFailure;
-import dev.holdfast.jdbc.fence.LeaseFence;
 import dev.holdfast.jdbc.state.ActivityRules;
 import dev.holdfast.jdbc.state.LatchRules;
 import dev.holdfast.jdbc.state.LockRules;

@@ -1,4 +1,7 @@
-/** Sessions: opening, renewal, revocation delivery and recovery after a failover. */
+/**
+ * Sessions: opening, renewal, revocation delivery and recovery after a failover. {@code LeaseFence}
+ * checks a lease of a session in a transaction of the application.
+ */
 @NullMarked
 package dev.holdfast.jdbc.session;
 

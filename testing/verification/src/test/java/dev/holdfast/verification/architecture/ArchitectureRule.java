@@ -31,6 +31,8 @@ import dev.holdfast.guard.fixture.GuardCycleA;
 import dev.holdfast.guard.fixture.GuardDependingOnStore;
 import dev.holdfast.guard.fixture.GuardNamingDatabase;
 import dev.holdfast.guard.fixture.nested.GuardCycleB;
+import dev.holdfast.jdbc.fixture.JdbcCycleA;
+import dev.holdfast.jdbc.fixtureother.JdbcCycleB;
 import dev.holdfast.memory.fixture.MemoryStoreStub;
 import dev.holdfast.memory.fixture.StoreUsingJvmLock;
 import dev.holdfast.redis.fixture.RedisCycleA;
@@ -291,6 +293,11 @@ enum ArchitectureRule {
       slices().matching("dev.holdfast.etcd.(*)..").should().beFreeOfCycles(),
       EtcdCycleA.class,
       EtcdCycleB.class),
+
+  JDBC_HAS_NO_CYCLES(
+      slices().matching("dev.holdfast.jdbc.(*)..").should().beFreeOfCycles(),
+      JdbcCycleA.class,
+      JdbcCycleB.class),
 
   ENGINE_HAS_NO_CYCLES(
       slices().matching("dev.holdfast.engine.(*)..").should().beFreeOfCycles(),

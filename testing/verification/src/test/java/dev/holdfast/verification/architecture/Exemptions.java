@@ -32,7 +32,7 @@ final class Exemptions {
               "dev.holdfast.jdbc.connection.NotificationListener",
               "Its own thread waits between connection attempts."),
           Map.entry(
-              "dev.holdfast.jdbc.fence.LeaseFence",
+              "dev.holdfast.jdbc.session.LeaseFence",
               "It restores the interrupt flag of the application's thread."),
           Map.entry(
               "dev.holdfast.memory.MemorySpace",

@@ -1,4 +1,4 @@
-package dev.holdfast.jdbc.fence;
+package dev.holdfast.jdbc.session;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
@@ -8,7 +8,6 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.jdbc.session.JdbcSession;
 import dev.holdfast.jdbc.state.FenceColumn;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.spi.Grant;
