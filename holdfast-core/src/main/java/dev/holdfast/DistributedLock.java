@@ -11,7 +11,34 @@ import java.util.concurrent.locks.Lock;
 /**
  * A lock shared by all threads and processes that use the same store and name.
  *
- * <p>It can be used in two ways. A holder of either kind blocks holders of the other kind:
+ * <pre>{@code
+ * DistributedLock lock = locks.lock("order:42"); // locks is a LockClient
+ * if (lock.tryLock(5, TimeUnit.SECONDS)) {
+ *   try {
+ *     System.out.println("Processing the order");
+ *   } finally {
+ *     lock.unlock();
+ *   }
+ * } else {
+ *   System.out.println("The lock stayed busy for five seconds");
+ * }
+ * }</pre>
+ *
+ * <p>With a {@link Lease}, the end of the block releases the lock. If the lock stays busy, {@link
+ * #acquire(Duration)} throws {@link LockNotAcquiredException}:
+ *
+ * <pre>{@code
+ * try (Lease lease = locks.lock("order:42").acquire(Duration.ofSeconds(5))) {
+ *   System.out.println("Processing the order with fencing token " + lease.fencingToken());
+ * }
+ * }</pre>
+ *
+ * <p><b>The lock is renewed automatically</b> until it is released, unless you set a fixed
+ * {@linkplain #leaseTime lease time}. The five seconds above limit only the wait, so the work may
+ * take much longer. If the process crashes, the lock becomes free when its session expires. The
+ * session TTL is 30 seconds by default.
+ *
+ * <p>The lock can be used in two ways. A holder of either kind blocks holders of the other kind:
  *
  * <ul>
  *   <li><b>As a {@link Lock}</b>: reentrant, owned by the locking thread, and released by that
