@@ -115,7 +115,7 @@ public interface DistributedSemaphore {
    * @return the number at the time of the query; negative while the held permits exceed a reduced
    *     total
    * @throws PermitsNotSetException if the semaphore is not initialized
-   * @throws StoreUnavailableException if the store did not respond in time
+   * @throws StoreUnavailableException if the store did not respond within two command timeouts
    */
   int availablePermits();
 
@@ -124,7 +124,7 @@ public interface DistributedSemaphore {
    *
    * @return the store's view at the time of the query; {@link LockView#capacity} is the total
    *     number of permits
-   * @throws StoreUnavailableException if the store did not respond in time
+   * @throws StoreUnavailableException if the store did not respond within two command timeouts
    */
   LockView inspect();
 

@@ -4,7 +4,17 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The lock stayed busy throughout the wait. The request was withdrawn from the store. */
+/**
+ * The lock stayed busy throughout the wait, or a fenced call could not use the lock that it had
+ * acquired.
+ *
+ * <p>If the lock or semaphore stayed busy, the request was withdrawn from the store.
+ *
+ * <p>A fenced call can also throw this exception <b>after part of its work has run</b>. For
+ * example, another transaction has kept the lock's row locked, a replica lags, or an earlier holder
+ * has committed after the call took its snapshot. The call has then committed no JDBC write, so it
+ * can be repeated. Other effects, such as a message that it has sent, are not undone.
+ */
 public final class LockNotAcquiredException extends HoldfastException {
 
   private static final long serialVersionUID = 1L;
@@ -57,7 +67,7 @@ public final class LockNotAcquiredException extends HoldfastException {
    * and waiters.
    *
    * @return the view; empty when the store did not respond in time, when too many acquisitions
-   *     failed at once, and after deserialization
+   *     failed at once, when a fenced call could not use its lock, and after deserialization
    */
   public Optional<LockView> view() {
     Supplier<Optional<LockView>> reader = fullViewReader;

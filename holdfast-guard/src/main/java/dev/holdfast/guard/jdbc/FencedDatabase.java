@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Besides those of {@link DistributedLock#acquire()}, a call throws these unchecked exceptions:
  *
  * <ul>
- *   <li>{@link LockNotAcquiredException}: the lock or its row stayed busy. Nothing was committed.
+ *   <li>{@link LockNotAcquiredException}: the lock or its row stayed busy, or the transaction could
+ *       not use the lock. Part of the work may have run, but nothing was committed.
  *   <li>{@link RolledBackException}: the lock was lost. Nothing was committed.
  *   <li>{@link PartlyCommittedException}: it failed after the work had committed.
  *   <li>{@link CommitUnknownException}: the database did not confirm a commit.

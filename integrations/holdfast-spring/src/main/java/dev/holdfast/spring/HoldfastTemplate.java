@@ -208,7 +208,9 @@ public class HoldfastTemplate {
      * @param <T> the type of the result
      * @param work runs on the caller's thread
      * @return the work's result
-     * @throws dev.holdfast.LockNotAcquiredException if the lock stayed busy
+     * @throws dev.holdfast.LockNotAcquiredException if the lock stayed busy, or if a fenced call
+     *     could not use it. In the second case, part of the work may have run, but it has committed
+     *     no JDBC write
      * @throws java.util.concurrent.CancellationException if the wait was interrupted; the thread's
      *     interrupt status stays set
      */

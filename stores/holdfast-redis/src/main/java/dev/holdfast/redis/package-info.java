@@ -25,8 +25,12 @@
  *       PrimaryLocator} and connects with a higher epoch (connection number).
  *   <li>{@code SessionReattachment} compares the server's identity with the previous one. On the
  *       same server, it only renews the session.
- *   <li>Otherwise {@code FailoverRecovery} moves the held and waiting requests to a new session,
- *       and reports the grants that were lost.
+ *   <li>Otherwise {@code FailoverRecovery} moves the held and waiting requests to a new session. If
+ *       the server has lost a lease, it first tries to reclaim it, which writes the lease again.
+ *       That is possible only if {@code CrashDetector} allows it and nothing was granted since the
+ *       crash. Only the leases that it cannot reclaim are reported as lost.
+ *   <li>Opening the new session can begin a grace period, in which the server grants no lock, so
+ *       that other holders can reclaim their leases too. {@code GracePeriod} waits for its end.
  * </ol>
  */
 @NullMarked
