@@ -226,9 +226,9 @@ class RedissonLayoutTest {
 
   @Test
   void documentedAcl_suffices_andForbiddenKeysAreNotListed() throws Exception {
-    for (String page : List.of("redis.md", "redisson.md")) {
-      String text = Files.readString(Path.of("../../docs/protocol", page));
-      int start = text.indexOf("ACL SETUSER holdfast ");
+    String text = Files.readString(Path.of("../../docs/stores/redis.md"));
+    for (String firstRule : List.of("on", "~lock:*")) {
+      int start = text.indexOf("ACL SETUSER holdfast " + firstRule);
       raw.command(text.substring(start, text.indexOf("```", start)).trim().split("\\s+"));
     }
     lockAsRedisson();

@@ -133,7 +133,7 @@ class RefusalTest {
   }
 
   static String minimalAcl() throws Exception {
-    String page = Files.readString(Path.of("../../docs/protocol/redis.md"));
+    String page = Files.readString(Path.of("../../docs/stores/redis.md"));
     int start = page.indexOf("ACL SETUSER holdfast ");
     return page.substring(start, page.indexOf("```", start))
         .replace("ACL SETUSER holdfast ", "")

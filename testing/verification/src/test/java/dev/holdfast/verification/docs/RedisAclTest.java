@@ -14,6 +14,7 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.Token;
+import dev.holdfast.testing.ManualPage;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -30,12 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Checks that the ACLs in the Redis protocol documentation are sufficient and not too permissive.
- */
+/** Checks that the ACLs in the manual are sufficient and not too permissive. */
 class RedisAclTest {
 
-  private static final String PAGE = "docs/protocol/redis.md";
+  private static final String PAGE = "docs/stores/redis.md";
 
   private static final String SENTINEL_CHANNEL = "&+switch-master";
 
@@ -327,6 +326,21 @@ class RedisAclTest {
   }
 
   @Test
+  void productionSetup_grantsTheSamePermissions() {
+    ManualPage production = ManualPage.read("../../docs/production.md");
+
+    assertSameRules(production.find("(?s)LOCKING=\"(.*?)\""), documentedAcl());
+    assertSameRules(
+        production.find("(?s)user holdfast on \\S+SENTINEL\\S+ (.*?)\nEOF"),
+        documentedSentinelAcl());
+  }
+
+  private static void assertSameRules(String shellText, List<String> command) {
+    assertThat("ACL SETUSER holdfast on >SECRET " + shellText.replace("\\\n", ""))
+        .isEqualTo(String.join(" ", command));
+  }
+
+  @Test
   void keysWithAnotherPrefix_areDenied() {
     try (RedisServer server = RedisServer.start()) {
       grant(server, documentedAcl());
@@ -350,7 +364,7 @@ class RedisAclTest {
         assertThatThrownBy(() -> other.lock("a").acquire(Duration.ofSeconds(1)))
             .isInstanceOf(StoreRefusedException.class)
             .hasMessageContaining("request-lock-5.lua")
-            .hasMessageContaining("permissions listed in " + PAGE);
+            .hasMessageContaining("permissions listed in docs/protocol/redis.md");
         held.close();
       }
     }
