@@ -30,11 +30,7 @@ class ProductionDoctorTest {
       RedisVersion version, @TempDir Path folder) throws Exception {
     try (ProductionRedis redis = ProductionRedis.start(PAGE, folder, version)) {
       redis.passFirstPause(
-          LockClient::connect,
-          client -> {
-            client.lock("first").lock();
-            client.lock("first").unlock();
-          });
+          LockClient::connect, client -> client.lock("first").acquireAsync().join().close());
 
       assertDoctorPasses(redis);
       assertThat(redis.denials()).isEmpty();

@@ -97,11 +97,7 @@ class ProductionPageTest {
   void withRedis_fencedWriteCommits_andAStaleOneIsRejected() throws Exception {
     try (var redis = ProductionRedis.start(PAGE, folder, RedisVersion.DISTRIBUTION)) {
       redis.passFirstPause(
-          LockClient::connect,
-          client -> {
-            client.lock("first").lock();
-            client.lock("first").unlock();
-          });
+          LockClient::connect, client -> client.lock("first").acquireAsync().join().close());
       try (var application = start(yamlFor(redis))) {
         Sales sales = application.getBean(Sales.class);
         sales.sell();
