@@ -32,7 +32,8 @@ class BatchingTest {
   void connect() throws Exception {
     server = RedisServer.start();
     raw = server.raw();
-    peer = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "a");
+    // This can be the JVM's first connection, whose handshake loads many classes.
+    peer = Peer.connect(server.uri() + Peer.LONG_TIMEOUT + "&connectTimeout=30s", "a");
   }
 
   @AfterEach

@@ -14,6 +14,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
+import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.testing.proxy.HeldRequest;
 import dev.holdfast.testing.proxy.MessageMatcher;
@@ -416,6 +417,8 @@ class RestartTest {
                     // Work that outlasts a restart, and never checks its lease.
                     Thread.sleep(500);
                     working.decrementAndGet();
+                  } catch (ReleaseUnknownException expected) {
+                    // After a slow restart, the release can begin before the lease is reclaimed.
                   }
                 }
                 return null;

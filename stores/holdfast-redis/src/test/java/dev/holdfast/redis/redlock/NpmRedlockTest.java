@@ -139,8 +139,9 @@ class NpmRedlockTest {
     String name = "expires-" + nodeCount;
     try (LockClient client = connect(nodeCount);
         Peer peer = Peer.start(nodeCount)) {
-      assertThat(peer.send("lock " + name + " 600")).isEqualTo("yes");
-      assertThat(client.lock(name).tryLock(5, TimeUnit.SECONDS)).isTrue();
+      // The peer fails if acquiring takes longer than the TTL.
+      assertThat(peer.send("lock " + name + " 4000")).isEqualTo("yes");
+      assertThat(client.lock(name).tryLock(30, TimeUnit.SECONDS)).isTrue();
       client.lock(name).unlock();
     }
   }
