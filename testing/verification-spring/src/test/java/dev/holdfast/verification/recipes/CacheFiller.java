@@ -11,20 +11,21 @@ class CacheFiller {
   @Autowired HoldfastTemplate holdfast;
 
   public String get(Cache cache, String key, Supplier<String> load) {
-    String cached = cache.get(key, String.class);
+    Cache.ValueWrapper cached = cache.get(key);
     if (cached != null) {
-      return cached;
+      return (String) cached.get();
     }
     String name = "fill:" + cache.getName() + ":" + key;
     return holdfast.lock(name).call(() -> fill(cache, key, load));
   }
 
   private String fill(Cache cache, String key, Supplier<String> load) {
-    String value = cache.get(key, String.class); // the previous holder may have filled it
-    if (value == null) {
-      value = load.get();
-      cache.putIfAbsent(key, value); // unlike put, this writes before it returns
+    Cache.ValueWrapper cached = cache.get(key); // the previous holder may have filled it
+    if (cached != null) {
+      return (String) cached.get();
     }
+    String value = load.get();
+    cache.putIfAbsent(key, value); // unlike put, this writes before it returns
     return value;
   }
 }

@@ -8,11 +8,13 @@ import org.springframework.transaction.annotation.Transactional;
 @Service
 class PaidOrders {
   @Autowired NestedCharges charges;
+  @Autowired ProductRepository products;
   @Autowired PurchaseRepository purchases;
 
   @Transactional(isolation = Isolation.READ_COMMITTED)
   public void order(long productId, long customerId, long cents) {
-    purchases.save(new Purchase(productId, customerId));
+    Product product = products.findById(productId).orElseThrow();
     charges.charge(customerId, cents); // the lock is now held until this transaction ends
+    purchases.save(new Purchase(product.id, customerId));
   }
 }

@@ -165,9 +165,19 @@ class RecipesTest {
 
   @Test
   void lockKeptByTheCallersTransaction_losesNoUpdate_andRollsBackTogether() throws Exception {
-    runConcurrently((app, i) -> app.bean(PaidOrders.class).order(i, 1, 1));
-    assertThatThrownBy(() -> blue.bean(PaidOrders.class).order(1, 1, BALANCE))
-        .hasMessageContaining("too little money");
+    jdbc.execute(
+        "ALTER TABLE purchase ADD CONSTRAINT payer FOREIGN KEY (customer_id) REFERENCES account (id)");
+    try {
+      runConcurrently((app, i) -> app.bean(PaidOrders.class).order(1, 1, 1));
+    } finally {
+      jdbc.execute("ALTER TABLE purchase DROP FOREIGN KEY payer");
+    }
+    blue.bean(TransactionTemplate.class)
+        .executeWithoutResult(
+            status -> {
+              blue.bean(NestedCharges.class).charge(1, 100);
+              status.setRollbackOnly();
+            });
 
     assertThat(balances()).containsExactly(BALANCE - CALLS, BALANCE);
     assertThat(customers()).hasSize(CALLS);
@@ -231,6 +241,14 @@ class RecipesTest {
     try (Lease other = lock.acquire()) {
       assertThat(blue.bean(CacheFiller.class).get(shared, "tea", load)).isEqualTo("load 1");
     }
+  }
+
+  @Test
+  void cachedNull_isNotLoadedAgain() {
+    Cache shared = new ConcurrentMapCache("missing");
+
+    assertThat(blue.bean(CacheFiller.class).get(shared, "tea", () -> null)).isNull();
+    assertThat(green.bean(CacheFiller.class).get(shared, "tea", () -> "again")).isNull();
   }
 
   @Test

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ProductionDoctorTest {
   private static final ManualPage PAGE = ManualPage.read("../../docs/production.md");
   private static final String LAUNCHER =
-      "holdfast() { \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 dev.holdfast.cli.Holdfast \"$@\"; }\n";
+      "holdfast() { exec \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 dev.holdfast.cli.Holdfast \"$@\"; }\n";
 
   @ParameterizedTest
   @MethodSource(RedisVersion.BY_DEPTH)
