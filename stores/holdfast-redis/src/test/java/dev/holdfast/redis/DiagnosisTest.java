@@ -271,6 +271,13 @@ class DiagnosisTest {
       }
       TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-max-lag", "1");
       assertCheck(checkSettings(uri), "failover", Status.OK, Status.UNSAFE, Status.UNSAFE);
+      TestClients.command(group.primary(), "CONFIG", "SET", "repl-backlog-ttl", "13");
+      assertCheck(
+          checkSettings(uri), "failover", Status.OK, Status.WARNING, Status.UNSAFE, Status.UNSAFE);
+      for (String seconds : List.of("0", "14")) {
+        TestClients.command(group.primary(), "CONFIG", "SET", "repl-backlog-ttl", seconds);
+        assertCheck(checkSettings(uri), "failover", Status.OK, Status.UNSAFE, Status.UNSAFE);
+      }
       assertCheck(
           checkSettings(group.primary().uri() + "?longestTtl=10s"), "failover", Status.UNKNOWN);
     }

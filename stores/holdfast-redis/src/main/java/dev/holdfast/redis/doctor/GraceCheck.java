@@ -107,6 +107,25 @@ final class GraceCheck {
         : check.problem(Status.UNSAFE, detail, OVERLAP_RISK, remedy);
   }
 
+  /**
+   * Has a finding only if a promoted server can free its backlog while older leases are valid. That
+   * erases the sign of its promotion, so an empty shard would look new and take the short pause.
+   */
+  static List<StoreFinding> backlog(
+      String server, Map<String, String> config, Duration longestTtl) {
+    long seconds = number(config, "repl-backlog-ttl").orElse(0);
+    if (seconds == 0 || seconds > longestTtl.plus(GracePeriod.OVERLAP).toSeconds()) {
+      return List.of();
+    }
+    return List.of(
+        new StoreCheck("failover", server)
+            .problem(
+                Status.WARNING,
+                "repl-backlog-ttl " + seconds,
+                "A promoted server that has lost all data and has no replicas can look like a new server, which allows two holders.",
+                "Set repl-backlog-ttl to 0, which keeps the backlog."));
+  }
+
   /** For a single address with replicas, which something that the client cannot see promotes. */
   static StoreFinding unknownOverlap(String server) {
     return new StoreCheck("failover", server)

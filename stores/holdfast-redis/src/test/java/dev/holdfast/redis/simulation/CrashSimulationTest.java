@@ -38,6 +38,10 @@ class CrashSimulationTest {
   private static final Long REPLAY_SEED = Long.getLong("seed");
   private static final Duration LONGEST_TTL = Duration.ofSeconds(15);
   private static final String WITH_OPTION = "longestTtl=" + LONGEST_TTL.toSeconds() + "s";
+
+  /** The shortest {@code repl-backlog-ttl} that the doctor accepts. The default is an hour. */
+  private static final Duration BACKLOG_TTL = LONGEST_TTL.plusSeconds(4);
+
   private static final List<Kind> FAILOVERS = List.of(Kind.FAILOVER);
   private static final List<Kind> RESTARTS = List.of(Kind.EMPTY_RESTART, Kind.RESTART_FROM_COPY);
 
@@ -231,7 +235,7 @@ class CrashSimulationTest {
     sim.schedule(Duration.ofSeconds(1), crashes::replicate);
     sim.repeat(period, Duration.ofSeconds(25), crashes::save);
     sim.repeat(period, Duration.ofSeconds(25), crashes::replicate);
-    sim.repeat(period, Duration.ofMinutes(3), crashes::changeReplicationId);
+    sim.repeat(period, Duration.ofMinutes(3), () -> crashes.changeReplicationId(BACKLOG_TTL));
     if (scenario.options().equals(WITH_OPTION)) {
       sim.repeat(
           period, Duration.ofSeconds(10), () -> checkAsAnotherShardWould(sim.clients.get(0)));

@@ -50,6 +50,8 @@ final class ServerCrashes {
   private String savedStream = "";
   private String replicaStream = "";
   private long replicatedAtNanos;
+  private long primarySinceNanos;
+  private boolean promoted;
 
   /** A restart wipes the replica, which then lacks the holders' sessions. */
   private boolean replicaWiped;
@@ -124,7 +126,11 @@ final class ServerCrashes {
     replicatedAtNanos = sim.time.elapsedNanos();
   }
 
-  void changeReplicationId() {
+  /** A promoted replica has a backlog, and so keeps its id for {@code repl-backlog-ttl}. */
+  void changeReplicationId(Duration backlogTtl) {
+    if (promoted && sim.time.elapsedNanos() - primarySinceNanos < backlogTtl.toNanos()) {
+      return;
+    }
     sim.log(primary + " changes its replication id");
     primary.changeReplicationId();
   }
@@ -210,6 +216,8 @@ final class ServerCrashes {
   private void startNext(String data, Duration uptime, Lineage lineage) {
     previous = primary;
     previous.onSessionOpened = () -> {};
+    primarySinceNanos = sim.time.elapsedNanos();
+    promoted = lineage.followed();
     primary = new RedisProcess(redis, sim.time, previous.number + 1, data, uptime, lineage);
     observe(primary);
   }
