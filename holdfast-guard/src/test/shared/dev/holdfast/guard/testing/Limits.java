@@ -45,7 +45,11 @@ final class Limits {
     boolean commitIsHeldBack = traits.has(Trait.DEFERS_COMMIT) && traits.has(Trait.POOL_IS_BEAN);
     boolean unfenceable = Oracle.isUnfenceable(reason);
     boolean retryable = reason instanceof LockNotAcquiredException;
-    if (script && unfenceable) {
+    // The program may catch the refusal, and then fail by itself.
+    boolean caught =
+        ProgramRun.isPlanned(thrown)
+            && trial.run.exceptions.stream().anyMatch(Oracle::isUnfenceable);
+    if (script && (unfenceable || caught)) {
       return Limit.UNCHECKABLE_SCRIPT;
     }
     if (oldSnapshot && (unfenceable || retryable)) {

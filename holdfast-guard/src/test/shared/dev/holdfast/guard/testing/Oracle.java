@@ -28,6 +28,7 @@ public final class Oracle {
   private final Traits traits;
   private final Trial reference;
   private final boolean refusable;
+  private final boolean callerCommits;
   private final Map<String, Integer> unchanged;
 
   Oracle(
@@ -39,6 +40,7 @@ public final class Oracle {
     this.traits = traits;
     this.reference = reference;
     this.refusable = refusable;
+    this.callerCommits = program.caller() == Program.Caller.WRITES_AND_COMMITS;
     this.unchanged = new TreeMap<>(unchanged);
     if (program.hasTransactions() && !traits.all().containsAll(Traits.DYNAMIC_DATASOURCE)) {
       // The program's own commit or rollback can end its caller's transaction.
@@ -107,11 +109,16 @@ public final class Oracle {
       return Verdict.LOST_AND_PARTIAL;
     }
     require(trial.run.outcome().equals(reference.run.outcome()), "the outcome hides the loss");
+    boolean callersWriteCommitted =
+        callerCommits
+            && own.get(Program.CALLERS_ROW).equals(reference.rows.get(Program.CALLERS_ROW));
     if (ProgramRun.isPlanned(thrown)
         && !own.equals(reference.rows)
-        && (traits.has(Trait.IGNORES_ROLLBACK) || traits.has(Trait.DEFERS_ROLLBACK))) {
-      // The unfenced run commits writes that the program has tried to roll back. A stale holder
-      // must not.
+        && (traits.has(Trait.IGNORES_ROLLBACK)
+            || traits.has(Trait.DEFERS_ROLLBACK)
+            || callersWriteCommitted)) {
+      // The unfenced run commits writes that the failed program has left open, or has tried to roll
+      // back. A stale holder must not.
       require(isCommittedState(own, loss.step()), "a commit was undone");
       return Verdict.LOST_AND_PARTIAL;
     }
