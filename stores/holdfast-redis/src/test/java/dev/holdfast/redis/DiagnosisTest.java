@@ -291,6 +291,8 @@ class DiagnosisTest {
       for (int i = 0; i < timeouts.size(); i++) {
         TestClients.command(
             cluster.servers().get(i), "CONFIG", "SET", "cluster-node-timeout", timeouts.get(i));
+        // Without a replica to promote, this causes no warning.
+        TestClients.command(cluster.servers().get(i), "CONFIG", "SET", "repl-backlog-ttl", "1");
       }
       assertCheck(
           checkSettings(cluster.uri() + "?longestTtl=10s"),

@@ -269,9 +269,11 @@ public final class RedisDoctor {
                               ? GraceCheck.clusterOverlap(name, config)
                               : GraceCheck.sentinelOverlap(
                                   name, config, info.replicas(), millis))));
-      checks.add(
-          settings(server, "repl-backlog-ttl")
-              .thenApply(config -> GraceCheck.backlog(name, config, options.longestTtl())));
+      if (info.replicas() > 0) {
+        checks.add(
+            settings(server, "repl-backlog-ttl")
+                .thenApply(config -> GraceCheck.backlog(name, config, options.longestTtl())));
+      }
     }
     return Probes.all(checks);
   }
