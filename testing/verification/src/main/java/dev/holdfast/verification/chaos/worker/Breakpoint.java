@@ -1,7 +1,9 @@
 package dev.holdfast.verification.chaos.worker;
 
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Keeps one thread inside its critical section, so that a fault can be injected at that point. The
@@ -16,6 +18,8 @@ public final class Breakpoint {
     /** During the work, between lease checks. */
     WORKING
   }
+
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final String id;
   private final Location location;
@@ -43,6 +47,15 @@ public final class Breakpoint {
         && heldLocks.contains(lock)
         && !cleared
         && claimed.compareAndSet(false, true);
+  }
+
+  void awaitCleared(long timeoutNanos) {
+    long startNanos = System.nanoTime();
+    while (!cleared && System.nanoTime() - startNanos < timeoutNanos) {
+      // A pending interrupt would make this loop spin.
+      boolean unused = Thread.interrupted();
+      LockSupport.parkNanos(POLL_NANOS);
+    }
   }
 
   String id() {

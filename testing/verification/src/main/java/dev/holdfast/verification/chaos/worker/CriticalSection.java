@@ -22,7 +22,6 @@ final class CriticalSection {
   private static final long WORK_PAST_EXPIRY_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
   private static final long LONG_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final long SHORT_WORK_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
    * A thread's mean idle time divided by the maximum length of a work step. Work grows with the
@@ -65,7 +64,7 @@ final class CriticalSection {
     while (valid && claimed.isPresent() && !claimed.get().isCleared()) {
       // Each step lasts half a TTL. If a bug releases the lease early, the step then overlaps the
       // next holder's work, and the checker detects it.
-      valid = runStep(() -> waitAt(claimed.get(), worker.options().ttl().toNanos() / 2));
+      valid = runStep(() -> claimed.get().awaitCleared(worker.options().ttl().toNanos() / 2));
     }
     for (int i = random.nextInt(3); valid && i >= 0; i--) {
       valid = runStep(this::work);
@@ -107,7 +106,7 @@ final class CriticalSection {
       simulateWork();
       worker
           .tryClaimBreakpoint(Location.BEFORE_WRITE, List.of(name))
-          .ifPresent(breakpoint -> waitAt(breakpoint, Long.MAX_VALUE));
+          .ifPresent(breakpoint -> breakpoint.awaitCleared(Long.MAX_VALUE));
       counter.write(name, tokenForGuard(token), value + 1);
     }
   }
@@ -122,15 +121,6 @@ final class CriticalSection {
     long bound = random.nextInt(400) == 0 ? LONG_WORK_NANOS : usualNanos;
     LockSupport.parkNanos(
         plantedBug.ignoresLoss() ? WORK_PAST_EXPIRY_NANOS : random.nextLong(bound));
-  }
-
-  private static void waitAt(Breakpoint breakpoint, long timeoutNanos) {
-    long startNanos = System.nanoTime();
-    while (!breakpoint.isCleared() && System.nanoTime() - startNanos < timeoutNanos) {
-      // A pending interrupt would make this loop spin.
-      boolean unused = Thread.interrupted();
-      LockSupport.parkNanos(POLL_NANOS);
-    }
   }
 
   /**
