@@ -254,6 +254,9 @@ final class FaultScheduler {
     if (kind == FaultKind.LOSSY_FAILOVER) {
       // The replicas must have the workers' sessions, but not the lease at the breakpoint.
       slots.forEach(fault::awaitProgress);
+      if (holder == HolderState.CUT_OFF && isMissing(kind)) {
+        stopRequests(params, fault);
+      }
       servers.stallReplication(params, fault);
     }
     if (usesBreakpoint) {
@@ -286,6 +289,18 @@ final class FaultScheduler {
       }
     }
     active.add(new ActiveFault(params, usesBreakpoint, fault));
+  }
+
+  /**
+   * Keeps the worker idle until its next breakpoint. If the replicas had an earlier lease or queue
+   * place of a worker that is cut off, that alone would block the lock after the failover.
+   */
+  private void stopRequests(FaultParameters params, FaultSequence fault) {
+    fault
+        .run(() -> params.slot().setBreakpoint(Location.IDLE, params.lock(), params.kind()))
+        .awaitOrSkip(ttl.multipliedBy(2), params.slot()::hasReachedBreakpoint)
+        // Cancellation and replication are asynchronous.
+        .delay(ttl.dividedBy(10));
   }
 
   /**

@@ -108,7 +108,7 @@ final class WorkerSlot implements AutoCloseable {
     return currentProcessStats().leases() > 0;
   }
 
-  /** Sets a breakpoint, which keeps one worker thread inside its critical section. */
+  /** Sets a breakpoint, and clears the previous one. */
   void setBreakpoint(Breakpoint.Location location, String lock, FaultKind kind) {
     int id = ++lastBreakpointId;
     worker.send("break " + id + " " + location + " " + lock + " " + kind);

@@ -3,11 +3,12 @@ package dev.holdfast.verification.chaos.worker;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Keeps one thread inside its critical section, so that a fault can be injected at that point. The
- * main thread creates and clears it; the worker threads compete for it.
+ * Stops a worker at a known point, so that a fault can be injected there. The main thread creates
+ * and clears it. Inside a critical section, it stops only the first thread that arrives.
  */
 public final class Breakpoint {
 
@@ -16,7 +17,9 @@ public final class Breakpoint {
     /** After the lease check and the read of the shared counter, before the counter is written. */
     BEFORE_WRITE,
     /** During the work, between lease checks. */
-    WORKING
+    WORKING,
+    /** Between two requests. All threads stop, so the worker has no lease and no queue place. */
+    IDLE
   }
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -26,12 +29,13 @@ public final class Breakpoint {
   private final String lock;
   private final String fault;
   private final AtomicBoolean claimed = new AtomicBoolean();
+  private final AtomicInteger idleThreads = new AtomicInteger();
   private volatile boolean cleared;
 
   /**
-   * Parses the parent process's command {@code break ID LOCATION LOCK FAULT}. ID is echoed when a
-   * thread arrives, LOCK is the lock that the thread must hold, and FAULT names the fault for the
-   * statistics.
+   * Parses the parent process's command {@code break ID LOCATION LOCK FAULT}. ID is echoed when the
+   * breakpoint is reached, LOCK is the lock that the thread must hold, and FAULT names the fault
+   * for the statistics.
    */
   Breakpoint(String command) {
     String[] fields = command.split(" ", -1);
@@ -56,6 +60,15 @@ public final class Breakpoint {
       boolean unused = Thread.interrupted();
       LockSupport.parkNanos(POLL_NANOS);
     }
+  }
+
+  /** Counts the calling thread, and returns how many have stopped at {@link Location#IDLE}. */
+  int addIdleThread() {
+    return idleThreads.incrementAndGet();
+  }
+
+  Location location() {
+    return location;
   }
 
   String id() {

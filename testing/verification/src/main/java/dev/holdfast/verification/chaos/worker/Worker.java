@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * ready             startup is complete
  * stats COUNTS      four times a second, see {@link WorkerStats.Snapshot}
- * reached ID        a thread is at the {@link Breakpoint}
+ * reached ID        the worker is at the {@link Breakpoint}
  * terminating       SIGTERM has arrived
  * problem TEXT      an unexpected error; details are on standard error
  * </pre>
@@ -167,6 +167,17 @@ public final class Worker {
             .filter(candidate -> candidate.tryClaim(location, heldLocks));
     claimed.ifPresent(candidate -> out.println("reached " + candidate.id()));
     return claimed;
+  }
+
+  /** Called by each worker thread between its requests. */
+  void waitAtIdleBreakpoint() {
+    Breakpoint current = breakpoint;
+    if (current != null && current.location() == Breakpoint.Location.IDLE) {
+      if (current.addIdleThread() == options.threads()) {
+        out.println("reached " + current.id());
+      }
+      current.awaitCleared(Long.MAX_VALUE);
+    }
   }
 
   private List<Thread> startThreads() {

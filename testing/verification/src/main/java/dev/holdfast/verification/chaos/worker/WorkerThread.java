@@ -67,6 +67,7 @@ final class WorkerThread implements Runnable {
           Interrupter.cancel(interrupt);
         }
       }
+      worker.waitAtIdleBreakpoint();
       LockSupport.parkNanos(random.nextLong(2 * options.meanIdleTime().toNanos()));
     }
   }
