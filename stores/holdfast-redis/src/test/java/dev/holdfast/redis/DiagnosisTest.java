@@ -271,10 +271,10 @@ class DiagnosisTest {
       }
       TestClients.command(group.primary(), "CONFIG", "SET", "min-replicas-max-lag", "1");
       assertCheck(checkSettings(uri), "failover", Status.OK, Status.UNSAFE, Status.UNSAFE);
-      TestClients.command(group.primary(), "CONFIG", "SET", "repl-backlog-ttl", "13");
+      TestClients.command(group.primary(), "CONFIG", "SET", "repl-backlog-ttl", "9");
       assertCheck(
           checkSettings(uri), "failover", Status.OK, Status.WARNING, Status.UNSAFE, Status.UNSAFE);
-      for (String seconds : List.of("0", "14")) {
+      for (String seconds : List.of("0", "10")) {
         TestClients.command(group.primary(), "CONFIG", "SET", "repl-backlog-ttl", seconds);
         assertCheck(checkSettings(uri), "failover", Status.OK, Status.UNSAFE, Status.UNSAFE);
       }

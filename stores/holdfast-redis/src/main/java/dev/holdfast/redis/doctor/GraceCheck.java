@@ -114,7 +114,7 @@ final class GraceCheck {
   static List<StoreFinding> backlog(
       String server, Map<String, String> config, Duration longestTtl) {
     long seconds = number(config, "repl-backlog-ttl").orElse(0);
-    if (seconds == 0 || seconds > longestTtl.plus(GracePeriod.OVERLAP).toSeconds()) {
+    if (seconds == 0 || Duration.ofSeconds(seconds).compareTo(longestTtl) >= 0) {
       return List.of();
     }
     return List.of(
@@ -123,7 +123,7 @@ final class GraceCheck {
                 Status.WARNING,
                 "repl-backlog-ttl " + seconds,
                 "A promoted server that has lost all data and has no replicas can look like a new server, which allows two holders.",
-                "Set repl-backlog-ttl to 0, which keeps the backlog."));
+                "Set repl-backlog-ttl to at least longestTtl, or to 0, which keeps the backlog."));
   }
 
   /** For a single address with replicas, which something that the client cannot see promotes. */

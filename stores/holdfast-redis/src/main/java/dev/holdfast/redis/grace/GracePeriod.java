@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class GracePeriod {
 
   /** How long an old primary may outlive its successor's first client, as in grace.lua. */
-  public static final Duration OVERLAP = Duration.ofSeconds(3);
+  private static final Duration OVERLAP = Duration.ofSeconds(3);
 
   private static final Logger LOGGER = System.getLogger(GracePeriod.class.getName());
   private static final long POLL_NANOS = Duration.ofMillis(200).toNanos();

@@ -40,7 +40,7 @@ class CrashSimulationTest {
   private static final String WITH_OPTION = "longestTtl=" + LONGEST_TTL.toSeconds() + "s";
 
   /** The shortest {@code repl-backlog-ttl} that the doctor accepts. The default is an hour. */
-  private static final Duration BACKLOG_TTL = LONGEST_TTL.plusSeconds(4);
+  private static final Duration BACKLOG_TTL = LONGEST_TTL;
 
   private static final List<Kind> FAILOVERS = List.of(Kind.FAILOVER);
   private static final List<Kind> RESTARTS = List.of(Kind.EMPTY_RESTART, Kind.RESTART_FROM_COPY);

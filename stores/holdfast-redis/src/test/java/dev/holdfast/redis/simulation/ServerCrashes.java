@@ -126,7 +126,10 @@ final class ServerCrashes {
     replicatedAtNanos = sim.time.elapsedNanos();
   }
 
-  /** A promoted replica has a backlog, and so keeps its id for {@code repl-backlog-ttl}. */
+  /**
+   * A replica that has completed a sync has a backlog. After its promotion, it therefore keeps its
+   * id for {@code repl-backlog-ttl}.
+   */
   void changeReplicationId(Duration backlogTtl) {
     if (promoted && sim.time.elapsedNanos() - primarySinceNanos < backlogTtl.toNanos()) {
       return;
