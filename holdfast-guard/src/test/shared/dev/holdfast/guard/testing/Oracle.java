@@ -109,21 +109,30 @@ public final class Oracle {
       return Verdict.LOST_AND_PARTIAL;
     }
     require(trial.run.outcome().equals(reference.run.outcome()), "the outcome hides the loss");
-    boolean callersWriteCommitted =
-        callerCommits
-            && own.get(Program.CALLERS_ROW).equals(reference.rows.get(Program.CALLERS_ROW));
+    if (ProgramRun.isPlanned(thrown) && !own.equals(reference.rows) && lacksOnlyOpenWrites(own)) {
+      return Verdict.LOST_AND_PARTIAL;
+    }
     if (ProgramRun.isPlanned(thrown)
         && !own.equals(reference.rows)
-        && (traits.has(Trait.IGNORES_ROLLBACK)
-            || traits.has(Trait.DEFERS_ROLLBACK)
-            || callersWriteCommitted)) {
-      // The unfenced run commits writes that the failed program has left open, or has tried to roll
-      // back. A stale holder must not.
+        && (traits.has(Trait.IGNORES_ROLLBACK) || traits.has(Trait.DEFERS_ROLLBACK))) {
+      // The unfenced run commits writes that the program has tried to roll back. A stale holder
+      // must not.
       require(isCommittedState(own, loss.step()), "a commit was undone");
       return Verdict.LOST_AND_PARTIAL;
     }
     require(own.equals(reference.rows), "the holder's acknowledged update was lost");
     return Verdict.LOST_AND_COMPLETED;
+  }
+
+  /**
+   * Unfenced, the caller's commit includes the writes that a failed program has left open. Those of
+   * a stale holder are rolled back, but the caller's write and all earlier commits must remain.
+   */
+  private boolean lacksOnlyOpenWrites(Map<String, Integer> rows) {
+    int beforeCallersCommit = reference.history.size() - 2;
+    return callerCommits
+        && rows.equals(reference.history.get(beforeCallersCommit))
+        && rows.get(Program.CALLERS_ROW).equals(reference.rows.get(Program.CALLERS_ROW));
   }
 
   /** A failure may omit statements, but those that run must see what they see unfenced. */

@@ -15,6 +15,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
 import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.testing.proxy.HeldRequest;
 import dev.holdfast.testing.proxy.MessageMatcher;
@@ -403,6 +404,7 @@ class RestartTest {
     AtomicInteger working = new AtomicInteger();
     AtomicInteger overlaps = new AtomicInteger();
     List<Long> tokens = new CopyOnWriteArrayList<>();
+    List<ReleaseUnknownException> unknownReleases = new CopyOnWriteArrayList<>();
     ExecutorService threads = Executors.newCachedThreadPool();
     List<Future<?>> workers = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
@@ -417,8 +419,9 @@ class RestartTest {
                     // Work that outlasts a restart, and never checks its lease.
                     Thread.sleep(500);
                     working.decrementAndGet();
-                  } catch (ReleaseUnknownException expected) {
+                  } catch (ReleaseUnknownException e) {
                     // After a slow restart, the release can begin before the lease is reclaimed.
+                    unknownReleases.add(e);
                   }
                 }
                 return null;
@@ -438,6 +441,10 @@ class RestartTest {
       threads.shutdownNow();
     }
     assertThat(overlaps).hasValue(0);
+    assertThat(unknownReleases)
+        .as("at most one per restart, and none refused")
+        .hasSizeLessThanOrEqualTo(10)
+        .noneMatch(e -> e.getCause() instanceof StoreRefusedException);
     assertThat(tokens).isSorted().doesNotHaveDuplicates();
   }
 }
