@@ -53,11 +53,16 @@ final class Examiner implements AutoCloseable {
   private final Rig rig;
   private final Invoker plain;
   private final Api database;
+  private boolean needsFirstWrite;
 
   /** Holdfast remembers what it has learned about servers and wrappers per application. */
   Examiner(Case subject, Site site, WritableReplica replica, Applications applications) {
     this.subject = subject;
     traits = subject.traits();
+    needsFirstWrite =
+        traits.database() == Database.MYSQL
+            && traits.has(Trait.POOL_RUNS_TEST_QUERY)
+            && traits.setsTenant();
     Wrapper wrapper = new Wrapper(traits, site::url);
     AbstractBank bank = applications.start(site, wrapper);
     rig = new Rig(site, replica, wrapper, bank, applications);
@@ -98,6 +103,10 @@ final class Examiner implements AutoCloseable {
   List<Result> examine(int number, boolean thorough) throws SQLException {
     String path = subject.path() + "/" + number;
     Api api = api(number);
+    if (needsFirstWrite && thorough && number < Case.FIRST_OF_DATABASE) {
+      needsFirstWrite = false;
+      checkFirstWrite(path);
+    }
     Map<String, Invoker> alternatives =
         thorough && number < Case.FIRST_OF_DATABASE && subject.comparesAlternatives(number)
             ? rig.bank().alternatives(number >= Case.FIRST_TRANSACTIONAL)
@@ -128,6 +137,22 @@ final class Examiner implements AutoCloseable {
       }
     }
     throw new AssertionError("No program works unfenced; " + Case.replay(path));
+  }
+
+  /**
+   * MySQL's user lacks REPLICATION CLIENT, so only a write makes the primary known. Until then, a
+   * call can read from the old snapshot of a wrapper's transaction, but must not write the result.
+   */
+  private void checkFirstWrite(String path) throws SQLException {
+    Step deposit = new Step(Op.DEPOSIT, "a", 5, List.of());
+    Program program =
+        new Program(List.of(Step.of(Op.MANUAL_COMMIT, List.of(deposit))), Program.Caller.PLAIN);
+    Trial trial = new Trial(rig, program, path);
+    trial.runFenced(rig.bank().fenced(), null);
+    int expected = Limits.explain(traits, trial) == Limit.OLD_SNAPSHOT ? 0 : deposit.number();
+    if (trial.rows.get(deposit.row()) != expected) {
+      throw failure(new AssertionError("the first write is wrong"), facts(path, program), trial);
+    }
   }
 
   private List<Result> runFenced(
