@@ -57,6 +57,11 @@ public final class Tenancy {
   public void release(Connection connection) throws SQLException {
     if (traits.has(Trait.SETS_SESSION)) {
       try (Statement statement = connection.createStatement()) {
+        if (traits.has(Trait.HIBERNATE_PROVIDER)
+            && traits.database().isPostgresql()
+            && !traits.has(Trait.AUTO_COMMIT_OFF)) {
+          restoreAutoCommit(connection);
+        }
         for (Setting setting : settings()) {
           statement.execute(reset(setting.name()));
         }
@@ -68,6 +73,14 @@ public final class Tenancy {
       }
     }
     connection.close();
+  }
+
+  /** Hibernate leaves auto-commit off after any failed commit, so the pool would undo a reset. */
+  public static void restoreAutoCommit(Connection connection) throws SQLException {
+    if (!connection.getAutoCommit()) {
+      connection.rollback();
+      connection.setAutoCommit(true);
+    }
   }
 
   private List<Setting> settings() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.Store;
+import dev.holdfast.guard.testing.Tenancy;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
 import java.sql.Connection;
@@ -20,10 +21,13 @@ import org.hibernate.service.spi.ServiceRegistryImplementor;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.transaction.annotation.Propagation;
 
 /** Hibernate's tenant provider runs SQL while it borrows a connection, and before it returns it. */
 @Tag("full")
 class TenantProviderTest {
+
+  private static final String JPA = "spring.jpa.properties.";
 
   @SuppressWarnings("serial")
   public static final class Provider
@@ -57,6 +61,9 @@ class TenantProviderTest {
     /** Has no {@code finally} block, so the connection leaks if the statement throws. */
     @Override
     public void releaseConnection(String tenant, Connection connection) throws SQLException {
+      if ("true".equals(settings.get("tenant.restores"))) {
+        Tenancy.restoreAutoCommit(connection);
+      }
       execute(connection, "reset");
       connection.close();
     }
@@ -96,16 +103,10 @@ class TenantProviderTest {
           """)
   void everyConnection_returnsToThePool(
       Store store, boolean autoCommit, String select, String reset) {
-    String jpa = "spring.jpa.properties.";
     try (Bank bank =
-        new Bank.Setup(Database.POSTGRESQL.create(), Access.JPA)
+        withProvider(select, reset)
             .store(store)
-            .with(
-                "spring.datasource.hikari.auto-commit=" + autoCommit,
-                jpa + "hibernate.multi_tenant_connection_provider=" + Provider.class.getName(),
-                jpa + "hibernate.tenant_identifier_resolver=" + Provider.class.getName(),
-                jpa + "tenant.select=" + select,
-                jpa + "tenant.reset=" + reset)
+            .with("spring.datasource.hikari.auto-commit=" + autoCommit)
             .start()) {
       String id = bank.openAccount();
       Runnable deposit =
@@ -137,5 +138,45 @@ class TenantProviderTest {
       assertThat(bank.activeConnections()).as("leaked after a loss after the commit").isZero();
       assertThat(bank.committedBalance(id)).isEqualTo(2);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, a", "true, ''"})
+  void failedCommit_fencedOrNot_keepsTheResetOnlyIfAutoCommitIsRestored(
+      boolean restores, String tenantInPool) {
+    try (Bank bank =
+        withProvider("SET app.tenant = 'a'", "RESET app.tenant")
+            .store(Store.MEMORY)
+            .with(
+                JPA + "tenant.restores=" + restores, "spring.datasource.hikari.maximum-pool-size=1")
+            .start()) {
+      String id = bank.openAccount();
+      bank.jdbc.execute("CREATE TABLE late (id int UNIQUE DEFERRABLE INITIALLY DEFERRED)");
+      Runnable duplicate = () -> bank.jdbc.update("INSERT INTO late VALUES (1), (1)");
+      Runnable superseded =
+          () -> {
+            bank.deposit(id, 1);
+            bank.externalJdbc.update("UPDATE holdfast_guard SET token = token + 1");
+          };
+
+      assertThatThrownBy(() -> bank.transaction(Propagation.REQUIRED, false, duplicate))
+          .hasStackTraceContaining("duplicate key");
+      assertThat(bank.jdbc.queryForObject("SHOW app.tenant", String.class)).isEqualTo(tenantInPool);
+      bank.jdbc.execute("RESET app.tenant");
+
+      assertThatThrownBy(() -> bank.calls.transactional(id, superseded))
+          .isInstanceOf(FencedRollbackException.class);
+      assertThat(bank.jdbc.queryForObject("SHOW app.tenant", String.class)).isEqualTo(tenantInPool);
+      assertThat(bank.committedBalance(id)).isZero();
+    }
+  }
+
+  private static Bank.Setup withProvider(String select, String reset) {
+    return new Bank.Setup(Database.POSTGRESQL.create(), Access.JPA)
+        .with(
+            JPA + "hibernate.multi_tenant_connection_provider=" + Provider.class.getName(),
+            JPA + "hibernate.tenant_identifier_resolver=" + Provider.class.getName(),
+            JPA + "tenant.select=" + select,
+            JPA + "tenant.reset=" + reset);
   }
 }
