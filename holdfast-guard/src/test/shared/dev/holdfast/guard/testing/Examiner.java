@@ -103,9 +103,9 @@ final class Examiner implements AutoCloseable {
   List<Result> examine(int number, boolean thorough) throws SQLException {
     String path = subject.path() + "/" + number;
     Api api = api(number);
-    if (needsFirstWrite && thorough && number < Case.FIRST_OF_DATABASE) {
+    if (needsFirstWrite && number < Case.FIRST_OF_DATABASE) {
       needsFirstWrite = false;
-      checkFirstWrite(path);
+      runFirstWrite(path, thorough);
     }
     Map<String, Invoker> alternatives =
         thorough && number < Case.FIRST_OF_DATABASE && subject.comparesAlternatives(number)
@@ -143,14 +143,14 @@ final class Examiner implements AutoCloseable {
    * MySQL's user lacks REPLICATION CLIENT, so only a write makes the primary known. Until then, a
    * call can read from the old snapshot of a wrapper's transaction, but must not write the result.
    */
-  private void checkFirstWrite(String path) throws SQLException {
+  private void runFirstWrite(String path, boolean judged) throws SQLException {
     Step deposit = new Step(Op.DEPOSIT, "a", 5, List.of());
     Program program =
         new Program(List.of(Step.of(Op.MANUAL_COMMIT, List.of(deposit))), Program.Caller.PLAIN);
     Trial trial = new Trial(rig, program, path);
     trial.runFenced(rig.bank().fenced(), null);
     int expected = Limits.explain(traits, trial) == Limit.OLD_SNAPSHOT ? 0 : deposit.number();
-    if (trial.rows.get(deposit.row()) != expected) {
+    if (judged && trial.rows.get(deposit.row()) != expected) {
       throw failure(new AssertionError("the first write is wrong"), facts(path, program), trial);
     }
   }
