@@ -99,7 +99,7 @@ public final class LossFailures {
   static String describe(LossReason reason, String holder) {
     return switch (reason) {
       case TAKEN -> "the lock has another holder" + holder;
-      case EXPIRED -> "it expired, and no other holder is known";
+      case EXPIRED -> "it expired, so another client may have acquired it since";
       case STORE_SAID -> "the store has no record of it";
       case REVOKED -> "an operator revoked it";
       case REVOKED_BY_FORCE -> "an operator revoked it by force";
