@@ -75,7 +75,7 @@ public final class Tenancy {
     connection.close();
   }
 
-  /** Hibernate leaves auto-commit off after any failed commit, so the pool would undo a reset. */
+  /** Hibernate leaves auto-commit off after a failed commit, so the pool would undo a reset. */
   public static void restoreAutoCommit(Connection connection) throws SQLException {
     if (!connection.getAutoCommit()) {
       connection.rollback();

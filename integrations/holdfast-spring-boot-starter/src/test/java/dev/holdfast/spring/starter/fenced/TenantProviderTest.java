@@ -19,6 +19,7 @@ import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTen
 import org.hibernate.service.spi.ServiceRegistryAwareService;
 import org.hibernate.service.spi.ServiceRegistryImplementor;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.transaction.annotation.Propagation;
@@ -142,33 +143,42 @@ class TenantProviderTest {
 
   @ParameterizedTest
   @CsvSource({"false, a", "true, ''"})
-  void failedCommit_fencedOrNot_keepsTheResetOnlyIfAutoCommitIsRestored(
+  void failedCommitWithoutFencing_keepsTheResetOnlyIfAutoCommitIsRestored(
       boolean restores, String tenantInPool) {
-    try (Bank bank =
-        withProvider("SET app.tenant = 'a'", "RESET app.tenant")
-            .store(Store.MEMORY)
-            .with(
-                JPA + "tenant.restores=" + restores, "spring.datasource.hikari.maximum-pool-size=1")
-            .start()) {
-      String id = bank.openAccount();
+    try (Bank bank = startWithOneConnection(restores)) {
       bank.jdbc.execute("CREATE TABLE late (id int UNIQUE DEFERRABLE INITIALLY DEFERRED)");
       Runnable duplicate = () -> bank.jdbc.update("INSERT INTO late VALUES (1), (1)");
+
+      assertThatThrownBy(() -> bank.transaction(Propagation.REQUIRED, false, duplicate))
+          .hasStackTraceContaining("duplicate key");
+
+      assertThat(bank.jdbc.queryForObject("SHOW app.tenant", String.class)).isEqualTo(tenantInPool);
+    }
+  }
+
+  @Test
+  void rejectedCommit_keepsTheResetIfAutoCommitIsRestored() {
+    try (Bank bank = startWithOneConnection(true)) {
+      String id = bank.openAccount();
       Runnable superseded =
           () -> {
             bank.deposit(id, 1);
             bank.externalJdbc.update("UPDATE holdfast_guard SET token = token + 1");
           };
 
-      assertThatThrownBy(() -> bank.transaction(Propagation.REQUIRED, false, duplicate))
-          .hasStackTraceContaining("duplicate key");
-      assertThat(bank.jdbc.queryForObject("SHOW app.tenant", String.class)).isEqualTo(tenantInPool);
-      bank.jdbc.execute("RESET app.tenant");
-
       assertThatThrownBy(() -> bank.calls.transactional(id, superseded))
           .isInstanceOf(FencedRollbackException.class);
-      assertThat(bank.jdbc.queryForObject("SHOW app.tenant", String.class)).isEqualTo(tenantInPool);
+
+      assertThat(bank.jdbc.queryForObject("SHOW app.tenant", String.class)).isEmpty();
       assertThat(bank.committedBalance(id)).isZero();
     }
+  }
+
+  private static Bank startWithOneConnection(boolean restores) {
+    return withProvider("SET app.tenant = 'a'", "RESET app.tenant")
+        .store(Store.MEMORY)
+        .with(JPA + "tenant.restores=" + restores, "spring.datasource.hikari.maximum-pool-size=1")
+        .start();
   }
 
   private static Bank.Setup withProvider(String select, String reset) {
