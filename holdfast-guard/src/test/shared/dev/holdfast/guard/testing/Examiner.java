@@ -149,8 +149,12 @@ final class Examiner implements AutoCloseable {
         new Program(List.of(Step.of(Op.MANUAL_COMMIT, List.of(deposit))), Program.Caller.PLAIN);
     Trial trial = new Trial(rig, program, path);
     trial.runFenced(rig.bank().fenced(), null);
-    int expected = Limits.explain(traits, trial) == Limit.OLD_SNAPSHOT ? 0 : deposit.number();
-    if (judged && trial.rows.get(deposit.row()) != expected) {
+    int balance = trial.rows.get(deposit.row());
+    boolean correct =
+        trial.run.thrown == null
+            ? balance == deposit.number()
+            : balance == 0 && Limits.explain(traits, trial) == Limit.OLD_SNAPSHOT;
+    if (judged && !correct) {
       throw failure(new AssertionError("the first write is wrong"), facts(path, program), trial);
     }
   }

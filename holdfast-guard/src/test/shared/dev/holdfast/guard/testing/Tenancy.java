@@ -16,6 +16,9 @@ public final class Tenancy {
 
   private final Traits traits;
 
+  /** Set by the trial. While the lock is held, a provider must not need to restore auto-commit. */
+  volatile boolean lockLost;
+
   Tenancy(Traits traits) {
     this.traits = traits;
   }
@@ -57,7 +60,8 @@ public final class Tenancy {
   public void release(Connection connection) throws SQLException {
     if (traits.has(Trait.SETS_SESSION)) {
       try (Statement statement = connection.createStatement()) {
-        if (traits.has(Trait.HIBERNATE_PROVIDER)
+        if (lockLost
+            && traits.has(Trait.HIBERNATE_PROVIDER)
             && traits.database().isPostgresql()
             && !traits.has(Trait.AUTO_COMMIT_OFF)) {
           restoreAutoCommit(connection);

@@ -129,6 +129,7 @@ final class Trial {
     prepare(lags);
     Thread holder = Thread.currentThread();
     rig.wrapper().bypassesReplica = unfenced;
+    rig.wrapper().tenancy.lockLost = false;
     rig.wrapper().listener =
         (target, sql) -> {
           if (Thread.currentThread().equals(holder)) {
@@ -268,6 +269,7 @@ final class Trial {
   private void loseLock() {
     Loss loss = pending;
     pending = null;
+    rig.wrapper().tenancy.lockLost = true;
     Site site = rig.site();
     AbstractBank rival = rig.rival();
     if (site.store == Store.MEMORY) {
