@@ -18,7 +18,7 @@ public final class Breakpoint {
     BEFORE_WRITE,
     /** During the work, between lease checks. */
     WORKING,
-    /** Between two requests. All threads stop, so the worker has no lease and no queue place. */
+    /** Between two requests. All threads stop, so none holds or awaits a lock. */
     IDLE
   }
 
