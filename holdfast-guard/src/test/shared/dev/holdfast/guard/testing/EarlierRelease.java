@@ -7,7 +7,7 @@ import dev.holdfast.guard.testing.Examiner.Result;
 import dev.holdfast.guard.testing.Limits.Limit;
 import dev.holdfast.guard.testing.Oracle.Verdict;
 import dev.holdfast.guard.testing.Traits.Trait;
-import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import java.io.ByteArrayOutputStream;
@@ -19,10 +19,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.springframework.util.FileSystemUtils;
@@ -30,9 +30,7 @@ import org.springframework.util.FileSystemUtils;
 /**
  * Runs programs in a JVM that has a release, compiled from git history, ahead of today's classes.
  */
-enum EarlierRelease {
-  V0_5("df5c95da46a2cf518e92cd2decb624c13faee4c0"),
-  V0_6("eb901db857a545b4863fe2e9afe583cc5b182c7b");
+record EarlierRelease(Release release) {
 
   /** The Hibernate that its Spring module compiles against. Boot 3 has it on the class path. */
   private static final Path LIBRARIES = Path.of("target/compat/lib");
@@ -40,25 +38,27 @@ enum EarlierRelease {
   private static final String CORRECT = "correct: ";
   private static final String REFUSED = "refused: ";
 
-  private static final Map<EarlierRelease, String> CLASS_PATHS = new ConcurrentHashMap<>();
+  // Guarded by EarlierRelease.class.
+  private static final Map<Release, String> CLASS_PATHS = new EnumMap<>(Release.class);
 
-  private final String commit;
-
-  EarlierRelease(String commit) {
-    this.commit = commit;
+  /** The last release, or all since 0.5 in a full run. */
+  static List<EarlierRelease> compared() {
+    return Release.tested().stream()
+        .filter(it -> it.isAtLeast(Release.V0_5))
+        .map(EarlierRelease::new)
+        .toList();
   }
 
-  /** The last release, or all of them in a full run. */
-  static List<EarlierRelease> compared() {
-    List<EarlierRelease> all = List.of(values());
-    return Depth.isFull() ? all : all.subList(all.size() - 1, all.size());
+  @Override
+  public String toString() {
+    return release.name();
   }
 
   /** Whether docs/compatibility.md lists this failure as a known break since this release. */
   boolean isKnownBreak(Result failed) {
     Traits traits = Case.of(failed.program()).traits();
     boolean hidesPool = traits.has(Trait.AUTO_COMMIT_OFF) && !traits.has(Trait.POOL_IS_BEAN);
-    return this == V0_5
+    return release == Release.V0_5
         && (failed.limit() == Limit.UNCHECKABLE_SCRIPT
             || (failed.limit() == Limit.KEPT_SNAPSHOT_CONFLICT && hidesPool));
   }
@@ -68,7 +68,8 @@ enum EarlierRelease {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(ChildJvm.SHORT_LIVED);
-    command.addAll(List.of("-cp", classPath(applications.modules()), "-Dseed=" + Case.SEED));
+    command.addAll(
+        List.of("-cp", classPath(release, applications.modules()), "-Dseed=" + Case.SEED));
     System.getProperties().stringPropertyNames().stream()
         .filter(name -> name.matches("depth|generated\\..*"))
         .forEach(name -> command.add("-D" + name + "=" + System.getProperty(name)));
@@ -121,25 +122,28 @@ enum EarlierRelease {
     }
   }
 
-  private synchronized String classPath(List<String> modules) throws IOException {
-    if (!CLASS_PATHS.containsKey(this)) {
+  private static synchronized String classPath(Release release, List<String> modules)
+      throws IOException {
+    if (!CLASS_PATHS.containsKey(release)) {
       Path folder =
-          Path.of("target/compat", name(), "" + ProcessHandle.current().pid()).toAbsolutePath();
-      compile(modules, folder);
+          Path.of("target/compat", release.name(), "" + ProcessHandle.current().pid())
+              .toAbsolutePath();
+      compile(release, modules, folder);
       List<String> entries = new ArrayList<>(List.of(folder.resolve("classes").toString()));
       modules.forEach(it -> entries.add(folder.resolve(it + "/src/main/resources").toString()));
       entries.add(System.getProperty("java.class.path"));
-      CLASS_PATHS.put(this, String.join(File.pathSeparator, entries));
+      CLASS_PATHS.put(release, String.join(File.pathSeparator, entries));
     }
-    return CLASS_PATHS.get(this);
+    return CLASS_PATHS.get(release);
   }
 
-  private void compile(List<String> modules, Path folder) throws IOException {
+  private static void compile(Release release, List<String> modules, Path folder)
+      throws IOException {
     FileSystemUtils.deleteRecursively(folder);
     String archive = Files.createDirectories(folder).resolve("sources.tar").toString();
     String root = run(List.of("git", "rev-parse", "--show-toplevel"), Duration.ofMinutes(1)).get(0);
     List<String> git = new ArrayList<>(List.of("git", "-C", root, "archive", "-o", archive));
-    git.add(commit);
+    git.add(release.commit());
     modules.forEach(it -> git.add(it + "/src/main"));
     run(git, Duration.ofMinutes(1));
     run(List.of("tar", "-xf", archive, "-C", folder.toString()), Duration.ofMinutes(1));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.testing.Prerequisites;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.process.LineProcess;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
@@ -23,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class ReleasedScripts extends URLClassLoader {
 
   private static final String RESOURCES =
-      "eb901db857a545b4863fe2e9afe583cc5b182c7b:stores/holdfast-redis/src/main/resources/";
+      Release.V0_6.commit() + ":stores/holdfast-redis/src/main/resources/";
 
   private static final ClassLoader LOADER = new ReleasedScripts();
   private static final Map<Script, String> TEXTS = new ConcurrentHashMap<>();

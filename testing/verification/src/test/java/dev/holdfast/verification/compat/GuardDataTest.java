@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.nio.file.Path;
@@ -43,7 +44,7 @@ class GuardDataTest implements UsesReleases {
   Version other;
 
   static Stream<Object[]> pairs() {
-    return Version.pairsSince(Version.V0_1).map(List::toArray);
+    return Version.pairsSince(Release.V0_1).map(List::toArray);
   }
 
   @Test

@@ -19,6 +19,7 @@ import dev.holdfast.RevokeOutcome;
 import dev.holdfast.spi.Token;
 import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.DatabaseProgram;
@@ -55,20 +56,20 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MixedClientsTest implements UsesReleases {
 
   enum Store {
-    REDIS(Version.V0_1),
-    PLAIN(Version.V0_1),
-    REDLOCK(Version.V0_1),
-    REDISSON_LAYOUT(Version.V0_2),
-    ETCD(Version.V0_1),
-    CONCURRENCY_LAYOUT(Version.V0_1),
-    ZOOKEEPER(Version.V0_2),
-    CURATOR_LAYOUT(Version.V0_2),
-    POSTGRESQL(Version.V0_3),
-    MARIADB(Version.V0_3);
+    REDIS(Release.V0_1),
+    PLAIN(Release.V0_1),
+    REDLOCK(Release.V0_1),
+    REDISSON_LAYOUT(Release.V0_2),
+    ETCD(Release.V0_1),
+    CONCURRENCY_LAYOUT(Release.V0_1),
+    ZOOKEEPER(Release.V0_2),
+    CURATOR_LAYOUT(Release.V0_2),
+    POSTGRESQL(Release.V0_3),
+    MARIADB(Release.V0_3);
 
-    private final Version firstSupportedIn;
+    private final Release firstSupportedIn;
 
-    Store(Version firstSupportedIn) {
+    Store(Release firstSupportedIn) {
       this.firstSupportedIn = firstSupportedIn;
     }
   }
@@ -151,16 +152,16 @@ class MixedClientsTest implements UsesReleases {
   private static boolean checksMinimumHolds(Arguments arguments) {
     List<Object> values = List.of(arguments.get());
     Store store = (Store) values.get(0);
-    return values.get(1) != Version.V0_1
-        && (values.get(1) != Version.CURRENT || Depth.isFull())
-        && (!values.contains(Version.V0_3) || store.firstSupportedIn == Version.V0_3);
+    return !values.get(1).equals(Version.of(Release.V0_1))
+        && (!values.get(1).equals(Version.CURRENT) || Depth.isFull())
+        && (!values.contains(Version.of(Release.V0_3)) || store.firstSupportedIn == Release.V0_3);
   }
 
   /** Each store that can cache locks, with each older version that supports the store. */
   static Stream<Arguments> cachingStores() {
     return storesWithEveryPrimitive()
         .map(Arguments::get)
-        .filter(pair -> pair[0] != Store.MARIADB && pair[1] != Version.CURRENT)
+        .filter(pair -> pair[0] != Store.MARIADB && !pair[1].equals(Version.CURRENT))
         .map(pair -> Arguments.of(pair[0], pair[1]));
   }
 
@@ -176,7 +177,8 @@ class MixedClientsTest implements UsesReleases {
     for (String file :
         List.of("dev/holdfast/LockClient.class", "dev/holdfast/redis/script/take-plain-2.lua")) {
       assertThat(loader.resources(file))
-          .containsExactly(version.release().classes().resolve(file).toUri().toURL());
+          .containsExactly(
+              new ReleaseBuild(version.release()).classes().resolve(file).toUri().toURL());
     }
   }
 
@@ -423,7 +425,9 @@ class MixedClientsTest implements UsesReleases {
         .map(Arguments::get)
         .filter(
             pair ->
-                pair[0] != Store.PLAIN && pair[0] != Store.REDLOCK && pair[1] != Version.CURRENT)
+                pair[0] != Store.PLAIN
+                    && pair[0] != Store.REDLOCK
+                    && !pair[1].equals(Version.CURRENT))
         .map(pair -> Arguments.of(pair[0], pair[1]));
   }
 
@@ -450,7 +454,7 @@ class MixedClientsTest implements UsesReleases {
     assertThat(holder.fencingToken()).isEqualTo(token);
     assertThat(a.list(name + "*").count()).isEqualTo(2);
     assertThat(a.inspect(passed).size()).isOne();
-    if (older.compareTo(Version.V0_5) >= 0) {
+    if (older.isAtLeast(Release.V0_5)) {
       // Its views have other classes than ours.
       List<?> summaries = a.list(name).toList();
       assertThat(summaries).singleElement().hasFieldOrPropertyWithValue("waiting", 30);
@@ -460,8 +464,7 @@ class MixedClientsTest implements UsesReleases {
   }
 
   static Stream<Arguments> reportingReleases() {
-    return storesWithQueues()
-        .filter(pair -> ((Version) pair.get()[1]).compareTo(Version.V0_5) >= 0);
+    return storesWithQueues().filter(pair -> ((Version) pair.get()[1]).isAtLeast(Release.V0_5));
   }
 
   @ParameterizedTest
@@ -509,7 +512,7 @@ class MixedClientsTest implements UsesReleases {
     clients.add(a);
     b = second.connect(uri(store));
     clients.add(b);
-    current = first == Version.CURRENT ? a : b;
+    current = first.equals(Version.CURRENT) ? a : b;
   }
 
   private String uri(Store store) {

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.LockLostException;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RawRedis;
@@ -70,7 +71,7 @@ class MixedFencingTest implements UsesReleases {
 
     /** Whether it locks the guard row from the start of its transaction, not only to commit. */
     boolean locksEarly() {
-      return api == Api.GUARD || version == Version.V0_2;
+      return api == Api.GUARD || version.equals(Version.of(Release.V0_2));
     }
 
     @Override
@@ -132,10 +133,10 @@ class MixedFencingTest implements UsesReleases {
     Writer spring = new Writer(Api.SPRING, Version.CURRENT);
     Writer guard = new Writer(Api.GUARD, Version.CURRENT);
     Writer fence = new Writer(Api.FENCE, Version.CURRENT);
-    Writer guard1 = new Writer(Api.GUARD, Version.V0_1);
-    Writer spring2 = new Writer(Api.SPRING, Version.V0_2);
-    Writer spring3 = new Writer(Api.SPRING, Version.V0_3);
-    Writer fence3 = new Writer(Api.FENCE, Version.V0_3);
+    Writer guard1 = new Writer(Api.GUARD, Version.of(Release.V0_1));
+    Writer spring2 = new Writer(Api.SPRING, Version.of(Release.V0_2));
+    Writer spring3 = new Writer(Api.SPRING, Version.of(Release.V0_3));
+    Writer fence3 = new Writer(Api.FENCE, Version.of(Release.V0_3));
     return Stream.of(
             bothWays(program, Setup.REDIS_AND_GUARD_TABLE, spring, guard1, spring2, spring3),
             bothWays(program, Setup.REDIS_AND_GUARD_TABLE, guard, guard1, spring2, spring3),
@@ -143,7 +144,7 @@ class MixedFencingTest implements UsesReleases {
             bothWays(program, Setup.LOCK_ROW, fence, spring3),
             bothWays(program, Setup.LOCK_ROW_AND_GUARD_TABLE, spring, guard1, spring3),
             Version.testedReleases()
-                .filter(release -> release.compareTo(Version.V0_4) >= 0)
+                .filter(release -> release.isAtLeast(Release.V0_4))
                 .flatMap(release -> pairsWithRelease(program, release)))
         .flatMap(pairs -> pairs);
   }

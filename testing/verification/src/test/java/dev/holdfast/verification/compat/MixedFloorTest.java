@@ -19,6 +19,7 @@ import dev.holdfast.spi.Token;
 import dev.holdfast.tck.Stores;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.fixture.TestSession;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RawRedis;
@@ -75,7 +76,7 @@ class MixedFloorTest implements UsesReleases {
   }
 
   static Stream<Object[]> raisers() {
-    return Version.pairsSince(Version.V0_4).map(List::toArray);
+    return Version.pairsSince(Release.V0_4).map(List::toArray);
   }
 
   @ParameterizedTest
@@ -104,7 +105,7 @@ class MixedFloorTest implements UsesReleases {
     assumeTrue(program.isAvailable(), "No MySQL; dev/test --ci installs it");
     try (DatabaseServer server = DatabaseServer.start(program);
         LockClient current = LockClient.connect(uri(server));
-        LockClient older = Version.V0_3.connect(uri(server))) {
+        LockClient older = Version.of(Release.V0_3).connect(uri(server))) {
       long before = nextToken(older, "job");
 
       long floor = raiseByADay(current);
@@ -137,7 +138,7 @@ class MixedFloorTest implements UsesReleases {
       sql.executeUpdate("UPDATE holdfast_resource SET version = 1 WHERE name = 'Lold'");
       sql.executeUpdate("INSERT INTO holdfast_session VALUES ('expired', 1)");
 
-      try (LockClient sweeper = Version.V0_3.connect(uri(server))) {
+      try (LockClient sweeper = Version.of(Release.V0_3).connect(uri(server))) {
         var unused = nextToken(sweeper, "opens-a-session");
         await()
             .atMost(WAIT)
@@ -148,7 +149,7 @@ class MixedFloorTest implements UsesReleases {
                             .next());
       }
 
-      try (LockClient older = Version.V0_3.connect(uri(server));
+      try (LockClient older = Version.of(Release.V0_3).connect(uri(server));
           LockClient current = LockClient.connect(uri(server))) {
         assertThat(nextToken(older, "job")).isGreaterThan(raised);
         assertThat(nextToken(current, "unused")).isGreaterThan(floor);
@@ -165,7 +166,7 @@ class MixedFloorTest implements UsesReleases {
     TimerThread timer = new TimerThread("holdfast-test-timer");
     try (DatabaseServer server = DatabaseServer.start(program);
         LockClient current = LockClient.connect(uri(server));
-        LockClient older = Version.V0_3.connect(uri(server))) {
+        LockClient older = Version.of(Release.V0_3).connect(uri(server))) {
       LockStore store =
           Stores.create(uri(server), new StoreContext("raw", "host", 1, new SystemTime(), timer));
       try {
@@ -183,7 +184,7 @@ class MixedFloorTest implements UsesReleases {
         TestSession.await(holder.request(request));
         // Deletes the session without writing the lock's row, as an expiry does.
         TestSession.await(holder.close());
-        try (LockClient other = Version.V0_3.connect(uri(server))) {
+        try (LockClient other = Version.of(Release.V0_3).connect(uri(server))) {
           assertThat(other.lock("job").tryAcquire(Duration.ZERO)).isEmpty();
         }
 

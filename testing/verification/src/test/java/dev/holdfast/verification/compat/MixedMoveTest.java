@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
@@ -42,7 +43,7 @@ class MixedMoveTest implements UsesReleases {
   static Stream<Arguments> otherClients() {
     return Stream.concat(
         Version.testedReleases()
-            .filter(release -> release.compareTo(Version.V0_4) >= 0)
+            .filter(release -> release.isAtLeast(Release.V0_4))
             .flatMap(
                 release ->
                     Stream.of(

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.testing.CiCases;
+import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RawRedis;
@@ -17,19 +19,21 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -46,7 +50,7 @@ class MixedMysqlFencingTest implements UsesReleases {
   private final String schema = "s" + UUID.randomUUID().toString().replace("-", "");
   private final JdbcTemplate primary = jdbc(url(0));
   private final JdbcTemplate replica = jdbc(url(1));
-  private final Map<Version, Depositor> depositors = new EnumMap<>(Version.class);
+  private final Map<Version, Depositor> depositors = new HashMap<>();
 
   @BeforeAll
   static void start() {
@@ -80,16 +84,22 @@ class MixedMysqlFencingTest implements UsesReleases {
     depositors.values().forEach(Depositor::close);
   }
 
+  static Stream<Arguments> readsAndVersions() {
+    return Version.pairsOn(List.of(false, true), Release.V0_6);
+  }
+
+  /** Only a full run has a release as the successor. */
+  static Stream<Object[]> versions() {
+    return Version.pairsSince(Release.V0_6)
+        .filter(pair -> Depth.isFull() || pair.get(1).equals(Version.CURRENT))
+        .map(List::toArray);
+  }
+
   @ParameterizedTest
-  @CsvSource({
-    "V0_6, CURRENT, false",
-    "CURRENT, V0_6, false",
-    "V0_6, CURRENT, true",
-    "CURRENT, V0_6, true"
-  })
-  @CiCases({"V0_6, CURRENT, false", "CURRENT, V0_6, false"})
+  @MethodSource("readsAndVersions")
+  @CiCases("false")
   void holderPausedBeforeItsTransactionOrAfterItsRead_isRejected(
-      Version stale, Version successor, boolean readsReplica) throws Exception {
+      boolean readsReplica, Version stale, Version successor) throws Exception {
     warmUp(stale, successor, readsReplica);
     Runnable takeOver =
         () -> {
@@ -117,8 +127,7 @@ class MixedMysqlFencingTest implements UsesReleases {
   }
 
   @ParameterizedTest
-  @CsvSource({"V0_6, CURRENT", "CURRENT, V0_6"})
-  @CiCases("V0_6, CURRENT")
+  @MethodSource("versions")
   void replicaLacksTheLastDeposit_successorWaitsForIt(Version first, Version successor)
       throws Exception {
     warmUp(first, successor, true);
@@ -165,7 +174,7 @@ class MixedMysqlFencingTest implements UsesReleases {
               long marks = marksRead();
               assertThatCode(() -> depositors.get(version).deposit(ACCOUNT, onStep))
                   .doesNotThrowAnyException();
-              boolean current = version == Version.CURRENT;
+              boolean current = version.equals(Version.CURRENT);
               assertThat(shortClaims() > claims)
                   .as("%s claims in one statement", version)
                   .isEqualTo(current);

@@ -11,6 +11,7 @@ import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.Token;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.ZooKeeperNode;
 import java.time.Duration;
@@ -88,7 +89,7 @@ class MixedRaiseTest implements UsesReleases {
   }
 
   static Stream<Arguments> raisers() {
-    return Version.pairsOn(List.of("etcd", "zookeeper"), Version.V0_4);
+    return Version.pairsOn(List.of("etcd", "zookeeper"), Release.V0_4);
   }
 
   @ParameterizedTest
@@ -97,7 +98,7 @@ class MixedRaiseTest implements UsesReleases {
       throws Exception {
     try (LockClient raiser = raising.connect(uri(store));
         LockClient follower = following.connect(uri(store))) {
-      LockClient current = raising == Version.CURRENT ? raiser : follower;
+      LockClient current = raising.equals(Version.CURRENT) ? raiser : follower;
       Lease held = raiser.lock("k").acquire(WAIT);
 
       raiser.raiseTokens(HIGH);

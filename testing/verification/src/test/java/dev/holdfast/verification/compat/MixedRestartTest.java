@@ -10,6 +10,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.testing.CiCases;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -67,11 +68,11 @@ class MixedRestartTest implements UsesReleases {
   }
 
   static Stream<Arguments> releasesThatIgnoreThePause() {
-    return releasesAndOptions().filter(row -> ((Version) row.get()[0]).compareTo(Version.V0_6) < 0);
+    return releasesAndOptions().filter(row -> !((Version) row.get()[0]).isAtLeast(Release.V0_6));
   }
 
   static Stream<Arguments> crashesAndVersionsThatReclaim() {
-    return Version.pairsOn(List.of(Crash.values()), Version.V0_6);
+    return Version.pairsOn(List.of(Crash.values()), Release.V0_6);
   }
 
   private String holderUri(String options) {

@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spi.Token;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.time.Duration;
@@ -64,7 +65,7 @@ class MixedSqlRowsTest implements UsesReleases {
 
   static Stream<Arguments> pairs() {
     return Version.pairsOn(
-        List.of(DatabaseProgram.POSTGRESQL, DatabaseProgram.MARIADB), Version.V0_4);
+        List.of(DatabaseProgram.POSTGRESQL, DatabaseProgram.MARIADB), Release.V0_4);
   }
 
   @AfterAll

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.SteppableClock;
@@ -26,8 +27,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MixedSweepTest implements UsesReleases {
 
   static Stream<Object[]> holdersAndSweepers() {
-    return Version.pairsSince(Version.V0_1)
-        .filter(pair -> pair.get(1) != Version.V0_1)
+    return Version.pairsSince(Release.V0_1)
+        .filter(pair -> !pair.get(1).equals(Version.of(Release.V0_1)))
         .map(List::toArray);
   }
 

@@ -2,6 +2,7 @@ package dev.holdfast.verification.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.Release;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
@@ -59,10 +60,11 @@ class PublicApiTest implements UsesReleases {
   @TempDir Path folder;
 
   @ParameterizedTest
-  @MethodSource("dev.holdfast.verification.compat.UsesReleases#releases")
+  @MethodSource("dev.holdfast.testing.Release#tested")
   void currentApi_isBinaryAndSourceCompatible(Release release) throws Exception {
     List<JApiClass> api =
-        compare(release.classes(), ClassPath.modules(), ClassPath.compileLibraries());
+        compare(
+            new ReleaseBuild(release).classes(), ClassPath.modules(), ClassPath.compileLibraries());
     assertThat(api)
         .filteredOn(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
         .extracting(PublicApiTest::packageOf)
@@ -71,7 +73,7 @@ class PublicApiTest implements UsesReleases {
   }
 
   private static List<String> packagesOf(Release release) {
-    boolean hasSqlStore = release.compareTo(Release.V0_3) >= 0;
+    boolean hasSqlStore = release.isAtLeast(Release.V0_3);
     return PACKAGES.stream()
         .filter(name -> hasSqlStore || !name.equals("dev.holdfast.jdbc"))
         .toList();
@@ -114,7 +116,7 @@ class PublicApiTest implements UsesReleases {
   private Path compile(String source) throws IOException {
     Path classes = Files.createTempDirectory(folder, "sample");
     Path file = Files.writeString(classes.resolve("Api.java"), "package dev.holdfast; " + source);
-    Release.compile(List.of(file), List.of(), classes);
+    ReleaseBuild.compile(List.of(file), List.of(), classes);
     return classes;
   }
 

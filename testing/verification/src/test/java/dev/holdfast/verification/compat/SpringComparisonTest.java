@@ -102,7 +102,7 @@ class SpringComparisonTest implements UsesReleases {
           .isIn(baseline.rows, program.correctRows());
     }
     // The comparison alone would pass a program that is broken in both versions.
-    if (candidate.version == Version.CURRENT) {
+    if (candidate.version.equals(Version.CURRENT)) {
       assertThat(candidate.failure).doesNotThrowAnyException();
       assertThat(candidate.rows).isEqualTo(program.correctRows());
     }

@@ -7,7 +7,7 @@ import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
-import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.Release;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationHandler;
@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.sql.Driver;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,14 +34,9 @@ import org.junit.jupiter.params.provider.Arguments;
  * class loader that sees no current module; proxies expose its objects through the current
  * interfaces. Arguments to the proxies' methods must be JDK types.
  */
-enum Version {
-  V0_1,
-  V0_2,
-  V0_3,
-  V0_4,
-  V0_5,
-  V0_6,
-  CURRENT;
+record Version(String name) {
+
+  static final Version CURRENT = new Version("CURRENT");
 
   private static final List<Class<?>> PROXIED_TYPES =
       List.of(
@@ -59,12 +53,18 @@ enum Version {
   // Guarded by Version.class.
   private static final Map<Release, ClassLoader> LOADERS = new EnumMap<>(Release.class);
 
-  /**
-   * The releases that this run mixes with the current version: all if it is full, else the last.
-   */
+  static Version of(Release release) {
+    return new Version(release.name());
+  }
+
+  /** Parses {@code CURRENT} or the name of a release. JUnit converts arguments with it too. */
+  static Version valueOf(String name) {
+    return name.equals(CURRENT.name) ? CURRENT : of(Release.valueOf(name));
+  }
+
+  /** The {@linkplain Release#tested releases} that this run mixes with the current version. */
   static Stream<Version> testedReleases() {
-    List<Version> releases = List.copyOf(EnumSet.complementOf(EnumSet.of(CURRENT)));
-    return releases.stream().skip(Depth.isFull() ? 0 : releases.size() - 1);
+    return Release.tested().stream().map(Version::of);
   }
 
   /**
@@ -75,23 +75,23 @@ enum Version {
     String chosen = System.getProperty("compare.baseline");
     return chosen != null
         ? Stream.of(valueOf(chosen))
-        : testedReleases().filter(release -> release.compareTo(V0_5) >= 0);
+        : testedReleases().filter(release -> release.isAtLeast(Release.V0_5));
   }
 
   /** The current version, or the one in the system property {@code compare.candidate}. */
   static Version candidate() {
-    return valueOf(System.getProperty("compare.candidate", CURRENT.name()));
+    return valueOf(System.getProperty("compare.candidate", CURRENT.name));
   }
 
   /** Each tested release from {@code oldest} on, paired with the current version in both orders. */
-  static Stream<List<Version>> pairsSince(Version oldest) {
+  static Stream<List<Version>> pairsSince(Release oldest) {
     return testedReleases()
-        .filter(release -> release.compareTo(oldest) >= 0)
+        .filter(release -> release.isAtLeast(oldest))
         .flatMap(release -> Stream.of(List.of(release, CURRENT), List.of(CURRENT, release)));
   }
 
   /** The arguments of a test for each store and {@linkplain #pairsSince pair of versions}. */
-  static Stream<Arguments> pairsOn(List<?> stores, Version oldest) {
+  static Stream<Arguments> pairsOn(List<?> stores, Release oldest) {
     return stores.stream()
         .flatMap(
             store -> pairsSince(oldest).map(pair -> Arguments.of(store, pair.get(0), pair.get(1))));
@@ -99,7 +99,16 @@ enum Version {
 
   /** Returns the release that this version is built from. Throws for {@link #CURRENT}. */
   Release release() {
-    return Release.valueOf(name());
+    return Release.valueOf(name);
+  }
+
+  boolean isAtLeast(Release oldest) {
+    return equals(CURRENT) || release().isAtLeast(oldest);
+  }
+
+  @Override
+  public String toString() {
+    return name;
   }
 
   LockClient connect(String uri) throws Exception {
@@ -142,7 +151,7 @@ enum Version {
   /** Loads this version's class with the same name as the given one. */
   Class<?> load(Class<?> type) {
     try {
-      return this == CURRENT ? type : loaderOf(release()).loadClass(type.getName());
+      return equals(CURRENT) ? type : loaderOf(release()).loadClass(type.getName());
     } catch (IOException | ClassNotFoundException failure) {
       throw new IllegalStateException("Cannot load " + type + " of " + this, failure);
     }
@@ -150,7 +159,8 @@ enum Version {
 
   private static synchronized ClassLoader loaderOf(Release release) throws IOException {
     if (!LOADERS.containsKey(release)) {
-      List<Path> entries = new ArrayList<>(List.of(release.classes(), ClassPath.tests()));
+      List<Path> entries =
+          new ArrayList<>(List.of(new ReleaseBuild(release).classes(), ClassPath.tests()));
       entries.addAll(ClassPath.libraries());
       List<URL> urls = new ArrayList<>();
       for (Path entry : entries) {
@@ -168,7 +178,7 @@ enum Version {
 
   @SuppressWarnings("FutureReturnValueIgnored") // The proxy's caller gets the future.
   private Object proxyIfNeeded(Object value) {
-    if (this == CURRENT || value == null) {
+    if (equals(CURRENT) || value == null) {
       return value;
     }
     if (value instanceof Optional<?> optional) {

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -139,7 +140,7 @@ final class GateTestProject {
           <parent>
             <groupId>dev.holdfast</groupId>
             <artifactId>holdfast-parent</artifactId>
-            <version>0.7.0-SNAPSHOT</version>
+            <version>%s</version>
           </parent>
           <artifactId>%s</artifactId>
           <properties>
@@ -154,12 +155,22 @@ final class GateTestProject {
         </project>
         """
             .formatted(
+                projectVersion(),
                 module,
                 packageName,
                 // The convergence check would reject this module first.
                 module.equals(Gate.NO_DOWNGRADE.module()),
                 dependency("org.jspecify:jspecify"),
                 dependencies.stream().map(GateTestProject::dependency).collect(joining())));
+  }
+
+  private String projectVersion() throws IOException {
+    return Pattern.compile("(?m)^  <version>(.*)</version>")
+        .matcher(Files.readString(root.resolve("pom.xml")))
+        .results()
+        .findFirst()
+        .orElseThrow()
+        .group(1);
   }
 
   private static String dependency(String coordinates) {

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.Release;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.channels.FileChannel;
@@ -27,13 +28,7 @@ import javax.tools.ToolProvider;
  * A released version of Holdfast, compiled from git history with javac alone, against the current
  * third-party libraries.
  */
-enum Release {
-  V0_1("dfd9a7705b277ab1ec478b0661cb453a5c96c7d5"),
-  V0_2("7b93e17bb7c485799d485cc9024f03fe32da02dd", "zookeeper"),
-  V0_3("cb0efd20a5a06491388f417b1f1d836334fe7825", "zookeeper", "jdbc"),
-  V0_4("cfa7271f6d31a6b955cd21455fb3d8188625ffb3", "zookeeper", "jdbc"),
-  V0_5("df5c95da46a2cf518e92cd2decb624c13faee4c0", "zookeeper", "jdbc"),
-  V0_6("eb901db857a545b4863fe2e9afe583cc5b182c7b", "zookeeper", "jdbc");
+record ReleaseBuild(Release release) {
 
   /** The modules that every release has, without their prefix {@code holdfast-}. */
   private static final List<String> MODULES =
@@ -52,40 +47,35 @@ enum Release {
 
   private static final Path CACHE = Path.of("target/compat").toAbsolutePath();
 
-  private final String commit;
-
-  @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
-  private final List<String> additionalModules;
-
-  Release(String commit, String... additionalModules) {
-    this.commit = commit;
-    this.additionalModules = List.of(additionalModules);
-  }
-
   /** Git pathspecs of the sources. They match in any folder, because the modules have moved. */
   private List<String> pathspecs() {
-    Stream<String> modules =
-        Stream.concat(MODULES.stream(), additionalModules.stream())
-            .map(module -> "holdfast-" + module + "/src/main/**");
+    List<String> names = new ArrayList<>(MODULES);
+    if (release.isAtLeast(Release.V0_2)) {
+      names.add("zookeeper");
+    }
+    if (release.isAtLeast(Release.V0_3)) {
+      names.add("jdbc");
+    }
+    Stream<String> modules = names.stream().map(module -> "holdfast-" + module + "/src/main/**");
     return Stream.concat(modules, Stream.of(TCK_API)).map(path -> ":(glob)**/" + path).toList();
   }
 
   /** Returns the directory of this version's classes and resources. */
   Path classes() {
     assertThat(directory())
-        .as("the classes of %s, which are built for tests that implement UsesReleases", this)
+        .as("the classes of %s, which are built for tests that implement UsesReleases", release)
         .isDirectory();
     return directory();
   }
 
   private Path directory() {
-    return CACHE.resolve(commit + "-" + Integer.toHexString(pathspecs().hashCode()));
+    return CACHE.resolve(release.commit() + "-" + Integer.toHexString(pathspecs().hashCode()));
   }
 
   /** Builds this version unless it is cached. Fails if the commit is not in the git history. */
   void build() throws IOException, InterruptedException {
     // Excludes this JVM's other threads; the file lock in buildIfAbsent() excludes only other JVMs.
-    synchronized (Release.class) {
+    synchronized (ReleaseBuild.class) {
       buildIfAbsent();
     }
   }
@@ -97,11 +87,11 @@ enum Release {
     try (FileChannel channel = FileChannel.open(CACHE.resolve("lock"), CREATE, WRITE);
         FileLock lock = channel.lock()) {
       if (!Files.exists(classes)) {
-        assertThat(git(List.of("cat-file", "-e", commit)))
+        assertThat(git(List.of("cat-file", "-e", release.commit())))
             .withFailMessage(
                 "Git cannot find commit %s of release %s. In a shallow clone, run"
                     + " 'git fetch --unshallow'.%n%s",
-                commit, this, Files.readString(CACHE.resolve("git.log")))
+                release.commit(), release, Files.readString(CACHE.resolve("git.log")))
             .isTrue();
         Path partial = Files.createTempDirectory(CACHE, "partial");
         buildInto(partial);
@@ -112,7 +102,8 @@ enum Release {
 
   private void buildInto(Path classes) throws IOException, InterruptedException {
     Path archive = CACHE.resolve("sources.zip");
-    List<String> command = new ArrayList<>(List.of("archive", "-o", archive.toString(), commit));
+    List<String> command =
+        new ArrayList<>(List.of("archive", "-o", archive.toString(), release.commit()));
     command.addAll(pathspecs());
     assertThat(git(command)).as(Files.readString(CACHE.resolve("git.log"))).isTrue();
     try (FileSystem zip = FileSystems.newFileSystem(archive);
