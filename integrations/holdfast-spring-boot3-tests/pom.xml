@@ -10,7 +10,7 @@
   -->
   <groupId>dev.holdfast</groupId>
   <artifactId>holdfast-spring-boot3-tests</artifactId>
-  <version>0.7.0-SNAPSHOT</version>
+  <version>0.8.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>Holdfast on each line of Spring Boot 3</name>

@@ -13,6 +13,7 @@ public enum Release {
   V0_4("cfa7271f6d31a6b955cd21455fb3d8188625ffb3"),
   V0_5("df5c95da46a2cf518e92cd2decb624c13faee4c0"),
   V0_6("eb901db857a545b4863fe2e9afe583cc5b182c7b"),
+  V0_7("a367f31cce77162fd6746ad52fdfc072d1049f2b"),
   ;
 
   private final String commit;
