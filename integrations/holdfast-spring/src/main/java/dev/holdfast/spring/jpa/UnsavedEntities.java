@@ -4,6 +4,7 @@ import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.spring.support.Warning;
+import java.lang.ref.SoftReference;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -22,10 +23,16 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
   private static final ThreadLocal<@Nullable UnsavedEntities> CURRENT = new ThreadLocal<>();
 
   private final @Nullable UnsavedEntities outer = CURRENT.get();
-  private final IdentityHashMap<Object, WatchedEntity> entities = new IdentityHashMap<>(2);
   private final String place;
   private final String ownTransaction;
   private final StrictMode strict;
+
+  /**
+   * Soft, so that a job over large entities cannot run out of memory. A weak reference would lose a
+   * changed entity at any collection, because the application has usually dropped it.
+   */
+  private SoftReference<IdentityHashMap<Object, WatchedEntity>> watched =
+      new SoftReference<>(new IdentityHashMap<>(2));
 
   UnsavedEntities(String place, StrictMode strict) {
     this.place = place;
@@ -40,16 +47,16 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
         EventType.POST_LOAD, e -> tell(it -> it.add(e.getSession(), e.getEntity())));
     events.appendListeners(
         EventType.PRE_UPDATE,
-        e -> tell(it -> it.entities.values().forEach(one -> one.onUpdate(e))));
+        e -> tell(it -> it.entities().values().forEach(one -> one.onUpdate(e))));
     events.appendListeners(EventType.AUTO_FLUSH, e -> tell(it -> it.onQuery(e.getQuerySpaces())));
     // A delete listener would make Hibernate load the proxies that it deletes.
     events.prependListeners(
         EventType.FLUSH,
-        e -> tell(it -> it.entities.values().removeIf(one -> one.isDeletedIn(e.getSession()))));
+        e -> tell(it -> it.entities().values().removeIf(one -> one.isDeletedIn(e.getSession()))));
     // These two also reveal the rollback of a transaction that has loaded nothing.
     events.prependListeners(
-        EventType.PRE_INSERT, e -> tell(it -> it.entities.remove(e.getEntity())));
-    events.appendListeners(EventType.CLEAR, e -> tell(it -> it.entities.clear()));
+        EventType.PRE_INSERT, e -> tell(it -> it.entities().remove(e.getEntity())));
+    events.appendListeners(EventType.CLEAR, e -> tell(it -> it.entities().clear()));
   }
 
   /** Passes an event to the thread's calls. Returns false, which to Hibernate means no veto. */
@@ -57,7 +64,7 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
     for (UnsavedEntities call = CURRENT.get(); call != null; call = call.outer) {
       String transaction = TransactionSynchronizationManager.getCurrentTransactionName();
       if (transaction != null && transaction.replace('$', '.').endsWith(call.ownTransaction)) {
-        call.entities.clear(); // The method is @Transactional.
+        call.entities().clear(); // The method is @Transactional.
         continue;
       }
       if (ThreadTransaction.isOpen()) {
@@ -68,25 +75,34 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
     return false;
   }
 
+  private IdentityHashMap<Object, WatchedEntity> entities() {
+    var entities = watched.get();
+    if (entities == null) {
+      entities = new IdentityHashMap<>(2);
+      watched = new SoftReference<>(entities);
+    }
+    return entities;
+  }
+
   private void safely(Consumer<UnsavedEntities> step) {
     try {
       step.accept(this);
     } catch (RuntimeException | LinkageError unreadable) {
-      entities.clear();
+      entities().clear();
     }
   }
 
   void add(SessionImplementor session, Object entity) {
-    if (entities.containsKey(entity)
-        || (entities.size() < SessionRefresh.BUDGET && CURRENT.get() == this)) {
-      entities.put(entity, new WatchedEntity(session, entity));
+    if (entities().containsKey(entity)
+        || (entities().size() < SessionRefresh.BUDGET && CURRENT.get() == this)) {
+      entities().put(entity, new WatchedEntity(session, entity));
     }
   }
 
   /** The query may be an update that stores the change. A native one names no tables. */
   private void onQuery(Set<String> tables) {
     if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      entities
+      entities()
           .values()
           .removeIf(
               it -> tables.isEmpty() || StoredState.tables(it.type).anyMatch(tables::contains));
@@ -96,18 +112,19 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
   @Override
   public void afterCompletion(int status) {
     if (status != STATUS_COMMITTED) {
-      entities.clear();
+      entities().clear();
     }
-    safely(it -> entities.values().forEach(WatchedEntity::settle));
+    safely(it -> entities().values().forEach(WatchedEntity::settle));
   }
 
   @Override
   public void run(boolean returned) {
     CURRENT.set(outer);
-    safely(it -> entities.values().removeIf(one -> !returned || !one.isChanged()));
+    safely(it -> entities().values().removeIf(one -> !returned || !one.isChanged()));
+    var changed = entities().keySet();
     // A transaction that the method has left open may still save the entity.
-    if (!entities.isEmpty() && !ThreadTransaction.isActive()) {
-      String name = entities.keySet().iterator().next().getClass().getSimpleName();
+    if (!changed.isEmpty() && !ThreadTransaction.isActive()) {
+      String name = changed.iterator().next().getClass().getSimpleName();
       strict.report(Warning.UNSAVED_ENTITY, place, place, "the entity " + name);
     }
   }
