@@ -33,8 +33,8 @@ public final class Locks {
    * Acquires a lock and holds it until the calling thread's transaction has committed or rolled
    * back, like a method with {@link Locked.Release#AFTER_TRANSACTION}. Later calls of this method,
    * and {@link Locked} methods, can reenter the lock. Entities that the transaction has loaded are
-   * reread. If the lease is lost before the commit, the transaction is rolled back with a {@link
-   * dev.holdfast.LockLostException}.
+   * reread, and MyBatis's session cache is cleared. If the lease is lost before the commit, the
+   * transaction is rolled back with a {@link dev.holdfast.LockLostException}.
    *
    * @param client the client that provides the lock
    * @param name the lock's full name; {@link LockedSettings#keyPrefix} is not added
@@ -53,8 +53,10 @@ public final class Locks {
    * Closes a lease when the calling thread's transaction has committed or rolled back. If the lease
    * is lost before the commit, the transaction is rolled back with a {@link
    * dev.holdfast.LockLostException}. A lease is not reentrant: if the transaction may need the lock
-   * again, use {@link #acquireForTransaction} or {@link #unlockAfterTransaction}. Only the former
-   * rereads entities.
+   * again, use {@link #acquireForTransaction}.
+   *
+   * <p>With JPA or MyBatis, always use {@link #acquireForTransaction} instead. Otherwise, a query
+   * under the lock can return what the transaction read before it, and an update is lost.
    *
    * @param lease a lease from an {@code acquire} method of any kind of lock
    * @throws IllegalStateException if the thread has no open transaction; the lease is closed
@@ -66,6 +68,9 @@ public final class Locks {
   /**
    * Like {@link #releaseAfterTransaction}, but defers one {@link DistributedLock#unlock} call.
    * Until the transaction ends, the thread can lock again without waiting.
+   *
+   * <p>With JPA or MyBatis, use {@link #acquireForTransaction} instead, because {@code lock()}
+   * leaves stale rows in their caches.
    *
    * @param lock a lock that the calling thread owns
    * @throws IllegalStateException if the thread has no open transaction; the lock is unlocked

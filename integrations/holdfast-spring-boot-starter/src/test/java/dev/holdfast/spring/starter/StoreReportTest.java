@@ -144,7 +144,7 @@ class StoreReportTest {
   @Test
   void ignoredDatabase_canBeExempted() {
     String exempt = STRICT + " holdfast.spring.strict-exempt=spring.data.redis";
-    assertThat(warnings(runner(URL + DATABASE + 3 + exempt, false), 0)).hasSize(1);
+    assertThat(warnings(runner(URL + DATABASE + 3 + exempt, false), 0)).isEmpty();
   }
 
   @Test

@@ -54,13 +54,12 @@ public record EarlyReleases(StrictMode strict)
 
   @Override
   public void onRelease(long acquiredNanos, boolean byUnlock) {
-    String remedy =
-        byUnlock ? "Locks.unlockAfterTransaction(lock)" : "Locks.releaseAfterTransaction(lease)";
+    String calls = byUnlock ? "lock and unlock" : "acquire and close";
     Caller.find(type -> !FORWARDS.matcher(type).matches())
         .filter(caller -> !MANAGES_LOCK.matcher(caller.type().getName()).matches())
         .ifPresent(
             caller ->
                 ObservedTransaction.current(strict)
-                    .onRelease(acquiredNanos, Warning.EARLY_UNLOCK, caller.place(), remedy));
+                    .onRelease(acquiredNanos, Warning.EARLY_UNLOCK, caller.place(), calls));
   }
 }

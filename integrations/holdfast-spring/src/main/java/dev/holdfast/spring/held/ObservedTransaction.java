@@ -76,13 +76,11 @@ final class ObservedTransaction implements TransactionSynchronization {
   @Override
   public void beforeCommit(boolean readOnly) {
     afterCommit();
-    // A helper method may lock for many transactions, so each of those can be exempted too.
-    releases.stream()
-        .filter(it -> strict.appliesTo(it.place))
-        .forEach(
-            it ->
-                strict.check(
-                    it.warning, name.contains(".") ? name : it.place, it.place, it.remedy, name));
+    for (Release it : releases) {
+      if (strict.appliesTo(it.place) && (!isNamedAfterMethod() || strict.appliesTo(name))) {
+        StrictMode.fail(it.warning, exemptionAdvice(it), it.place, it.remedy, name);
+      }
+    }
   }
 
   @Override
@@ -93,7 +91,30 @@ final class ObservedTransaction implements TransactionSynchronization {
   /** Also logs the releases in other callbacks that ran before the commit. */
   @Override
   public void afterCommit() {
-    releases.forEach(it -> it.warning.logOnce(it.place + name, it.place, it.remedy, name));
+    for (Release it : releases) {
+      boolean exempt = strict.isExempt(it.place) || (canSilenceHelpers() && strict.isExempt(name));
+      if (!exempt && it.warning.isFirst(it.place + name)) {
+        it.warning.logWith(exemptionAdvice(it), it.place, it.remedy, name);
+      }
+    }
+  }
+
+  private boolean isNamedAfterMethod() {
+    return name.contains(".");
+  }
+
+  /**
+   * A helper may lock for many transactions, so each of those can be exempted too. But if the
+   * transaction's method releases a lock itself, its exemption must not hide the other releases.
+   */
+  private boolean canSilenceHelpers() {
+    return isNamedAfterMethod() && releases.stream().noneMatch(it -> it.place.equals(name));
+  }
+
+  private String exemptionAdvice(Release release) {
+    return canSilenceHelpers()
+        ? StrictMode.exemptionAdvice(release.place, name)
+        : StrictMode.exemptionAdvice(release.place);
   }
 
   @Override

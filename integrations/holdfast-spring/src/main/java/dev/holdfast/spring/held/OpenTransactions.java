@@ -159,7 +159,8 @@ public final class OpenTransactions {
     if ((declared == null
             ? !SPRING_JDBC_PRESENT
             : declared <= TransactionDefinition.ISOLATION_READ_COMMITTED)
-        || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())) {
+        || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())
+        || strict.isExempt(caller)) {
       return;
     }
     // Asking the connection for its isolation level can take a round trip, so do it only once,

@@ -83,8 +83,8 @@ public final class TransactionLocks {
   private static IllegalStateException noTransaction(String name, String outcome) {
     return new IllegalStateException(
         ("Lock '%s' %s: this thread has no open Spring transaction that could keep it. Call this"
-                + " from a @Transactional method at READ_COMMITTED, through its proxy. With JPA,"
-                + " use acquireForTransaction, which rereads entities."
+                + " from a @Transactional method at READ_COMMITTED, through its proxy. With JPA or"
+                + " MyBatis, use acquireForTransaction, which rereads entities and clears the session cache."
                 + " Reactive transactions are not supported")
             .formatted(name, outcome));
   }

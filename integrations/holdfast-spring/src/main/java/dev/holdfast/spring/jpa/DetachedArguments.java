@@ -57,8 +57,12 @@ final class DetachedArguments {
               .isPresent()
           && contexts.stream().noneMatch(context -> contains(context, argument))) {
         Class<?> type = argument.getClass();
-        Warning.DETACHED_ARGUMENT.logOnce(methodName + type, methodName, type.getSimpleName());
-        strict.check(Warning.DETACHED_ARGUMENT, methodName, methodName, type.getSimpleName());
+        strict.reportOncePer(
+            methodName + type,
+            Warning.DETACHED_ARGUMENT,
+            methodName,
+            methodName,
+            type.getSimpleName());
       }
     }
   }

@@ -11,11 +11,14 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Decides which warnings of one application context are failures. A <em>place</em> is a class or
- * one of its methods, as in {@code com.shop.Orders} or {@code Orders.pay(long)}. Immutable. This
- * class loads without spring-tx.
+ * Decides which warnings of one application context are failures, and which are silenced. A
+ * <em>place</em> is a class or one of its methods, as in {@code com.shop.Orders} or {@code
+ * Orders.pay(long)}. Immutable. This class loads without spring-tx.
+ *
+ * @param exemptions the entries of the property, which has one empty entry if it is not set
  */
 public record StrictMode(boolean enabled, List<String> exemptions) {
+  /** For code that cannot read the properties. Its messages offer no exemption. */
   public static final StrictMode OFF = new StrictMode(false, List.of());
 
   private static final String EXEMPT = "holdfast.spring.strict-exempt";
@@ -50,15 +53,24 @@ public record StrictMode(boolean enabled, List<String> exemptions) {
 
   /** Reads the properties of the factory's context. */
   public static StrictMode of(BeanFactory beans) {
-    if (!Switches.isOn(beans, "holdfast.spring.strict")) {
+    if (Switches.isOn(beans, "holdfast.spring.strict")) {
+      return new StrictMode(true, readExemptions(beans));
+    }
+    try {
+      return new StrictMode(false, readExemptions(beans));
+    } catch (RuntimeException unreadable) {
+      // For example, the list has a placeholder that only the tests define.
       return OFF;
     }
+  }
+
+  private static List<String> readExemptions(BeanFactory beans) {
     Environment environment = beans.getBean("environment", Environment.class);
     StringBuilder places = new StringBuilder(environment.getProperty(EXEMPT, ""));
     for (int i = 0; environment.containsProperty(EXEMPT + "[" + i + "]"); i++) {
       places.append(',').append(environment.getProperty(EXEMPT + "[" + i + "]"));
     }
-    return new StrictMode(true, List.of(normalize(places.toString()).split(",", -1)));
+    return List.of(normalize(places.toString()).split(",", -1));
   }
 
   /** Leaves only {@code Class} or {@code Class.method}, because some places have no package. */
@@ -71,30 +83,74 @@ public record StrictMode(boolean enabled, List<String> exemptions) {
 
   /** Logs the warning once per place, and applies {@link #check} every time. */
   public void report(Warning warning, String place, @Nullable Object... arguments) {
-    warning.logOnce(place, arguments);
+    reportOncePer(place, warning, place, arguments);
+  }
+
+  /** Like {@link #report}, for a place that can have several warnings of one kind. */
+  public void reportOncePer(
+      String key, Warning warning, String place, @Nullable Object... arguments) {
+    if (!isExempt(place) && warning.isFirst(key)) {
+      log(warning, place, arguments);
+    }
     check(warning, place, arguments);
   }
 
-  /** Whether this is a strict context, and the place is not exempt. */
-  public boolean appliesTo(String place) {
-    return enabled
-        && exemptions.stream().noneMatch(it -> (normalize(place) + ".").startsWith(it + "."));
+  /** Logs the warning with the exemption that silences it, unless the place is exempt. */
+  public void log(Warning warning, String place, @Nullable Object... arguments) {
+    if (exemptions.isEmpty()) {
+      warning.log(arguments);
+    } else if (!isExempt(place)) {
+      warning.logWith(exemptionAdvice(place), arguments);
+    }
+  }
+
+  /** Whether the application has listed the place, whose warnings are then not logged. */
+  public boolean isExempt(String place) {
+    return lists(place, exemptions.stream().filter(it -> !it.isEmpty()).toList());
   }
 
   /**
-   * If the warning is a failure here, throws or prevents the commit of the thread's transaction.
+   * Whether this is a strict context, and the place is not exempt. An empty entry matches the
+   * methods of an anonymous bean class, so those only cause warnings.
    */
-  public void check(Warning warning, String place, @Nullable Object... arguments) {
-    boolean atCommit = FAIL_AT_COMMIT.contains(warning);
-    if (!(atCommit || FAIL_AT_ONCE.contains(warning)) || !appliesTo(place)) {
-      return;
+  public boolean appliesTo(String place) {
+    return enabled && !lists(place, exemptions);
+  }
+
+  private static boolean lists(String place, List<String> entries) {
+    if (entries.isEmpty()) {
+      return false;
     }
+    String name = normalize(place) + ".";
+    return entries.stream().anyMatch(it -> name.startsWith(it + "."));
+  }
+
+  /** The sentence that says how to exempt the place. */
+  public static String exemptionAdvice(String place) {
+    return "If it is safe, add %s to %s".formatted(normalize(place), EXEMPT);
+  }
+
+  /** The same for a release in a helper, which may be safe in only some transactions. */
+  public static String exemptionAdvice(String helper, String transaction) {
+    return ("If it is safe for every caller, add %s to %s. If only this transaction's releases are"
+            + " safe, add %s to that list instead")
+        .formatted(normalize(helper), EXEMPT, normalize(transaction));
+  }
+
+  /** Calls {@link #fail} if the warning is a failure here. */
+  public void check(Warning warning, String place, @Nullable Object... arguments) {
+    if ((FAIL_AT_COMMIT.contains(warning) || FAIL_AT_ONCE.contains(warning)) && appliesTo(place)) {
+      fail(warning, exemptionAdvice(place), arguments);
+    }
+  }
+
+  /** Throws, or prevents the commit of the thread's transaction. */
+  public static void fail(Warning warning, String exemptionAdvice, @Nullable Object... arguments) {
     LockedDeclarationException failure =
         new LockedDeclarationException(
-            "%s. This fails because of holdfast.spring.strict. If it is safe, add %s to %s"
-                .formatted(
-                    warning.format(arguments).replaceFirst("\\.$", ""), normalize(place), EXEMPT));
-    if (!atCommit || !ThreadTransaction.isActive()) {
+            warning.formatWith(
+                "This fails because of holdfast.spring.strict. " + exemptionAdvice, arguments));
+    if (!FAIL_AT_COMMIT.contains(warning) || !ThreadTransaction.isActive()) {
       throw failure;
     }
     new CommitFailure(failure).schedule();

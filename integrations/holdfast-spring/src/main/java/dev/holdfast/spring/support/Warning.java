@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * dev.holdfast.spring}, and a {@link MessageFormat} template. Thread-safe.
  *
  * <p>Only {@link #SELF_INVOCATION}, {@link #UNREADABLE_CLASS}, {@link #UNPROXYABLE_METHOD}, {@link
- * #UNPROXIED_BEAN}, {@link #TARGET_IN_CYCLE} and {@link #LIFECYCLE_CALLBACK} can be turned off,
- * with {@code holdfast.spring.warn-on-unproxied}. {@link StrictMode} turns some into failures.
+ * #UNPROXIED_BEAN}, {@link #TARGET_IN_CYCLE} and {@link #LIFECYCLE_CALLBACK} can be turned off
+ * everywhere, with {@code holdfast.spring.warn-on-unproxied}. {@link StrictMode} turns some into
+ * failures, and silences those of exempt places.
  */
 public enum Warning {
 
@@ -80,8 +81,9 @@ public enum Warning {
   COLLECTION_IN_NAME(
       "intercept.LockName",
       "{0}is a collection, which forms one name, so calls with overlapping collections do not"
-          + " exclude each other. To lock each element, write names = \"product:#'{'#ids'}'\""),
-  AMBIGUOUS_NAME("intercept.LockName", "{0}{1}"),
+          + " exclude each other. To lock each element, write names = \"product:#'{'#ids'}'\""
+          + Warning.RENAMES_LOCK),
+  AMBIGUOUS_NAME("intercept.LockName", "{0}{1}" + Warning.RENAMES_LOCK),
 
   // Transactions.
 
@@ -93,9 +95,10 @@ public enum Warning {
       "intercept.OpenTransactions",
       "{0} releases a lock before its transaction is committed ({2}): the next holder may not see"
           + " what was written. Acquire the lock outside the transaction, with HoldfastTemplate, which"
-          + " adds any holdfast.key-prefix. Or run the transaction at READ_COMMITTED, and lock"
-          + " with Locks.acquireForTransaction(client, name, wait). Without JPA, READ_COMMITTED and"
-          + " {1} in place of the release are enough"),
+          + " adds any holdfast.key-prefix; the full name must stay the same. Or run the transaction"
+          + " at READ_COMMITTED, and lock with Locks.acquireForTransaction(client, name, wait) in"
+          + " place of {1}. That also rereads JPA entities and clears MyBatis''s session cache. A"
+          + " lock that protects no rows needs neither change"),
   RELEASE_IN_CALLBACK(
       "intercept.OpenTransactions",
       "{0} has a commit callback whose lock is released before its writes are committed. {1}"),
@@ -109,8 +112,9 @@ public enum Warning {
       "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that has"
           + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
           + " wrote. Acquire the lock outside the transaction, or give the caller"
-          + " @Transactional(isolation = READ_COMMITTED). With JPA, also lock through @Locked,"
-          + " HoldfastTemplate or Locks.acquireForTransaction, which reread entities"),
+          + " @Transactional(isolation = READ_COMMITTED). With JPA or MyBatis, also replace a direct"
+          + " lock or acquire call with Locks.acquireForTransaction, which rereads entities and"
+          + " clears the session cache"),
 
   // Fencing.
 
@@ -226,6 +230,13 @@ public enum Warning {
       "Holdfast and the RedissonClient ''{0}'' can hold the same lock at once: {1}. If no process"
           + " locks through Redisson, set holdfast.redis.layout=native to end this warning.");
 
+  /** The last two sentences cover the values that {@code names} would expand or reject. */
+  private static final String RENAMES_LOCK =
+      ". That can rename the lock, so for one rolling deploy, list both the old and the new form in"
+          + " names. If the old name prints a collection, an Optional or an object with a null field,"
+          + " append .toString() there. If it concatenates such values or missing ones, let a bean"
+          + " method return its exact text";
+
   /** Keys can be transaction names, of which an application may have any number. */
   static final int MAX_KEYS = 10_000;
 
@@ -244,6 +255,15 @@ public enum Warning {
   /** The message, for example for an exception. */
   public String format(@Nullable Object... arguments) {
     return MessageFormat.format(template, arguments);
+  }
+
+  String formatWith(String lastSentence, @Nullable Object... arguments) {
+    return format(arguments).replaceFirst("\\.$", "") + ". " + lastSentence;
+  }
+
+  /** Logs the warning, followed by another sentence. */
+  public void logWith(String lastSentence, @Nullable Object... arguments) {
+    System.getLogger(logger).log(Level.WARNING, formatWith(lastSentence, arguments));
   }
 
   /** Logs the warning every time. */

@@ -93,7 +93,7 @@ class NameValuesTest {
                 xml.newXMLGregorianCalendar(GregorianCalendar.from(SEOUL))))) {
       Set<List<String>> names = new HashSet<>();
       for (Object value : pair) {
-        String remedy = "#v" + assertWarns("#v", value).replaceFirst(".*; use its ", "");
+        String remedy = "#v" + assertWarns("#v", value).replaceAll(".*; use its |\\. .*", "");
         assertSilent(remedy, value);
         assertSilent("'a' + " + remedy, value);
         names.add(evaluate(remedy, value, Use.SINGLE, true));

@@ -257,12 +257,22 @@ class EntityWarningsTest {
   }
 
   @Test
-  void exemptMethod_oversells_andIsLoggedOnce_withoutBlamingItsCaller(CapturedOutput output) {
+  void exemptMethod_oversells_inSilence_withoutBlamingItsCaller(CapturedOutput output) {
     for (int i = 0; i < 12; i++) {
       service.locked(() -> service.exempt(this::issue));
     }
     assertThat(issuances.count()).isEqualTo(12);
-    assertThat(output.getAll()).containsOnlyOnce("Service.exempt(Runnable) " + UNSAVED);
+    assertThat(output.getAll()).doesNotContain(UNSAVED);
+  }
+
+  @Test
+  void droppedChange_failsAfterAGarbageCollection() {
+    Runnable work =
+        () -> {
+          reduced();
+          System.gc();
+        };
+    assertFails(() -> service.locked(work), UNSAVED);
   }
 
   @Test

@@ -146,7 +146,7 @@ class EarlyReleaseTest extends CallsFixture {
     start();
     make(Mistake.UNLOCK);
     assertThat(locks()).isSameAs(other);
-    assertThat(log.lines()).singleElement().asString().contains("Locks.unlockAfterTransaction");
+    assertThat(log.lines()).singleElement().asString().contains("in place of lock and unlock");
   }
 
   @Test
@@ -174,7 +174,7 @@ class EarlyReleaseTest extends CallsFixture {
     make(Mistake.UNLOCK);
     transaction.setName("com.shop.Orders.payLater");
     assertStrictFailure(() -> make(Mistake.UNLOCK), "add Orders.payLater");
-    assertThat(log.lines()).hasSize(2);
+    assertThat(log.lines()).singleElement().asString().contains("Orders.payLater");
   }
 
   @ParameterizedTest

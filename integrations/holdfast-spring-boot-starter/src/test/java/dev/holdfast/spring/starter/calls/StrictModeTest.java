@@ -69,10 +69,10 @@ class StrictModeTest extends CallsFixture {
   }
 
   @Test
-  void exemptPlaces_onlyWarn() {
+  void exemptPlaces_doNotFailStartup() {
     context.register(SelfCaller.class, FinalMethod.class, LazyResult.class);
     start(STRICT, "holdfast.spring.strict-exempt=SelfCaller.caller,FinalMethod.run,LazyResult.run");
-    assertThat(log.lines()).hasSize(3);
+    assertThat(log.lines()).noneMatch(it -> it.contains("LazyResult"));
   }
 
   @ParameterizedTest

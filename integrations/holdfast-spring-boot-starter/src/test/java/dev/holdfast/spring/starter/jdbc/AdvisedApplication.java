@@ -18,6 +18,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
+import org.apache.ibatis.annotations.Select;
+import org.apache.ibatis.mapping.Environment;
+import org.apache.ibatis.session.Configuration;
+import org.apache.ibatis.session.SqlSessionFactoryBuilder;
+import org.mybatis.spring.SqlSessionTemplate;
+import org.mybatis.spring.transaction.SpringManagedTransactionFactory;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -64,6 +70,7 @@ final class AdvisedApplication implements AutoCloseable {
     READ_ONLY,
     AFTER_COMMIT,
     AFTER_COMPLETION,
+    MYBATIS,
     // The application context.
     JPA,
     STRICT,
@@ -85,6 +92,11 @@ final class AdvisedApplication implements AutoCloseable {
   static class Counter {
     @Id int id;
     int amount;
+  }
+
+  interface CounterMapper {
+    @Select("SELECT amount FROM counter")
+    int amount();
   }
 
   static class Service {
@@ -176,6 +188,7 @@ final class AdvisedApplication implements AutoCloseable {
       new AnnotationConfigApplicationContext();
   private final JdbcTemplate jdbc;
   private final EntityManager entities;
+  private final CounterMapper mapper;
 
   AdvisedApplication(DataSource pool, String store, Set<Trait> setup) {
     TestPropertyValues.of(
@@ -227,6 +240,7 @@ final class AdvisedApplication implements AutoCloseable {
         AutoConfigured.class);
     context.refresh();
     jdbc = new JdbcTemplate(source.get());
+    mapper = mapper(source.get());
     entities =
         jpa
             ? SharedEntityManagerCreator.createSharedEntityManager(
@@ -240,6 +254,15 @@ final class AdvisedApplication implements AutoCloseable {
     bean.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
     bean.setManagedTypes(PersistenceManagedTypes.of(Counter.class.getName()));
     return bean;
+  }
+
+  private static CounterMapper mapper(DataSource source) {
+    var settings =
+        new Configuration(
+            new Environment("counter", new SpringManagedTransactionFactory(), source));
+    settings.addMapper(CounterMapper.class);
+    return new SqlSessionTemplate(new SqlSessionFactoryBuilder().build(settings))
+        .getMapper(CounterMapper.class);
   }
 
   DistributedLock lock() {
@@ -346,7 +369,10 @@ final class AdvisedApplication implements AutoCloseable {
         return entities.find(Counter.class, 1);
       }
       Counter counter = new Counter();
-      counter.amount = jdbc.queryForObject("SELECT amount FROM counter", Integer.class);
+      counter.amount =
+          has(Trait.MYBATIS)
+              ? mapper.amount()
+              : jdbc.queryForObject("SELECT amount FROM counter", Integer.class);
       return counter;
     }
 

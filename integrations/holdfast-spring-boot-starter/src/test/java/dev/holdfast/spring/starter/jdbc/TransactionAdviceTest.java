@@ -71,10 +71,6 @@ class TransactionAdviceTest {
   private static final Remedy ISOLATION =
       new Remedy("give the caller @Transactional(isolation = READ_COMMITTED)", "READ_COMMITTED");
 
-  private static Remedy deferWith(String call) {
-    return new Remedy("Without JPA, READ_COMMITTED and " + call, "-JPA KEEP READ_COMMITTED");
-  }
-
   private static Remedy acquireForTransaction(String words) {
     return new Remedy(words, "-UNLOCK -CLOSE -NO_CALLER FOR_TRANSACTION KEEP READ_COMMITTED");
   }
@@ -84,18 +80,11 @@ class TransactionAdviceTest {
           new Mistake(CALLS, "", Loss.ALWAYS, OUTSIDE, KEEP, SEPARATE),
           new Mistake("FUTURE", "", Loss.ALWAYS, OUTSIDE),
           new Mistake(
-              "UNLOCK",
+              "UNLOCK, CLOSE",
               "",
               Loss.ALWAYS,
               TEMPLATE_OUTSIDE,
-              acquireForTransaction("READ_COMMITTED, and lock with Locks.acquireForTransaction"),
-              deferWith("Locks.unlockAfterTransaction(lock)")),
-          new Mistake(
-              "CLOSE",
-              "",
-              Loss.ALWAYS,
-              TEMPLATE_OUTSIDE,
-              deferWith("Locks.releaseAfterTransaction(lease)")),
+              acquireForTransaction("READ_COMMITTED, and lock with Locks.acquireForTransaction")),
           new Mistake(
               CALLS + ", FOR_TRANSACTION",
               "KEEP REPEATABLE_READ",
@@ -108,14 +97,14 @@ class TransactionAdviceTest {
               Loss.ON_MYSQL,
               TEMPLATE_OUTSIDE,
               new Remedy(ISOLATION.words, "-JPA READ_COMMITTED"),
-              acquireForTransaction("or Locks.acquireForTransaction, which reread")),
+              acquireForTransaction("with Locks.acquireForTransaction, which rereads")),
           new Mistake(
               "UNLOCK, CLOSE, FOR_TRANSACTION",
               "KEEP NO_CALLER",
               Loss.NOT_SHOWN,
               new Remedy(
                   "method at READ_COMMITTED, through its proxy", "-JPA -NO_CALLER READ_COMMITTED"),
-              acquireForTransaction("With JPA, use acquireForTransaction")),
+              acquireForTransaction("With JPA or MyBatis, use acquireForTransaction")),
           new Mistake(
               CALLS,
               "FENCED",
@@ -156,6 +145,26 @@ class TransactionAdviceTest {
           new Mistake(CALLS, "FENCED AFTER_COMMIT", Loss.NOT_SHOWN, SEPARATE),
           new Mistake(CALLS, "FENCED KEEP AFTER_COMMIT", Loss.NOT_SHOWN, SEPARATE_INSTEAD),
           new Mistake(CALLS, "JPA FENCED AFTER_COMPLETION", Loss.NOT_SHOWN, SEPARATE));
+
+  private static final List<Mistake> WITH_MYBATIS =
+      List.of(
+          new Mistake(
+              "UNLOCK, CLOSE",
+              "MYBATIS",
+              Loss.ALWAYS,
+              TEMPLATE_OUTSIDE,
+              acquireForTransaction("clears MyBatis's session cache")),
+          new Mistake(
+              "UNLOCK, CLOSE",
+              "MYBATIS KEEP REPEATABLE_READ",
+              Loss.ON_MYSQL,
+              acquireForTransaction("With JPA or MyBatis, also replace")),
+          new Mistake(
+              "UNLOCK, CLOSE",
+              "MYBATIS KEEP NO_CALLER",
+              Loss.NOT_SHOWN,
+              acquireForTransaction("With JPA or MyBatis, use acquireForTransaction")),
+          new Mistake(CALLS, "MYBATIS", Loss.ALWAYS, OUTSIDE, KEEP, SEPARATE));
 
   private static final List<Mistake> IN_SETUP =
       List.of(
@@ -213,6 +222,20 @@ class TransactionAdviceTest {
   @CiCases({"MYSQL, JPA", "POSTGRESQL, JDBC"})
   void adviceOnCode_works(DatabaseProgram server, String access) {
     check(IN_CODE, server, access);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"MYSQL", "POSTGRESQL"})
+  @CiCases("MYSQL")
+  void adviceWithMyBatis_works_andOmitsTheDeferredReleaseThatLosesAnUpdate(DatabaseProgram server)
+      throws Exception {
+    check(WITH_MYBATIS, server, "JDBC");
+    for (String form : List.of("UNLOCK", "CLOSE")) {
+      interleave(traits(form + " MYBATIS KEEP READ_COMMITTED"));
+      assertThat(amount()).isOne();
+      interleave(traits(form + " MYBATIS"));
+      assertThat(messages()).singleElement().asString().doesNotContain("AfterTransaction");
+    }
   }
 
   @Tag("full")

@@ -118,8 +118,9 @@ public final class RedissonCheck implements SmartInitializingSingleton {
   }
 
   private void warn(String bean, String problem) {
-    Warning.REDISSON_NOT_EXCLUDED.log(bean, problem);
-    StrictMode.of(beans).check(Warning.REDISSON_NOT_EXCLUDED, bean, bean, problem);
+    StrictMode strict = StrictMode.of(beans);
+    strict.log(Warning.REDISSON_NOT_EXCLUDED, bean, bean, problem);
+    strict.check(Warning.REDISSON_NOT_EXCLUDED, bean, bean, problem);
   }
 
   private void report(String bean, RedissonNameMapper mapper) {

@@ -1,0 +1,177 @@
+package dev.holdfast.spring.starter.calls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.DistributedLock;
+import dev.holdfast.Lease;
+import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.Locks;
+import dev.holdfast.spring.starter.LogCapture;
+import jakarta.persistence.Entity;
+import jakarta.persistence.Id;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.transaction.TransactionDefinition;
+import reactor.core.publisher.Mono;
+
+/** Copies exemptions from the warnings, as a user does. */
+class ExemptionsTest extends CallsFixture {
+  private static final String EXEMPT = "holdfast.spring.strict-exempt=";
+  private static final Map<Finding, Class<?>> STARTUP_BEANS =
+      Map.of(Finding.LAZY_RESULT, StrictModeTest.LazyResult.class);
+
+  @RegisterExtension final LogCapture jpaLog = new LogCapture("jpa");
+
+  enum Finding {
+    UNLOCK,
+    ANNOTATION,
+    TEMPLATE,
+    SNAPSHOT,
+    SNAPSHOT_BY_HAND,
+    DECIMAL,
+    COLLECTION,
+    DETACHED_ARGUMENT,
+    ASYNCHRONOUS_RESULT,
+    LAZY_RESULT
+  }
+
+  @Entity
+  static class Partner {
+    @Id long id = 1;
+  }
+
+  static class Orders {
+    @Locked("order:#{#p0}")
+    public void pay(Object key) {}
+
+    @Locked("partner")
+    public void greet(Partner partner) {}
+  }
+
+  private void refreshToken() {
+    DistributedLock lock = locks().lock("token");
+    lock.lock();
+    try {
+      assertThat(held()).contains("token");
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void sellAndCloseEarly() throws InterruptedException {
+    Lease lease = locks().lock("stock").acquire();
+    sell();
+    lease.close();
+  }
+
+  private void provoke(Finding finding, String... properties) {
+    context.register(Orders.class);
+    if (STARTUP_BEANS.containsKey(finding)) {
+      context.register(STARTUP_BEANS.get(finding));
+    }
+    start(properties);
+    Orders orders = context.getBean(Orders.class);
+    var call = holdfast.lock("a");
+    transaction.setName("com.shop.Checkout.submit");
+    transaction.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
+    switch (finding) {
+      case UNLOCK -> inTransaction(this::refreshToken);
+      case ANNOTATION -> inTransaction(() -> orders.pay(1));
+      case TEMPLATE -> inTransaction(() -> call.run(this::sell));
+      case SNAPSHOT ->
+          inTransaction(() -> call.release(Locked.Release.AFTER_TRANSACTION).run(this::sell));
+      case SNAPSHOT_BY_HAND ->
+          inTransaction(() -> Locks.acquireForTransaction(locks(), "a", Duration.ZERO));
+      case DECIMAL -> orders.pay(BigDecimal.TEN);
+      case COLLECTION -> orders.pay(List.of(1));
+      case DETACHED_ARGUMENT -> orders.greet(new Partner());
+      case ASYNCHRONOUS_RESULT -> assertThat(call.call(() -> Mono.just(1)).block()).isOne();
+      default -> {}
+    }
+  }
+
+  private List<String> warnings() {
+    return Stream.of(log, jpaLog).flatMap(it -> it.lines().stream()).toList();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void exemptionInTheWarning_silencesIt_inEitherMode(Finding finding) {
+    provoke(finding, EXEMPT + "Other.place");
+    assertThat(warnings()).hasSize(1);
+    var advice = Pattern.compile("add (\\S+) to (holdfast\\S+\\w)").matcher(warnings().get(0));
+    assertThat(advice.find()).as(warnings().get(0)).isTrue();
+    for (boolean strict : List.of(false, true)) {
+      ExemptionsTest restarted = new ExemptionsTest();
+      try {
+        restarted.provoke(
+            finding, advice.group(2) + "=" + advice.group(1), "holdfast.spring.strict=" + strict);
+      } finally {
+        restarted.close();
+      }
+    }
+    assertThat(warnings()).hasSize(1);
+  }
+
+  @Test
+  void exemptHelper_isSilentForEveryCaller() {
+    start(EXEMPT + "ExemptionsTest.refreshToken");
+    for (int i = 0; i < 12; i++) {
+      transaction.setName("com.shop.Orders.step" + i);
+      inTransaction(
+          () -> {
+            refreshToken();
+            sell();
+          });
+    }
+    assertThat(sales()).isEqualTo(12);
+    assertThat(warnings()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"caller", "refreshToken"})
+  void exemptRelease_hidesNoOtherInItsTransaction(String transactionalMethod) {
+    start(EXEMPT + "ExemptionsTest.refreshToken");
+    transaction.setName(getClass().getName() + "." + transactionalMethod);
+    inTransaction(
+        () -> {
+          refreshToken();
+          sellAndCloseEarly();
+        });
+    assertThat(warnings())
+        .singleElement()
+        .asString()
+        .contains("add ExemptionsTest.sellAndCloseEarly to");
+  }
+
+  @Test
+  void exemptPlace_doesNotUseUpTheWarningOfAnotherContext() {
+    context.register(Orders.class);
+    start();
+    ExemptionsTest exempt = new ExemptionsTest();
+    try {
+      exempt.provoke(Finding.DECIMAL, EXEMPT + "Orders");
+    } finally {
+      exempt.close();
+    }
+    assertThat(warnings()).isEmpty();
+    context.getBean(Orders.class).pay(BigDecimal.TEN);
+    assertThat(warnings()).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"${only.in.tests}", "${holdfast.spring.strict-exempt}", ",", "(*["})
+  void unusableList_doesNotStopAnApplicationWithoutStrictMode(String list) {
+    provoke(Finding.DECIMAL, EXEMPT + list);
+    assertThat(warnings()).hasSize(1);
+  }
+}
