@@ -130,9 +130,9 @@ public record LockedMethod(
     return !suspendsTransaction && release != Release.AFTER_METHOD && !usesPermits();
   }
 
-  /** Throws in strict mode. */
+  /** Warns, and throws in strict mode. */
   public void onEarlyReactiveRelease() {
-    strict.check(Warning.EARLY_REACTIVE_RELEASE, methodName, methodName);
+    strict.report(Warning.EARLY_REACTIVE_RELEASE, methodName, methodName);
   }
 
   public boolean exclusive() {

@@ -18,8 +18,8 @@ public final class CallersTransaction {
   private CallersTransaction() {}
 
   /**
-   * Warns if the caller's transaction will commit only after the lock is released. Each annotated
-   * method is reported once.
+   * Checks whether the caller's transaction will commit only after the lock is released. An
+   * annotated method reports that itself, because it may be exempt.
    *
    * @param caller the Reactor context of the call's subscriber
    * @param methodName the annotated method; null for a Kotlin {@code withLock} block, which is
@@ -34,13 +34,12 @@ public final class CallersTransaction {
         || transaction.isCurrentTransactionReadOnly()) {
       return false;
     }
-    String subject =
-        methodName != null
-            ? methodName
-            : "withLock in "
-                + Objects.requireNonNullElse(
-                    transaction.getCurrentTransactionName(), "a coroutine");
-    Warning.EARLY_REACTIVE_RELEASE.logOnce(subject, subject);
+    if (methodName == null) {
+      String subject =
+          "withLock in "
+              + Objects.requireNonNullElse(transaction.getCurrentTransactionName(), "a coroutine");
+      Warning.EARLY_REACTIVE_RELEASE.logOnce(subject, subject);
+    }
     return true;
   }
 }

@@ -156,7 +156,6 @@ record AdviceChecks(
   private static void report(Warning warning, LockedMethod locked, String format, Object... args) {
     String place = locked.methodName();
     String text = format.formatted(args);
-    warning.logOnce(place + text, place, text);
-    locked.strict().check(warning, place, place, text);
+    locked.strict().reportOncePer(place + text, warning, place, place, text);
   }
 }

@@ -27,7 +27,7 @@ public final class BypassReporter {
       throw FencedMethod.unfenceableError("A method", problem.format(arguments));
     }
     if (problem == Warning.TRANSACTION_OUTSIDE_LOCK || warn.getAsBoolean()) {
-      problem.log(arguments);
+      strict.log(problem, place, arguments);
     }
     strict.check(problem, place, arguments);
   }

@@ -27,9 +27,16 @@ import reactor.core.publisher.Mono;
 class ExemptionsTest extends CallsFixture {
   private static final String EXEMPT = "holdfast.spring.strict-exempt=";
   private static final Map<Finding, Class<?>> STARTUP_BEANS =
-      Map.of(Finding.LAZY_RESULT, StrictModeTest.LazyResult.class);
+      Map.of(
+          Finding.SELF_CALL,
+          StrictModeTest.SelfCaller.class,
+          Finding.FINAL_METHOD,
+          StrictModeTest.FinalMethod.class,
+          Finding.LAZY_RESULT,
+          StrictModeTest.LazyResult.class);
 
   @RegisterExtension final LogCapture jpaLog = new LogCapture("jpa");
+  @RegisterExtension final LogCapture reactiveLog = new LogCapture("reactive");
 
   enum Finding {
     UNLOCK,
@@ -41,6 +48,9 @@ class ExemptionsTest extends CallsFixture {
     COLLECTION,
     DETACHED_ARGUMENT,
     ASYNCHRONOUS_RESULT,
+    REACTIVE_RELEASE,
+    SELF_CALL,
+    FINAL_METHOD,
     LAZY_RESULT
   }
 
@@ -52,6 +62,11 @@ class ExemptionsTest extends CallsFixture {
   static class Orders {
     @Locked("order:#{#p0}")
     public void pay(Object key) {}
+
+    @Locked("shipment")
+    public Mono<String> ship() {
+      return Mono.empty();
+    }
 
     @Locked("partner")
     public void greet(Partner partner) {}
@@ -95,12 +110,13 @@ class ExemptionsTest extends CallsFixture {
       case COLLECTION -> orders.pay(List.of(1));
       case DETACHED_ARGUMENT -> orders.greet(new Partner());
       case ASYNCHRONOUS_RESULT -> assertThat(call.call(() -> Mono.just(1)).block()).isOne();
+      case REACTIVE_RELEASE -> StrictModeTest.inReactiveTransaction(orders.ship()).block();
       default -> {}
     }
   }
 
   private List<String> warnings() {
-    return Stream.of(log, jpaLog).flatMap(it -> it.lines().stream()).toList();
+    return Stream.of(log, jpaLog, reactiveLog).flatMap(it -> it.lines().stream()).toList();
   }
 
   @ParameterizedTest

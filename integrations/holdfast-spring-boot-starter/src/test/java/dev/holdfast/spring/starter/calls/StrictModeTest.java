@@ -54,6 +54,13 @@ class StrictModeTest extends CallsFixture {
     }
   }
 
+  static Mono<String> inReactiveTransaction(Mono<String> work) {
+    return TransactionContextManager.currentContext()
+        .doOnNext(it -> it.setActualTransactionActive(true))
+        .then(work)
+        .contextWrite(TransactionContextManager.createTransactionContext());
+  }
+
   private Orders startOrders(String... properties) {
     context.register(Orders.class);
     start(properties);
@@ -69,10 +76,10 @@ class StrictModeTest extends CallsFixture {
   }
 
   @Test
-  void exemptPlaces_doNotFailStartup() {
+  void exemptPlaces_areSilent() {
     context.register(SelfCaller.class, FinalMethod.class, LazyResult.class);
     start(STRICT, "holdfast.spring.strict-exempt=SelfCaller.caller,FinalMethod.run,LazyResult.run");
-    assertThat(log.lines()).noneMatch(it -> it.contains("LazyResult"));
+    assertThat(log.lines()).isEmpty();
   }
 
   @ParameterizedTest
@@ -127,11 +134,7 @@ class StrictModeTest extends CallsFixture {
   @Test
   void earlyReleaseInAReactiveTransaction_fails() {
     Orders orders = startOrders(STRICT);
-    Mono<String> inside =
-        TransactionContextManager.currentContext()
-            .doOnNext(it -> it.setActualTransactionActive(true))
-            .then(orders.reactive())
-            .contextWrite(TransactionContextManager.createTransactionContext());
+    Mono<String> inside = inReactiveTransaction(orders.reactive());
     assertStrictFailure(inside::block, "reactive transaction");
     assertThat(orders.reactive().block()).isEqualTo("ran");
   }
