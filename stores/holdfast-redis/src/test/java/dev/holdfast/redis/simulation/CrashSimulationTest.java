@@ -8,6 +8,7 @@ import dev.holdfast.redis.simulation.HoldingChecker.Rule;
 import dev.holdfast.redis.simulation.RedisProcess.Lineage;
 import dev.holdfast.redis.simulation.ServerCrashes.Kind;
 import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.Release;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -15,11 +16,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests clients while Redis loses its data in restarts and failovers, in virtual time, once for
@@ -65,15 +69,15 @@ class CrashSimulationTest {
     RELIABLE
   }
 
-  private record Scenario(String options, Network network, List<Kind> crashes, boolean mixed) {
+  private record Scenario(
+      String options, Network network, List<Kind> crashes, @Nullable ReleasedScripts released) {
     Scenario(String options, Network network, List<Kind> crashes) {
-      this(options, network, crashes, false);
+      this(options, network, crashes, null);
     }
 
     /** Every second client then follows the rules of that release. */
-    Scenario withClientsOf06() {
-      ReleasedScripts.assumeAvailable();
-      return new Scenario(options, network, crashes, true);
+    Scenario withClientsOf(Release release) {
+      return new Scenario(options, network, crashes, ReleasedScripts.of(release));
     }
   }
 
@@ -107,18 +111,22 @@ class CrashSimulationTest {
     assertKept(new Scenario(WITH_OPTION, Network.FAULTY, YOUNG_SERVERS), SAFETY);
   }
 
-  @Test
+  @ParameterizedTest
+  @EnumSource(from = "V0_6")
   @Tag("full")
-  void longestTtl_withClientsOf06_allowsNoOverlap() {
-    assertKept(new Scenario(WITH_OPTION, Network.FAULTY, MIXED).withClientsOf06(), SAFETY);
-    assertKept(new Scenario(WITH_OPTION, Network.FAULTY, YOUNG_SERVERS).withClientsOf06(), SAFETY);
+  void longestTtl_withClientsOfARelease_allowsNoOverlap(Release release) {
+    assertKept(new Scenario(WITH_OPTION, Network.FAULTY, MIXED).withClientsOf(release), SAFETY);
+    assertKept(
+        new Scenario(WITH_OPTION, Network.FAULTY, YOUNG_SERVERS).withClientsOf(release), SAFETY);
   }
 
-  @Test
+  @ParameterizedTest
+  @EnumSource(from = "V0_6")
   @Tag("full")
-  void withoutTheOption_withClientsOf06_neverReclaimsALockThatWasGrantedAgain() {
+  void withoutTheOption_withClientsOfARelease_neverReclaimsALockThatWasGrantedAgain(
+      Release release) {
     assertKept(
-        new Scenario("", Network.FAULTY, RESTARTS).withClientsOf06(),
+        new Scenario("", Network.FAULTY, RESTARTS).withClientsOf(release),
         Set.of(Rule.NO_RECLAIM_AFTER_RIVAL));
   }
 
@@ -209,7 +217,7 @@ class CrashSimulationTest {
     boolean faulty = scenario.network() == Network.FAULTY;
     Duration ttl = faulty && sim.withProbability(0.3) ? Duration.ofSeconds(9) : LONGEST_TTL;
     Route route = sim.connect("redis", scenario.options(), ttl).routes().get(0);
-    route.runsReleasedScripts = scenario.mixed() && sim.clients.size() % 2 == 0;
+    route.releasedScripts = sim.clients.size() % 2 == 0 ? scenario.released() : null;
     route.latency = Duration.ofMillis(faulty && sim.withProbability(0.5) ? 200 : 10);
     route.noScriptRate = sim.withProbability(0.5) ? 0 : 0.3 * sim.random.nextDouble();
     if (faulty && sim.withProbability(0.5)) {

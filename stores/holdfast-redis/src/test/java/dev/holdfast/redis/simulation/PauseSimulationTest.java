@@ -9,6 +9,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.engine.queue.LeaseExtension;
 import dev.holdfast.redis.simulation.RedisProcess.Lineage;
 import dev.holdfast.redis.simulation.RedisSimulation.Client;
+import dev.holdfast.testing.Release;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -48,9 +49,7 @@ class PauseSimulationTest {
   }
 
   private void start(String options, Duration ttl) {
-    if (rivalOf06) {
-      ReleasedScripts.assumeAvailable();
-    }
+    ReleasedScripts rivalScripts = rivalOf06 ? ReleasedScripts.of(Release.V0_6) : null;
     sim =
         new RedisSimulation(
             1,
@@ -59,7 +58,7 @@ class PauseSimulationTest {
     server = (RedisProcess) sim.servers.get(0);
     holder = sim.connect("redis", options, ttl);
     rival = sim.connect("redis", options, ttl);
-    route(rival).runsReleasedScripts = rivalOf06;
+    route(rival).releasedScripts = rivalScripts;
   }
 
   private List<Lease> startAndHold(String options, Duration ttl, int count) {

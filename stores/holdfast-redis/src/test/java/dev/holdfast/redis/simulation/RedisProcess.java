@@ -78,8 +78,9 @@ final class RedisProcess extends SimulatedServer {
   }
 
   @Override
-  Object evaluateAsReleased(Script script, List<String> keys, List<String> arguments) {
-    return run(script, ReleasedScripts.textOf(script), keys, arguments);
+  Object evaluateAsReleased(
+      ReleasedScripts released, Script script, List<String> keys, List<String> arguments) {
+    return run(script, released.textOf(script), keys, arguments);
   }
 
   private Object run(Script script, String text, List<String> keys, List<String> arguments) {

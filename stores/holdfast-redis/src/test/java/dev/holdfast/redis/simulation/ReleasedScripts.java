@@ -18,45 +18,50 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The scripts of release 0.6, read from git history and linked like today's. They ignore the
- * arguments that were added since, so today's client can run them to follow that release's rules.
+ * The scripts of a release since 0.6, read from git history and linked like today's. They ignore
+ * the arguments that were added since, so today's client can run them to follow that release's
+ * rules.
  */
 final class ReleasedScripts extends URLClassLoader {
 
-  private static final String RESOURCES =
-      Release.V0_6.commit() + ":stores/holdfast-redis/src/main/resources/";
+  private static final Map<Release, ReleasedScripts> LOADED = new ConcurrentHashMap<>();
 
-  private static final ClassLoader LOADER = new ReleasedScripts();
-  private static final Map<Script, String> TEXTS = new ConcurrentHashMap<>();
+  private final Release release;
+  private final Map<Script, String> texts = new ConcurrentHashMap<>();
 
-  private ReleasedScripts() {
+  private ReleasedScripts(Release release) {
     super(
         new URL[] {ScriptRunner.class.getProtectionDomain().getCodeSource().getLocation()},
         ClassLoader.getPlatformClassLoader());
+    this.release = release;
   }
 
   /** Skips the running test in a clone that lacks the release. */
-  static void assumeAvailable() {
-    try (LineProcess git = show("")) {
+  static ReleasedScripts of(Release release) {
+    ReleasedScripts scripts = LOADED.computeIfAbsent(release, ReleasedScripts::new);
+    try (LineProcess git = scripts.show("")) {
       Prerequisites.assume(
-          git.awaitExit(Duration.ofMinutes(1)) == 0, "no git history of release 0.6");
+          git.awaitExit(Duration.ofMinutes(1)) == 0,
+          "no git history of release " + release.number());
     }
+    return scripts;
   }
 
-  static String textOf(Script script) {
-    return TEXTS.computeIfAbsent(script, ReleasedScripts::link);
+  String textOf(Script script) {
+    return texts.computeIfAbsent(script, this::link);
   }
 
-  private static String link(Script script) {
+  private String link(Script script) {
     try {
-      Class<?> linker = LOADER.loadClass("dev.holdfast.redis.script.LinkedScript");
+      Class<?> linker = loadClass("dev.holdfast.redis.script.LinkedScript");
       Method load = linker.getDeclaredMethod("load", String.class);
       Method text = linker.getDeclaredMethod("text");
       load.setAccessible(true);
       text.setAccessible(true);
       return (String) text.invoke(load.invoke(null, script.file()));
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("Linking " + script + " of 0.6 failed", e);
+      throw new IllegalStateException(
+          "Linking " + script + " of " + release.number() + " failed", e);
     }
   }
 
@@ -68,7 +73,8 @@ final class ReleasedScripts extends URLClassLoader {
     }
   }
 
-  private static LineProcess show(String resource) {
-    return LineProcess.start("git", new ProcessBuilder("git", "show", RESOURCES + resource));
+  private LineProcess show(String resource) {
+    String path = release.commit() + ":stores/holdfast-redis/src/main/resources/" + resource;
+    return LineProcess.start("git", new ProcessBuilder("git", "show", path));
   }
 }

@@ -10,6 +10,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The network between one client and one server, and its faults. */
 public final class Route {
@@ -45,8 +46,8 @@ public final class Route {
   /** Called for each pub/sub message that reaches the client. */
   Consumer<String> onMessage = message -> {};
 
-  /** Whether the client runs the {@link ReleasedScripts}. */
-  boolean runsReleasedScripts;
+  /** The scripts that the client runs instead of today's, if any. */
+  @Nullable ReleasedScripts releasedScripts;
 
   long commandsSent;
   int peakInFlight;

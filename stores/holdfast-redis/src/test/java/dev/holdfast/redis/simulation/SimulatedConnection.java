@@ -133,8 +133,8 @@ final class SimulatedConnection implements InvocationHandler {
   }
 
   private Object run(Script script, List<String> keys, List<String> arguments) {
-    return route.runsReleasedScripts
-        ? server.evaluateAsReleased(script, keys, arguments)
+    return route.releasedScripts != null
+        ? server.evaluateAsReleased(route.releasedScripts, script, keys, arguments)
         : server.evaluate(script, keys, arguments);
   }
 

@@ -14,8 +14,9 @@ abstract class SimulatedServer implements AutoCloseable {
 
   abstract Object evaluate(Script script, List<String> keys, List<String> arguments);
 
-  /** Runs the script as release 0.6 had it. */
-  Object evaluateAsReleased(Script script, List<String> keys, List<String> arguments) {
+  /** Runs the script as a release had it. */
+  Object evaluateAsReleased(
+      ReleasedScripts released, Script script, List<String> keys, List<String> arguments) {
     throw new UnsupportedOperationException();
   }
 

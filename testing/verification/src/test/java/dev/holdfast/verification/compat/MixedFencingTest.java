@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.LockLostException;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.testing.Depth;
 import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -57,6 +58,7 @@ class MixedFencingTest implements UsesReleases {
 
   enum Api {
     SPRING(FencedRollbackException.class),
+    TEMPLATE(FencedRollbackException.class),
     GUARD(StaleTokenException.class),
     FENCE(LockLostException.class);
 
@@ -145,11 +147,14 @@ class MixedFencingTest implements UsesReleases {
             bothWays(program, Setup.LOCK_ROW_AND_GUARD_TABLE, spring, guard1, spring3),
             Version.testedReleases()
                 .filter(release -> release.isAtLeast(Release.V0_4))
-                .flatMap(release -> pairsWithRelease(program, release)))
+                .flatMap(release -> pairsWithRelease(program, release)),
+            Version.testedReleases()
+                .filter(release -> release.isAtLeast(Release.V0_7))
+                .flatMap(release -> pairsOfTemplates(program, release)))
         .flatMap(pairs -> pairs);
   }
 
-  /** The pairs for a release that has every API. */
+  /** The pairs for a release that has every API but the template. */
   private static Stream<Arguments> pairsWithRelease(DatabaseProgram program, Version release) {
     Writer spring = new Writer(Api.SPRING, Version.CURRENT);
     Writer guard = new Writer(Api.GUARD, Version.CURRENT);
@@ -164,6 +169,14 @@ class MixedFencingTest implements UsesReleases {
             bothWays(program, Setup.LOCK_ROW, fence, oldSpring),
             bothWays(program, Setup.LOCK_ROW_AND_GUARD_TABLE, spring, oldGuard, oldSpring))
         .flatMap(pairs -> pairs);
+  }
+
+  /** The template shares the annotation's fence, so CI has one database and setup. */
+  private static Stream<Arguments> pairsOfTemplates(DatabaseProgram program, Version release) {
+    Writer template = new Writer(Api.TEMPLATE, Version.CURRENT);
+    return Stream.of(Setup.REDIS_AND_GUARD_TABLE, Setup.LOCK_ROW)
+        .filter(setup -> Depth.isFull() || (program == POSTGRESQL && setup == Setup.LOCK_ROW))
+        .flatMap(setup -> bothWays(program, setup, template, new Writer(Api.TEMPLATE, release)));
   }
 
   private static Stream<Arguments> bothWays(
@@ -270,6 +283,7 @@ class MixedFencingTest implements UsesReleases {
     Depositor depositor =
         switch (writer.api) {
           case SPRING -> writer.version.depositor(SpringDepositor.class, url, store);
+          case TEMPLATE -> writer.version.depositor(SpringDepositor.WithTemplate.class, url, store);
           case FENCE -> writer.version.depositor(JdbcDepositor.WithFence.class, url, store);
           case GUARD -> new JdbcDepositor.WithGuard(writer.version.guards(), url, store);
         };

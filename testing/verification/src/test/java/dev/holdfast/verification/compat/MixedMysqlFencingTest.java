@@ -39,7 +39,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
  * Like {@link MixedFencingTest}, on MySQL with a writable replica. The applications have pools and
- * have written before, so the current version takes its short path.
+ * have written before, so versions since 0.7 take the short path.
  */
 @Tag("slow")
 class MixedMysqlFencingTest implements UsesReleases {
@@ -166,7 +166,7 @@ class MixedMysqlFencingTest implements UsesReleases {
     }
   }
 
-  /** Starts a deposit that must succeed, and take the short path only in the current version. */
+  /** Starts a deposit that must succeed, and take the short path only since 0.7. */
   private CompletableFuture<Void> deposit(Version version, Consumer<String> onStep) {
     return CompletableFuture.runAsync(
             () -> {
@@ -174,13 +174,13 @@ class MixedMysqlFencingTest implements UsesReleases {
               long marks = marksRead();
               assertThatCode(() -> depositors.get(version).deposit(ACCOUNT, onStep))
                   .doesNotThrowAnyException();
-              boolean current = version.equals(Version.CURRENT);
+              boolean hasShortPath = version.isAtLeast(Release.V0_7);
               assertThat(shortClaims() > claims)
                   .as("%s claims in one statement", version)
-                  .isEqualTo(current);
+                  .isEqualTo(hasShortPath);
               assertThat(marksRead() == marks)
                   .as("%s releases no savepoint", version)
-                  .isEqualTo(current);
+                  .isEqualTo(hasShortPath);
             },
             task -> new Thread(task).start())
         .orTimeout(60, SECONDS);

@@ -75,12 +75,26 @@ class MixedRestartTest implements UsesReleases {
     return Version.pairsOn(List.of(Crash.values()), Release.V0_6);
   }
 
+  static Stream<Version> releasesThatDoNotReportTheOption() {
+    return Version.testedReleases().filter(old -> !old.isAtLeast(Release.V0_7));
+  }
+
+  static Stream<Object[]> versionsThatReportTheOption() {
+    return Version.pairsSince(Release.V0_7).map(List::toArray);
+  }
+
   private String holderUri(String options) {
     return "redis://127.0.0.1:" + holderProxy.port() + options;
   }
 
   private LockClient connectHolder(String options) {
     return LockClient.connect(holderUri(options));
+  }
+
+  /** Uses a latch, because a lock would await the pause of a new server. */
+  private static void openSessions(LockClient first, LockClient second) {
+    first.countDownLatch("first").trySetCount(1);
+    second.countDownLatch("second").trySetCount(1);
   }
 
   private void disconnectHolder() {
@@ -147,9 +161,40 @@ class MixedRestartTest implements UsesReleases {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource("versionsThatReportTheOption")
+  void optionOfOneVersion_makesTheOtherWarn(Version with, Version without) throws Exception {
+    try (LockClient having = with.connect(server.uri() + "?ttl=1m&longestTtl=1m");
+        LockClient lacking = without.connect(server.uri())) {
+      openSessions(having, lacking);
+
+      await()
+          .atMost(WAIT)
+          .untilAsserted(
+              () ->
+                  assertThat(lacking.storeWarnings().toString()).contains("this client lacks it"));
+    }
+  }
+
   @Tag("full")
   @ParameterizedTest
-  @MethodSource("dev.holdfast.verification.compat.Version#testedReleases")
+  @MethodSource("versionsThatReportTheOption")
+  void optionOfOneVersion_isReportedByBothDoctors(Version with, Version without) throws Exception {
+    try (LockClient having = with.connect(server.uri() + "?ttl=1m&longestTtl=1m");
+        LockClient lacking = without.connect(server.uri())) {
+      openSessions(having, lacking);
+
+      // A release's findings are of its own class, so only their text can be read.
+      assertThat(having.diagnose().toString())
+          .contains("without longestTtl: ")
+          .doesNotContain("before 0.7");
+      assertThat(lacking.diagnose().toString()).contains("this address lacks longestTtl, unlike");
+    }
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @MethodSource("releasesThatDoNotReportTheOption")
   void earlierRelease_isNamedByTheDoctor_andSweepsTheFieldOfTheOption(Version old)
       throws Exception {
     try (LockClient older = old.connect(server.uri());

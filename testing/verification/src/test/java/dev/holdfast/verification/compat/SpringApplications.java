@@ -2,6 +2,7 @@ package dev.holdfast.verification.compat;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.EnableLocked;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import java.lang.annotation.Retention;
@@ -10,6 +11,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntConsumer;
 import javax.sql.DataSource;
 import org.springframework.aop.config.AopConfigUtils;
@@ -23,6 +25,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SimpleDriverDataSource;
@@ -35,6 +38,7 @@ import org.springframework.scheduling.config.ScheduledTaskHolder;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Small applications that store invoices. Each version links its own copy of these classes. */
 @SuppressWarnings("NullAway.Init") // Spring sets the fields.
@@ -45,11 +49,20 @@ public final class SpringApplications {
   private SpringApplications() {}
 
   /** Starts an application, and runs each of its jobs and handlers once on this thread. */
-  public static void run(Class<?> bean, boolean proxyClasses, String databaseUrl, String storeUri)
+  public static void run(
+      Class<?> bean,
+      boolean proxyClasses,
+      String databaseUrl,
+      String storeUri,
+      Map<String, Object> properties)
       throws SQLException {
     DataSource database =
         new SimpleDriverDataSource(DriverManager.getDriver(databaseUrl), databaseUrl);
     try (var context = new AnnotationConfigApplicationContext()) {
+      context
+          .getEnvironment()
+          .getPropertySources()
+          .addFirst(new MapPropertySource("test", properties));
       context.registerBean(DataSource.class, () -> database);
       context.registerBean(LockClient.class, () -> LockClient.connect(storeUri));
       context.register(Infrastructure.class, Invoices.class, Handlers.class, bean);
@@ -157,6 +170,29 @@ public final class SpringApplications {
     @Locked(name = "invoice:#{#p0}", fenced = true)
     public void bill(int id) {
       invoices.insertAndFailThird(id);
+    }
+  }
+
+  @FoundOnTargetClass
+  static class TemplateService implements Billing {
+    @Autowired Invoices invoices;
+    @Autowired HoldfastTemplate holdfast;
+    @Autowired JdbcTransactionManager transactions;
+
+    @Override
+    public void bill(int id) {
+      holdfast
+          .lock("invoice:" + id)
+          .inTransaction(new TransactionTemplate(transactions))
+          .run(() -> invoices.insertAndFailThird(id));
+    }
+  }
+
+  /** Strict mode needs an exemption for its self-call, although nothing calls that method. */
+  @FoundOnTargetClass
+  static class ExemptService extends Service {
+    public void billFirst() {
+      bill(1);
     }
   }
 

@@ -3,11 +3,13 @@ package dev.holdfast.verification.compat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,8 @@ class SpringComparisonTest implements UsesReleases {
   enum Program {
     TRANSACTIONAL_SERVICE(SpringApplications.FailingService.class, 1, 2, 4, 5),
     FENCED_SERVICE(SpringApplications.FencedService.class, 1, 2, 4, 5),
+    TEMPLATE_SERVICE(SpringApplications.TemplateService.class, 1, 2, 4, 5),
+    EXEMPT_SERVICE(SpringApplications.ExemptService.class, 1, 2, 3, 4, 5),
     READ_ONLY_JOB(SpringApplications.ReadOnlyJob.class, 1, 2, 3, 4, 5),
     JOB_WITH_FAILING_ITEM(SpringApplications.FailingJob.class, 1, 2, 4, 5),
     LOCKED_JOB(SpringApplications.LockedJob.class, 1),
@@ -46,6 +50,10 @@ class SpringComparisonTest implements UsesReleases {
     Program(Class<?> bean, int... ids) {
       this.bean = bean;
       this.ids = ids;
+    }
+
+    boolean runsOn(Version version) {
+      return this != TEMPLATE_SERVICE || version.isAtLeast(Release.V0_7);
     }
 
     List<Row> correctRows() {
@@ -68,6 +76,14 @@ class SpringComparisonTest implements UsesReleases {
     }
   }
 
+  /** The programs are correct, so strict mode must accept them. Releases before 0.7 ignore it. */
+  private static final Map<String, Object> STRICT =
+      Map.of(
+          "holdfast.spring.strict",
+          true,
+          "holdfast.spring.strict-exempt",
+          "ExemptService.billFirst");
+
   private static DatabaseServer server;
 
   @BeforeAll
@@ -83,16 +99,24 @@ class SpringComparisonTest implements UsesReleases {
   /** Boot proxies classes by default, and plain Spring proxies interfaces. */
   static Stream<Arguments> programs() {
     return (Depth.isFull() ? Stream.of(true, false) : Stream.of(true))
-        .flatMap(classes -> Stream.of(Program.values()).map(it -> Arguments.of(it, classes)));
+        .flatMap(
+            classes ->
+                Stream.of(Program.values())
+                    .filter(it -> it.runsOn(Version.candidate()))
+                    .flatMap(
+                        it ->
+                            Stream.of(
+                                Arguments.of(it, classes, false),
+                                Arguments.of(it, classes, true))));
   }
 
-  @ParameterizedTest(name = "{0}, class proxies: {1}")
+  @ParameterizedTest(name = "{0}, class proxies: {1}, strict: {2}")
   @MethodSource("programs")
-  void application_storesNoWorseRowsThanOnARelease(Program program, boolean proxyClasses)
-      throws Exception {
-    Outcome candidate = run(Version.candidate(), program, proxyClasses);
-    for (Version release : Version.baselines().toList()) {
-      Outcome baseline = run(release, program, proxyClasses);
+  void application_storesNoWorseRowsThanOnARelease(
+      Program program, boolean proxyClasses, boolean strict) throws Exception {
+    Outcome candidate = run(Version.candidate(), program, proxyClasses, strict);
+    for (Version release : Version.baselines().filter(program::runsOn).toList()) {
+      Outcome baseline = run(release, program, proxyClasses, strict);
       System.out.printf("%s | %s | %s%n", program, baseline, candidate);
       if (baseline.failure == null) {
         assertThat(candidate.failure).as("%s", baseline).doesNotThrowAnyException();
@@ -108,7 +132,7 @@ class SpringComparisonTest implements UsesReleases {
     }
   }
 
-  private static Outcome run(Version version, Program program, boolean proxyClasses)
+  private static Outcome run(Version version, Program program, boolean proxyClasses, boolean strict)
       throws Exception {
     String schema = "s" + UUID.randomUUID().toString().replace("-", "");
     String url = server.jdbcUrl() + "&currentSchema=" + schema;
@@ -127,8 +151,14 @@ class SpringComparisonTest implements UsesReleases {
       thread.setContextClassLoader(applications.getClassLoader());
       try {
         applications
-            .getMethod("run", Class.class, boolean.class, String.class, String.class)
-            .invoke(null, version.load(program.bean), proxyClasses, url, store);
+            .getMethod("run", Class.class, boolean.class, String.class, String.class, Map.class)
+            .invoke(
+                null,
+                version.load(program.bean),
+                proxyClasses,
+                url,
+                store,
+                strict ? STRICT : Map.of());
       } catch (InvocationTargetException thrown) {
         failure = thrown.getCause();
       } finally {

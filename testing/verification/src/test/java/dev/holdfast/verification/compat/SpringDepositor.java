@@ -3,16 +3,20 @@ package dev.holdfast.verification.compat;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.EnableLocked;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SimpleDriverDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -20,12 +24,20 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A Spring application with a fenced method. */
-public final class SpringDepositor implements Depositor {
+public class SpringDepositor implements Depositor {
 
-  private final AnnotationConfigApplicationContext context =
-      new AnnotationConfigApplicationContext();
+  final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
 
   public SpringDepositor(String databaseUrl, String storeUri) throws SQLException {
+    this(databaseUrl, storeUri, Map.of());
+  }
+
+  private SpringDepositor(String databaseUrl, String storeUri, Map<String, Object> properties)
+      throws SQLException {
+    context
+        .getEnvironment()
+        .getPropertySources()
+        .addFirst(new MapPropertySource("test", properties));
     DataSource database =
         new SimpleDriverDataSource(DriverManager.getDriver(databaseUrl), databaseUrl);
     context.registerBean(DataSource.class, () -> database);
@@ -42,6 +54,27 @@ public final class SpringDepositor implements Depositor {
   @Override
   public void close() {
     context.close();
+  }
+
+  /** Fences the same work with the template, in strict mode. Both exist since 0.7. */
+  public static final class WithTemplate extends SpringDepositor {
+
+    public WithTemplate(String databaseUrl, String storeUri) throws SQLException {
+      super(
+          databaseUrl,
+          storeUri,
+          Map.of("holdfast.fencing.template", true, "holdfast.spring.strict", true));
+    }
+
+    @Override
+    public void deposit(String account, Consumer<String> onStep) {
+      context
+          .getBean(HoldfastTemplate.class)
+          .lock(account)
+          .waitFor(Duration.ofSeconds(30))
+          .fenced()
+          .run(() -> context.getBean(Accounts.class).increment(onStep));
+    }
   }
 
   @EnableLocked
@@ -66,6 +99,10 @@ public final class SpringDepositor implements Depositor {
 
     @Locked(name = "#{#p0}", waitFor = "30s", fenced = true)
     public void deposit(String account, Consumer<String> onStep) {
+      increment(onStep);
+    }
+
+    public void increment(Consumer<String> onStep) {
       Lease lease = Locks.currentLease().orElseThrow();
       Depositor.reach(LOCKED, onStep, lease);
       transactions.executeWithoutResult(
