@@ -26,7 +26,8 @@ public final class JdbcLocks {
    *
    * <p>The client keeps two connections open, and a third on PostgreSQL. Prefer a data source
    * without a pool: threads that wait for a lock inside a transaction can exhaust a shared pool, so
-   * that the client cannot replace a failed connection.
+   * that the client cannot replace a failed connection. To replace a silently dropped one in time,
+   * a pool needs room for one more connection, and should keep none idle.
    *
    * @param dataSource connects to PostgreSQL, MariaDB or MySQL; the client does not close it
    * @return a builder with the defaults set
