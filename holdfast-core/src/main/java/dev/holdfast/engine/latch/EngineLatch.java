@@ -2,7 +2,9 @@ package dev.holdfast.engine.latch;
 
 import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.HoldfastException;
+import dev.holdfast.LatchLostException;
 import dev.holdfast.engine.latch.LatchCommand.Outcome;
+import dev.holdfast.engine.latch.RoundBindings.Choice;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.CallbackFutures;
 import dev.holdfast.engine.session.EngineContext;
@@ -16,7 +18,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -33,15 +35,14 @@ public final class EngineLatch implements DistributedCountDownLatch {
   private final EngineContext context;
   private final LatchRegistry latches;
   private final ResourceId resource;
-
-  /** The round that this object started and has not finished awaiting, or 0. */
-  private final AtomicLong startedRound = new AtomicLong();
+  private final RoundBindings bindings;
 
   public EngineLatch(SessionServices client, LatchRegistry latches, ResourceId resource) {
     this.client = client;
     this.context = client.context();
     this.latches = latches;
     this.resource = resource;
+    this.bindings = new RoundBindings(client::nanos);
   }
 
   @Override
@@ -59,7 +60,9 @@ public final class EngineLatch implements DistributedCountDownLatch {
     }
     Outcome outcome = executeOrAbandon(new LatchOperation.SetCount(count));
     if (outcome.changed()) {
-      startedRound.set(outcome.state().round());
+      bindings.onStarted(outcome.state().round());
+    } else {
+      bindings.onRefused(outcome.state().round());
     }
     return outcome.changed();
   }
@@ -67,7 +70,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
   @Override
   public boolean delete() {
     boolean wasOpen = executeOrAbandon(new LatchOperation.Delete()).changed();
-    startedRound.set(0);
+    bindings.onDeleted();
     return wasOpen;
   }
 
@@ -113,7 +116,9 @@ public final class EngineLatch implements DistributedCountDownLatch {
   @Override
   public CompletableFuture<Void> countDownAsync() {
     return mapOnCallbackExecutor(
-        startCommand(new LatchOperation.CountDown()).outcome(), outcome -> null);
+        startCommand(new LatchOperation.CountDown()).outcome(),
+        (outcome, failure) -> {},
+        outcome -> null);
   }
 
   // ---- awaiting ----------------------------------------------------------------------------
@@ -137,27 +142,28 @@ public final class EngineLatch implements DistributedCountDownLatch {
     if (Thread.interrupted()) {
       throw new InterruptedException("Interrupted before awaiting '" + name() + "'");
     }
-    long round = startedRound.get();
-    Wait wait = beginWait(round, waitNanos);
+    Choice choice = bindings.choose();
+    Wait wait = beginWait(choice.round(), waitNanos);
     try {
       boolean ended = wait.done().get();
-      clearRoundIfEnded(ended, round);
+      updateBindings(choice, ended, null);
       return ended;
     } catch (InterruptedException interrupt) {
       wait.cancel().run();
       throw interrupt;
     } catch (ExecutionException failure) {
+      updateBindings(choice, null, failure.getCause());
       throw forCaller(failure);
     }
   }
 
-  /**
-   * Forgets the round that this object started once it has ended, so that the next await applies to
-   * whichever round is open then.
-   */
-  private void clearRoundIfEnded(boolean ended, long round) {
-    if (ended) {
-      startedRound.compareAndSet(round, 0);
+  private void updateBindings(Choice choice, @Nullable Boolean ended, @Nullable Throwable failure) {
+    if (ended != null && ended) {
+      bindings.onEnded(choice);
+    } else if (failure instanceof LatchLostException) {
+      bindings.onLost(choice);
+    } else {
+      bindings.onUndecided(choice);
     }
   }
 
@@ -173,15 +179,11 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   private <T extends @Nullable Object> CompletableFuture<T> startAsyncWait(
       long waitNanos, Function<Boolean, T> value) {
-    long round = startedRound.get();
-    Wait wait = beginWait(round, waitNanos);
+    Choice choice = bindings.choose();
+    Wait wait = beginWait(choice.round(), waitNanos);
     CompletableFuture<T> result =
         mapOnCallbackExecutor(
-            wait.done(),
-            ended -> {
-              clearRoundIfEnded(ended, round);
-              return value.apply(ended);
-            });
+            wait.done(), (ended, failure) -> updateBindings(choice, ended, failure), value);
     // The application may cancel the future or complete it, as orTimeout does.
     var unused = result.whenComplete((ended, failure) -> wait.cancel().run());
     return result;
@@ -227,14 +229,17 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   /**
    * Returns a future that completes on the callback executor with the mapped result of {@code
-   * source}.
+   * source}. The observer sees the outcome before the application does.
    */
   private <S, T extends @Nullable Object> CompletableFuture<T> mapOnCallbackExecutor(
-      CompletableFuture<S> source, Function<S, T> mapper) {
+      CompletableFuture<S> source,
+      BiConsumer<@Nullable S, @Nullable Throwable> observer,
+      Function<S, T> mapper) {
     CompletableFuture<T> result = new CompletableFuture<>();
     var unused =
         source.whenCompleteAsync(
             (value, failure) -> {
+              observer.accept(value, failure);
               if (failure == null) {
                 result.complete(mapper.apply(value));
               } else {
