@@ -20,6 +20,10 @@ import java.util.concurrent.TimeUnit;
  *       {@link PermitsNotSetException}.
  * </ul>
  *
+ * <p><b>Data loss.</b> If the store loses its data, as Redis can in a restart, the total is gone.
+ * It is therefore not enough to set a fixed limit at startup. Call {@link #trySetPermits} before
+ * each acquisition, or whenever one throws {@link PermitsNotSetException}.
+ *
  * <p><b>Ordering.</b> Requests are served in FIFO order; small ones do not overtake large ones. A
  * request that exceeds the total fails immediately with {@link CapacityExceededException}, as does
  * a waiter if the total is reduced below its request.

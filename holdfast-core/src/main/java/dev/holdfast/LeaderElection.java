@@ -13,17 +13,26 @@ import java.util.concurrent.CompletableFuture;
  * renewed until it is closed or lost, whose fencing token increases from term to term.
  *
  * <pre>{@code
- * try (LeaderElection election = client.election("billing", "http://10.0.0.7:8080")) {
- *   while (running) {
- *     try (Lease term = election.campaign()) {
- *       term.onLost(work::stop);
- *       work.runAsLeader(term.fencingToken());
- *     } catch (LockLostException lost) {
- *       // The work since the loss was not protected. Campaign again.
+ * try (LeaderElection election = locks.election("scheduler", "http://10.0.0.7:8080")) {
+ *   while (true) {
+ *     try (Lease term = election.campaign()) { // waits until elected
+ *       while (term.isHeld()) {
+ *         System.out.println("leading with token " + term.fencingToken()); // one step of work
+ *         Thread.sleep(1000);
+ *       }
+ *     } catch (LockLostException
+ *         | ReleaseUnknownException
+ *         | StoreUnavailableException
+ *         | StoreRefusedException failure) {
+ *       System.err.println("campaigning again after " + failure);
+ *       Thread.sleep(1000);
  *     }
  *   }
  * }
  * }</pre>
+ *
+ * <p>Here, {@code locks} is a {@link LockClient}. The loop outlasts an outage of the store, in
+ * which {@link #campaign} gives up. It ends when the thread is interrupted or the client is closed.
  *
  * <p><b>Guarantees</b> are those of {@link Lease}: while {@link #isLeader()} is true, no other
  * candidate leads. A partitioned leader is notified through {@link Lease#onLost} before the store
@@ -44,7 +53,7 @@ public interface LeaderElection extends AutoCloseable {
   String name();
 
   /**
-   * Waits indefinitely until this candidate is elected.
+   * Waits until this candidate is elected, without a limit while the store is reachable.
    *
    * @return the term, to be closed; {@link #resign} closes it too
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store

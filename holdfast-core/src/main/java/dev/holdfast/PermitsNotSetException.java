@@ -3,8 +3,8 @@ package dev.holdfast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The semaphore was never initialized, or was deleted. Call {@link
- * DistributedSemaphore#trySetPermits} first. Nothing was acquired.
+ * The semaphore was never initialized, was deleted, or was lost with the store's data. Nothing was
+ * acquired. Call {@link DistributedSemaphore#trySetPermits}, and then acquire again.
  */
 public final class PermitsNotSetException extends HoldfastException {
 

@@ -4,6 +4,8 @@ import dev.holdfast.LeaderElection;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
+import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 
 /** Reads a feed in one process of the fleet. If that process exits or hangs, another takes over. */
@@ -25,7 +27,7 @@ public final class FeedReader implements Runnable {
     this.step = step;
   }
 
-  /** Runs until the thread is interrupted. */
+  /** Runs until the thread is interrupted or the client is closed. */
   @Override
   public void run() {
     try (LeaderElection election = locks.election("feed")) {
@@ -34,8 +36,12 @@ public final class FeedReader implements Runnable {
           while (term.isHeld()) {
             step.read(term.fencingToken());
           }
-        } catch (LockLostException | StoreUnavailableException leadershipLost) {
-          // Another process may be the leader by now; campaign again.
+        } catch (LockLostException
+            | ReleaseUnknownException
+            | StoreUnavailableException
+            | StoreRefusedException failure) {
+          System.err.println("campaigning again after " + failure);
+          Thread.sleep(1000);
         }
       }
     } catch (InterruptedException interrupted) {

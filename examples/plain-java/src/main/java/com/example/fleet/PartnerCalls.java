@@ -3,6 +3,7 @@ package com.example.fleet;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
+import dev.holdfast.PermitsNotSetException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 
@@ -16,14 +17,22 @@ public final class PartnerCalls {
 
   public PartnerCalls(LockClient locks) {
     semaphore = locks.semaphore("partner-calls");
-    // The first process sets the limit for all of them.
-    semaphore.trySetPermits(MAX_CONCURRENT_CALLS);
   }
 
   /** Waits for a permit, then runs the request. */
   public <T> T call(Callable<T> request) throws Exception {
-    try (Permits permit = semaphore.acquire(1, MAX_WAIT)) {
+    try (Permits permit = acquire()) {
       return request.call();
+    }
+  }
+
+  private Permits acquire() throws InterruptedException {
+    try {
+      return semaphore.acquire(1, MAX_WAIT);
+    } catch (PermitsNotSetException notSet) {
+      // This is the first use, or the store has lost its data.
+      semaphore.trySetPermits(MAX_CONCURRENT_CALLS);
+      return semaphore.acquire(1, MAX_WAIT);
     }
   }
 }

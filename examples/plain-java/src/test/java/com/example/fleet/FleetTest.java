@@ -83,7 +83,16 @@ class FleetTest {
   }
 
   @Test
-  void partner_getsAtMostThreeConcurrentCalls() throws Exception {
+  void partner_getsAtMostThreeConcurrentCalls_alsoAfterAnEmptyRestart() throws Exception {
+    PartnerCalls one = new PartnerCalls(clients.get(0));
+    PartnerCalls other = new PartnerCalls(clients.get(1));
+    assertAtMostThreeConcurrentCalls(one, other);
+    redis.restartWithoutData();
+    assertAtMostThreeConcurrentCalls(one, other);
+  }
+
+  private void assertAtMostThreeConcurrentCalls(PartnerCalls one, PartnerCalls other)
+      throws Exception {
     AtomicInteger concurrentCalls = new AtomicInteger();
     Callable<Integer> request =
         () -> {
@@ -92,8 +101,6 @@ class FleetTest {
           concurrentCalls.decrementAndGet();
           return now;
         };
-    PartnerCalls one = new PartnerCalls(clients.get(0));
-    PartnerCalls other = new PartnerCalls(clients.get(1));
     for (Future<Integer> call :
         callConcurrently(
             List.<Callable<Integer>>of(() -> one.call(request), () -> other.call(request)))) {

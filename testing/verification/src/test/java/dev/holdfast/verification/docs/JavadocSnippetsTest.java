@@ -37,15 +37,19 @@ class JavadocSnippetsTest {
         .contains("line 2", "noSuchMethod");
   }
 
-  /** Converts the source to a page with the same line numbers, whose last line names the client. */
   private static List<JavaProgram> examplesIn(String source) {
+    return JavaProgram.visibleOf(pageOf(FILE, source));
+  }
+
+  /** Converts the source to a page with the same line numbers, whose last line names the client. */
+  static MarkdownPage pageOf(String file, String source) {
     Stream<String> lines =
         source
             .lines()
             .map(line -> line.replaceFirst("^\\s*\\* ?", ""))
             .map(line -> line.replace("<pre>{@code", "```java").replace("}</pre>", "```"));
-    return JavaProgram.visibleOf(
-        MarkdownPage.parse(FILE, Stream.concat(lines, Stream.of("`locks` is a client.")).toList()));
+    return MarkdownPage.parse(
+        file, Stream.concat(lines, Stream.of("`locks` is a client.")).toList());
   }
 
   private List<String> problems(List<JavaProgram> examples) {
