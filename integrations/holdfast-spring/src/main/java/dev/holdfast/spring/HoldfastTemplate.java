@@ -126,7 +126,8 @@ public class HoldfastTemplate {
     /**
      * {@return this call with {@link Locked#permits}}
      *
-     * @param permits how many calls may run at once
+     * @param permits how many calls may run at once. If it differs from the number in this
+     *     instance's previous call for the name, the semaphore is resized for all instances
      */
     public Call permits(int permits) {
       if (permits < 1) {

@@ -7,10 +7,12 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.testing.server.RedisServer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -218,6 +220,65 @@ class PermitsTest {
                     .close())
         .isInstanceOf(LockedDeclarationException.class)
         .hasMessageContaining("cannot use permits");
+  }
+
+  private static HoldfastTemplate.Call template(int index, String name, int permits) {
+    return (index % 2 == 0 ? first : second)
+        .bean(HoldfastTemplate.class)
+        .lock(name)
+        .permits(permits);
+  }
+
+  @Test
+  void templateWithAChangedNumber_resizesTheSemaphore() {
+    for (int permits : List.of(2, 5, 1, 2)) {
+      AtomicInteger started = new AtomicInteger();
+      CompletableFuture<Boolean> finish = new CompletableFuture<>();
+      List<CompletableFuture<Boolean>> calls = new ArrayList<>();
+      for (int i = 0; i < permits; i++) {
+        HoldfastTemplate.Call call = template(i, "plan", permits);
+        calls.add(
+            inNewThread(() -> call.call(() -> started.incrementAndGet() > 0 && finish.join())));
+      }
+      try {
+        await().until(() -> started.get() == permits);
+        for (int i = 0; i < 2; i++) {
+          assertThat(template(i, "plan", permits).waitFor(Duration.ZERO).tryRun(() -> {}))
+              .isFalse();
+        }
+      } finally {
+        finish.complete(true);
+      }
+      assertThat(calls).allMatch(CompletableFuture::join);
+      assertThat(semaphore("plan").availablePermits()).isEqualTo(permits);
+    }
+  }
+
+  @Test
+  void templateWithALowerNumber_waitsForTheEarlierHolders() {
+    HoldfastTemplate.Call lowered = template(0, "shrunk", 1).waitFor(Duration.ZERO);
+    Supplier<Boolean> attempt = () -> inNewThread(() -> lowered.tryRun(() -> {})).join();
+    assertThat(template(0, "shrunk", 5).call(attempt)).isFalse();
+    assertThat(attempt.get()).isTrue();
+  }
+
+  /** The instances of a rolling deploy must not resize the semaphore in turn. */
+  @Test
+  void templateWithAnUnchangedNumber_keepsAnotherInstancesTotal() {
+    assertThat(template(0, "deploy", 2).call(() -> total("deploy"))).isEqualTo(2);
+    assertThat(template(1, "deploy", 5).call(() -> total("deploy"))).isEqualTo(5);
+    assertThat(template(0, "deploy", 2).call(() -> total("deploy"))).isEqualTo(5);
+  }
+
+  @Test
+  void template_cannotChangeTheNumberOfAnAnnotation() {
+    template(0, "mixed", 3).run(() -> {});
+    exports(0).withoutWaiting("mixed");
+    template(0, "mixed", 3).run(() -> {});
+    assertThatThrownBy(() -> template(0, "mixed", 5).run(() -> {}))
+        .isInstanceOf(LockedDeclarationException.class)
+        .hasMessageContaining("declares 5 permits");
+    assertThat(exports(0).run("mixed", () -> total("mixed"))).isEqualTo(3);
   }
 
   @Test

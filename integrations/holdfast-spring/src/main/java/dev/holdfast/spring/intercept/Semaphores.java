@@ -5,14 +5,12 @@ import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.Permits;
 import dev.holdfast.PermitsNotSetException;
-import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.held.LockedCall;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,18 +23,16 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /**
  * Acquires the permits of {@code @Locked(permits = ...)} calls. The store keeps each semaphore's
  * total number of permits. This process sets the total to the declared number when it first uses a
- * name, and again if the total has disappeared. Thread-safe.
+ * name, and again if the total has disappeared or a template call has another number. Thread-safe.
  */
 final class Semaphores {
 
   private static final Logger LOGGER = System.getLogger(Semaphores.class.getName());
-  private static final int MAX_REMEMBERED = 10_000;
   private static final int MAX_QUEUED = 10_000;
   private static final Duration RESIZE_POLL = Duration.ofMillis(100);
 
@@ -49,10 +45,7 @@ final class Semaphores {
     }
   }
 
-  /**
-   * The totals that this process has set or verified, least recently used first. Guarded by itself.
-   */
-  private final Map<LockId, Integer> totals = new LinkedHashMap<>(16, 0.75f, true);
+  private final KnownTotals totals = new KnownTotals();
 
   /**
    * The pending attempts to set a total. Concurrent non-blocking calls share one attempt; otherwise
@@ -89,7 +82,7 @@ final class Semaphores {
 
   private Optional<Permits> tryAcquire(LockedCall call) throws InterruptedException {
     Wait wait = new Wait(call, System.nanoTime());
-    if (isTotalSet(call)) {
+    if (totals.isSet(call)) {
       try {
         return semaphore(call).tryAcquire(1, call.waitFor());
       } catch (PermitsNotSetException deleted) {
@@ -105,7 +98,7 @@ final class Semaphores {
   CompletableFuture<Lease> acquireAsync(LockedCall call) {
     CompletableFuture<Lease> result = new CompletableFuture<>();
     Wait wait = new Wait(call, System.nanoTime());
-    if (isTotalSet(call)) {
+    if (totals.isSet(call)) {
       request(wait, result, true);
     } else {
       setTotalAndRequest(wait, result);
@@ -144,7 +137,7 @@ final class Semaphores {
               // A FutureTask runs only once; the other callers wait for its result.
               attempt.run();
               boolean usable = attempt.get();
-              requireSameTotal(call, knownTotal(call));
+              totals.requireNoConflict(call);
               if (!usable) {
                 retryLater(wait, result);
               } else if (!result.isDone()) {
@@ -194,20 +187,6 @@ final class Semaphores {
         });
   }
 
-  private boolean isTotalSet(LockedCall call) {
-    Integer total = knownTotal(call);
-    requireSameTotal(call, total);
-    return total != null;
-  }
-
-  private static void requireSameTotal(LockedCall call, @Nullable Integer total) {
-    if (total != null && total != call.method().permits()) {
-      throw new LockedDeclarationException(
-          "%s declares %d permits for '%s', and another method declares %d; use one number"
-              .formatted(call.method().methodName(), call.method().permits(), call.name(), total));
-    }
-  }
-
   /**
    * Sets the declared total. Returns false if the semaphore cannot be used yet: another caller held
    * the lock for changing the total throughout the wait, and the stored total is still above the
@@ -225,9 +204,11 @@ final class Semaphores {
       }
       try (Lease lease = resizeLease.get()) {
         resize(call, semaphore, lease);
+        totals.onResized(call);
       }
+    } else {
+      totals.onVerified(call);
     }
-    rememberTotal(call);
     return true;
   }
 
@@ -244,21 +225,6 @@ final class Semaphores {
           call.name(),
           stored,
           declared);
-    }
-  }
-
-  private @Nullable Integer knownTotal(LockedCall call) {
-    synchronized (totals) {
-      return totals.get(call.lockId(call.name()));
-    }
-  }
-
-  private void rememberTotal(LockedCall call) {
-    synchronized (totals) {
-      totals.put(call.lockId(call.name()), call.method().permits());
-      if (totals.size() > MAX_REMEMBERED) {
-        totals.remove(totals.keySet().iterator().next());
-      }
     }
   }
 
