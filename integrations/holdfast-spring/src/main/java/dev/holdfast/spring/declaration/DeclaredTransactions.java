@@ -10,12 +10,13 @@ import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.ReactiveTransactionManager;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 
 /**
  * What an application's beans and annotations say about a method's transactions. This class loads
  * without spring-tx.
  */
-final class DeclaredTransactions {
+public final class DeclaredTransactions {
 
   private DeclaredTransactions() {}
 
@@ -37,6 +38,13 @@ final class DeclaredTransactions {
       propagation = propagation(type);
     }
     return "REQUIRES_NEW".equals(propagation) || "NOT_SUPPORTED".equals(propagation);
+  }
+
+  /** Whether the method's transaction is read-only because of its class. Needs spring-tx. */
+  public static boolean inheritsReadOnly(Method method, Class<?> type) {
+    var attribute =
+        new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, type);
+    return attribute != null && attribute.isReadOnly() && propagation(method) == null;
   }
 
   /** Finds the annotations by name, because their libraries are optional. */

@@ -6,6 +6,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.declaration.DeclaredTransactions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.FencedMethod;
@@ -156,6 +157,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
               .getIfAvailable(LockedSettings::defaults)
               .defaultWait());
       checkPermits(locked);
+      checkReadOnly(method, type, locked);
     }
     checkSelfCalls(type, unfenced, false);
     checkSelfCalls(type, fenced.keySet(), true);
@@ -270,6 +272,15 @@ public final class LockedChecks implements SmartInitializingSingleton {
                         || !it.fixedRateString().isEmpty()
                         || !it.fixedDelayString().isEmpty())) {
       Warning.SCHEDULE_WITHOUT_MINIMUM_HOLD.log(locked.methodName());
+    }
+  }
+
+  /** Only warns, because the method may just read, or write in transactions of their own. */
+  private static void checkReadOnly(Method method, Class<?> type, LockedMethod locked) {
+    if (locked.fenced() != null
+        && locked.exclusive()
+        && DeclaredTransactions.inheritsReadOnly(method, type)) {
+      locked.strict().report(Warning.INHERITED_READ_ONLY, locked.methodName(), locked.methodName());
     }
   }
 

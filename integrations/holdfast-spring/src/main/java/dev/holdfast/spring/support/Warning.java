@@ -62,6 +62,11 @@ public enum Warning {
       "{0} has atLeast and no waitFor, so a duplicate call waits up to {1} for the minimum hold to"
           + " end, and runs too if it does. Set waitFor to 0 to reject duplicates, or to another"
           + " time to confirm that they should wait"),
+  INHERITED_READ_ONLY(
+      "intercept.LockedChecks",
+      "{0} is fenced and exclusive, but inherits readOnly from the @Transactional of its class."
+          + " JPA does not store what a read-only transaction changes. Put @Transactional on the"
+          + " method, with readOnly = true only if that transaction does not write"),
   /** Other advice that does not do what its annotation suggests. */
   ADVICE_ORDER("intercept.RetryOrder", "{0} {1}"),
   /** Other advice that can lose or repeat an update, or run work without the lock. */
