@@ -14,6 +14,8 @@ import kotlinx.coroutines.flow.flowOf
 import kotlinx.coroutines.yield
 import org.junit.jupiter.api.AfterAll
 import org.springframework.context.annotation.AnnotationConfigApplicationContext
+import org.springframework.core.env.MapPropertySource
+import org.springframework.transaction.annotation.EnableTransactionManagement
 import java.util.logging.Handler
 import java.util.logging.LogRecord
 import java.util.logging.Logger
@@ -38,6 +40,20 @@ fun start(client: LockClient, vararg beans: Class<*>) = AnnotationConfigApplicat
     register(Application::class.java, *beans)
     refresh()
 }
+
+/** Like [start], in strict mode and with class proxies, as in Spring Boot. */
+fun startStrict(client: LockClient, vararg beans: Class<*>, exempt: String = "") =
+    AnnotationConfigApplicationContext().apply {
+        val strict =
+            mapOf("holdfast.spring.strict" to "true", "holdfast.spring.strict-exempt" to exempt)
+        environment.propertySources.addFirst(MapPropertySource("test", strict))
+        beanFactory.registerSingleton("lockClient", client)
+        register(Application::class.java, ClassProxies::class.java, *beans)
+        refresh()
+    }
+
+@EnableTransactionManagement(proxyTargetClass = true)
+class ClassProxies
 
 fun warningsDuring(block: () -> Unit): List<String> {
     val texts = mutableListOf<String>()

@@ -7,8 +7,6 @@ import kotlinx.coroutines.reactor.mono
 import org.assertj.core.api.Assertions.assertThat
 import org.assertj.core.api.Assertions.assertThatThrownBy
 import org.junit.jupiter.api.Test
-import org.springframework.context.annotation.AnnotationConfigApplicationContext
-import org.springframework.core.env.MapPropertySource
 import org.springframework.transaction.reactive.TransactionContextManager
 import java.io.IOException
 import java.time.Duration
@@ -32,12 +30,7 @@ class TemplateTest : RedisFixture() {
 
     @Test
     fun `strict mode refuses a suspend function inside the caller's transaction`() = test {
-        AnnotationConfigApplicationContext().use { context ->
-            val strict = MapPropertySource("test", mapOf("holdfast.spring.strict" to "true"))
-            context.environment.propertySources.addFirst(strict)
-            context.beanFactory.registerSingleton("lockClient", client)
-            context.register(Application::class.java, Service::class.java)
-            context.refresh()
+        startStrict(client, Service::class.java).use { context ->
             val call = mono { context.getBean(Service::class.java).call(name) { increment() } }
             val inside = TransactionContextManager.currentContext()
                 .doOnNext { it.isActualTransactionActive = true }

@@ -18,12 +18,34 @@ final class KotlinFunctions {
 
   private static final ClassLoader LOADER = KotlinFunctions.class.getClassLoader();
 
+  private static final String CONTINUATION = "kotlin.coroutines.Continuation";
+
   private KotlinFunctions() {}
 
   static boolean isSuspending(Method method) {
     Class<?>[] types = method.getParameterTypes();
-    return types.length > 0
-        && types[types.length - 1].getName().equals("kotlin.coroutines.Continuation");
+    return types.length > 0 && types[types.length - 1].getName().equals(CONTINUATION);
+  }
+
+  /** Whether the type is {@code suspend () -> T}. */
+  static boolean isSuspendingLambda(ResolvableType type) {
+    return type.toClass().getName().equals("kotlin.jvm.functions.Function1")
+        && type.getGeneric(0).toClass().getName().equals(CONTINUATION);
+  }
+
+  /**
+   * Whether a variable of an expression may be another parameter than it is in the source. A
+   * position counts an extension's receiver. Spring omits the names of context parameters, which
+   * shifts the other names too.
+   *
+   * @param names the parameter names that Spring has found
+   */
+  static boolean isShifted(Method method, List<String> names, boolean positional) {
+    if (names.isEmpty() || !KotlinDetector.isKotlinType(method.getDeclaringClass())) {
+      return false;
+    }
+    int count = method.getParameterCount() - (isSuspending(method) ? 1 : 0);
+    return names.size() < count || (positional && count > 1 && names.get(0).startsWith("$"));
   }
 
   /** The declared result of a {@code suspend} function, from its continuation's type. */

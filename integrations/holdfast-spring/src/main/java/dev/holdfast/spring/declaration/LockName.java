@@ -49,6 +49,7 @@ public final class LockName {
   private final List<Expression> parts;
   private final Use use;
   private final StrictMode strict;
+  private final ValueClasses valueClasses;
 
   /**
    * Where the template is declared. This determines how collections and ambiguous values are
@@ -80,6 +81,7 @@ public final class LockName {
     this.method = method;
     this.beans = beans;
     this.strict = StrictMode.of(beans);
+    this.valueClasses = new ValueClasses(method);
     this.parts = parse();
   }
 
@@ -143,10 +145,13 @@ public final class LockName {
   }
 
   private void checkVariable(String name) {
-    if (name.equals("root")
-        || name.equals("this")
-        || isPositional(name)
-        || parameterNames().contains(name)) {
+    if (name.equals("root") || name.equals("this")) {
+      return;
+    }
+    if (isPositional(name) || parameterNames().contains(name)) {
+      if (KotlinFunctions.isShifted(method, parameterNames(), isPositional(name))) {
+        strict.report(Warning.SHIFTED_PARAMETER, methodName, methodName, name, template);
+      }
       return;
     }
     String[] names = PARAMETER_NAMES.getParameterNames(method);
@@ -195,6 +200,9 @@ public final class LockName {
       Collection<?> elements = use == Use.ONE_OF_SEVERAL ? elementsOf(value) : null;
       if (elements == null) {
         String text = toText(part, value, context);
+        if (part.getExpressionString().contains("toString()")) {
+          Arrays.stream(args).forEach(it -> warnIfValueClass(part, "", it, text));
+        }
         names = names.stream().map(name -> name + text).toList();
       } else if (expanded) {
         throw new IllegalArgumentException(
@@ -207,6 +215,9 @@ public final class LockName {
                 .map(it -> prefix + validate(part, ELEMENT_MESSAGE_PREFIX, it))
                 .toList();
         warnIfVarying(part, String.join(" ", names), elements, context);
+        elements.stream()
+            .limit(1)
+            .forEach(it -> warnIfValueClass(part, "", it, String.valueOf(it)));
       }
     }
     return names;
@@ -219,6 +230,16 @@ public final class LockName {
         .find(values, context)
         .ifPresent(
             it -> strict.report(Warning.AMBIGUOUS_NAME, methodName, messagePrefix(part), it));
+  }
+
+  private void warnIfValueClass(
+      Expression part, String source, @Nullable Object value, String text) {
+    valueClasses
+        .findAmbiguous(source, value, text)
+        .ifPresent(
+            type ->
+                strict.report(
+                    Warning.VALUE_CLASS_IN_NAME, methodName, messagePrefix(part), type.getName()));
   }
 
   private @Nullable Object valueOf(Expression part, MethodBasedEvaluationContext context) {
@@ -255,7 +276,8 @@ public final class LockName {
           validator(part, operandPrefix).checkOperand(operand, operands.values());
           checkNoCollection(part, operandPrefix, operand);
         });
-    operands.put("", value);
+    operands.put(part.getExpressionString(), value);
+    operands.forEach((source, operand) -> warnIfValueClass(part, source, operand, text));
     warnIfVarying(part, text, operands.values(), context);
     return text;
   }

@@ -2,6 +2,7 @@ package dev.holdfast.spring.declaration;
 
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.support.Warning;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -54,6 +55,9 @@ public enum ResultKind {
               .formatted(methodName, content.getName(), kind.advice()));
     }
     DeferredWork.warnIfPossiblyLazy(content, methodName, strict);
+    if (KotlinFunctions.isSuspendingLambda(delivered)) {
+      strict.report(Warning.SUSPENDING_RESULT, methodName, methodName);
+    }
     if (kind == SUSPEND || kind == FLOW) {
       KotlinFunctions.requireLibraries(method, methodName, coroutinesSupported);
     }

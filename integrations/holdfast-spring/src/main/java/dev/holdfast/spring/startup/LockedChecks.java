@@ -159,8 +159,9 @@ public final class LockedChecks implements SmartInitializingSingleton {
       checkPermits(locked);
       checkReadOnly(method, type, locked);
     }
-    checkSelfCalls(type, unfenced, false);
-    checkSelfCalls(type, fenced.keySet(), true);
+    Set<String> selfCalls = new HashSet<>(checkSelfCalls(type, unfenced, false));
+    selfCalls.addAll(checkSelfCalls(type, fenced.keySet(), true));
+    new KotlinChecks(type, reporter, selfCalls).run();
     // Skip lazy beans, which have no instance yet. For them, the first call creates the table of
     // fencing tokens, by which time the database migrations have run.
     if (instance != null
@@ -204,10 +205,12 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  private void checkSelfCalls(Class<?> type, Set<String> signatures, boolean fenced) {
+  /** Returns the descriptions of what it has reported. */
+  private Set<String> checkSelfCalls(Class<?> type, Set<String> signatures, boolean fenced) {
     if (signatures.isEmpty()) {
-      return;
+      return Set.of();
     }
+    Set<String> reported = new HashSet<>();
     new SelfCalls(
             type,
             signatures,
@@ -215,8 +218,10 @@ public final class LockedChecks implements SmartInitializingSingleton {
               // The description of a self-invocation begins with the calling method.
               String place = new Caller(type, detail.split(" ", 2)[0]).place();
               reporter.report(fenced, problem, place, type.getName(), detail);
+              reported.add(detail);
             })
         .scanHierarchy(type);
+    return reported;
   }
 
   private void checkModifiers(Method method, Class<?> type, boolean jdkProxy, boolean fenced) {

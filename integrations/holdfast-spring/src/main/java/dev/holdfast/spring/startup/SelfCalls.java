@@ -57,6 +57,10 @@ final class SelfCalls {
     return method.getName() + Type.getMethodDescriptor(method);
   }
 
+  static String describe(String caller, String callee) {
+    return caller + " calls " + callee;
+  }
+
   /** Scans the class files of the class, its supertypes and their inner classes. */
   void scanHierarchy(@Nullable Class<?> type) {
     if (type != null && type != Object.class && scanned.add(type)) {
@@ -158,7 +162,7 @@ final class SelfCalls {
                       && !(caller.equals(name) && signatures.contains(caller + descriptor))
                   : opcode != Opcodes.INVOKESTATIC && callOwner.equals(typeName);
           if (onSelf && signatures.contains(name + callDescriptor)) {
-            found.add(caller + " calls " + name);
+            found.add(describe(caller, name));
           }
         }
 
@@ -172,7 +176,7 @@ final class SelfCalls {
                     || handle.getTag() == Opcodes.H_INVOKEINTERFACE)
                 && handle.getOwner().equals(typeName)
                 && signatures.contains(handle.getName() + handle.getDesc())) {
-              found.add(caller + " calls " + handle.getName());
+              found.add(describe(caller, handle.getName()));
             }
           }
         }

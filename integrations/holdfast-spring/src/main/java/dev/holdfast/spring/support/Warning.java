@@ -13,10 +13,9 @@ import org.jspecify.annotations.Nullable;
  * The warnings about an application's code or setup. Each has a logger, named within {@code
  * dev.holdfast.spring}, and a {@link MessageFormat} template. Thread-safe.
  *
- * <p>Only {@link #SELF_INVOCATION}, {@link #UNREADABLE_CLASS}, {@link #UNPROXYABLE_METHOD}, {@link
- * #UNPROXIED_BEAN}, {@link #TARGET_IN_CYCLE} and {@link #LIFECYCLE_CALLBACK} can be turned off
- * everywhere, with {@code holdfast.spring.warn-on-unproxied}. {@link StrictMode} turns some into
- * failures, and silences those of exempt places.
+ * <p>Only those about calls that bypass the proxy, such as {@link #SELF_INVOCATION}, can be turned
+ * off everywhere, with {@code holdfast.spring.warn-on-unproxied}. {@link StrictMode} turns some
+ * into failures, and silences those of exempt places.
  */
 public enum Warning {
 
@@ -120,6 +119,47 @@ public enum Warning {
           + " @Transactional(isolation = READ_COMMITTED). With JPA or MyBatis, also replace a direct"
           + " lock or acquire call with Locks.acquireForTransaction, which rereads entities and"
           + " clears the session cache"),
+
+  // Kotlin. Correct programs can cause these, so they do not fail in strict mode.
+
+  KOTLIN_SELF_INVOCATION(
+      "intercept.LockedChecks",
+      "In {0}, {1} calls {2} on this: self-invocation bypasses the proxy and takes no lock. Move"
+          + " the function to another bean"),
+  UNPROXYABLE_FUNCTION(
+      "intercept.LockedChecks",
+      "{0}.{1} is @Locked and {2}, so it cannot be proxied: calls take no lock. Make it an open"
+          + " function of a bean"),
+  UNLOCKED_BRIDGE(
+      "intercept.LockedChecks",
+      "{0}.{1} is @Locked, but calls through its generic supertype take no lock: Spring cannot"
+          + " match an override that has a value class, such as an id or Result, to the generic"
+          + " function. Lock inside it with HoldfastTemplate, or move the work to another bean"),
+  UNINHERITED_ANNOTATION(
+      "intercept.LockedChecks",
+      "{0}.{1} overrides a generic @Locked function with a primitive or a value class, so it does"
+          + " not inherit the annotation, and can run without the lock. Repeat @Locked and any"
+          + " @Transactional on the override"),
+  DEFAULT_BEFORE_LOCK(
+      "intercept.LockedChecks",
+      "A default argument of {0}.{1} calls {2} before the lock is acquired. If that reads what the"
+          + " lock protects, move the call into the function"),
+  SUSPENDING_RESULT(
+      "intercept.DeferredWork",
+      "{0} returns a suspend lambda, which runs after the lock is released; return its result"),
+  VALUE_CLASS_IN_NAME(
+      "intercept.LockName",
+      "{0}uses the value class {1}, which has two texts. A parameter or property usually gives its"
+          + " bare value. A collection, a nullable or generic type, or a string template can give"
+          + " its toString(), which names another lock. Override toString() to return the"
+          + " value''s text. That renames the locks with the second text, so for one rolling"
+          + " deploy, lock both the old and the new name there"),
+  SHIFTED_PARAMETER(
+      "intercept.LockName",
+      "{0}: #{1} in the lock''s name ''{2}'' may be another parameter than you expect, because"
+          + " Kotlin passes a receiver or context parameters first. Write #root.args[N], where N"
+          + " counts those too. If that renames the lock, list both forms in names for one rolling"
+          + " deploy"),
 
   // Fencing.
 

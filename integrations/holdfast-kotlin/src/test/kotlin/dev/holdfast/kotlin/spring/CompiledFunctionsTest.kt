@@ -1,0 +1,194 @@
+package dev.holdfast.kotlin.spring
+
+import dev.holdfast.spring.HoldfastTemplate
+import dev.holdfast.spring.Locked
+import dev.holdfast.spring.Locks
+import org.assertj.core.api.Assertions.assertThat
+import org.junit.jupiter.api.Test
+
+/** A function that Kotlin compiles in a special way gets its lock, or causes a warning. */
+class CompiledFunctionsTest : ProgramFixture() {
+    private val locked = Outcome("item:7")
+
+    private fun assertWarns(outcome: Outcome, warning: String, held: String = "") {
+        assertThat(outcome.held).isEqualTo(held)
+        assertThat(outcome.warnings).singleElement().asString().contains(warning)
+    }
+
+    open class Features : Program() {
+        @Locked("item:#{#id}")
+        open fun withDefault(id: Long = 7, work: () -> String = { held() }) = work()
+
+        @Locked("item:#{#id}")
+        internal open fun hidden(id: Long) = held()
+
+        @Locked("item:#{#id}")
+        open fun result(id: Long) = runCatching { held() }
+
+        @Locked("item:#{#id}")
+        open fun unsigned(id: UInt) = held()
+
+        @Locked(names = ["item:#{#ids}"])
+        open fun several(vararg ids: Long, count: Int = 1) = held()
+
+        @Locked("item:#{#id}")
+        open fun String.byName(id: Long) = held()
+
+        @Locked("item:#{#root.args[1]}")
+        open fun String.byIndex(id: Long) = held()
+
+        @Locked("item:#{#p0}")
+        open fun Long.byReceiver() = held()
+
+        @Locked("item:7")
+        @JvmSynthetic
+        open fun synthetic() = held()
+
+        @get:Locked("item:7")
+        open val property get() = held()
+    }
+
+    @Test
+    fun `most features get the expected lock`() {
+        val calls = listOf<suspend Features.() -> String>(
+            { withDefault() },
+            { hidden(7) },
+            { result(7).getOrThrow() },
+            { unsigned(7u) },
+            { several(7) },
+            { "shop".byName(7) },
+            { "shop".byIndex(7) },
+            { 7L.byReceiver() },
+            { synthetic() },
+            { property },
+        )
+        assertThat(calls.map { outcomeOf(it) }).containsOnly(locked)
+    }
+
+    interface Handler<T, R> {
+        fun handle(id: T): R
+    }
+
+    private fun <T, R> dispatch(handler: Handler<T, R>, id: T) = handler.handle(id)
+
+    open class OfLong :
+        Program(),
+        Handler<Long, String> {
+        @Locked("item:#{#id}")
+        override fun handle(id: Long) = held()
+    }
+
+    open class OfValueClass :
+        Program(),
+        Handler<OrderId, String> {
+        @Locked("item:#{#id}")
+        override fun handle(id: OrderId) = held()
+    }
+
+    open class OfResult :
+        Program(),
+        Handler<Long, Result<String>> {
+        @Locked("item:#{#id}")
+        override fun handle(id: Long) = runCatching { held() }
+    }
+
+    open class WithTemplate(private val holdfast: HoldfastTemplate) :
+        Program(),
+        Handler<OrderId, String> {
+        override fun handle(id: OrderId): String = holdfast.lock("item:${id.text}").call { held() }
+    }
+
+    @Test
+    fun `an override with a value class warns of calls through its generic supertype`() {
+        val warning = "handle is @Locked, but calls through its generic supertype take no lock"
+        assertWarns(outcomeOf<OfValueClass> { dispatch(this, OrderId("7")) }, warning)
+        assertWarns(outcomeOf<OfResult> { dispatch(this, 7).getOrThrow() }, warning)
+        assertThat(outcomeOf<OfLong> { dispatch(this, 7) }).isEqualTo(locked)
+        assertThat(outcomeOf<WithTemplate> { dispatch(this, OrderId("7")) }).isEqualTo(locked)
+    }
+
+    open class Generic<T> : Program() {
+        @Locked("item:#{#id}")
+        open fun update(id: T) = held()
+    }
+
+    open class Primitive : Generic<Long>() {
+        override fun update(id: Long) = super.update(id)
+    }
+
+    open class Repeated : Generic<Long>() {
+        @Locked("item:#{#id}")
+        override fun update(id: Long) = super.update(id)
+    }
+
+    open class Text : Generic<String>() {
+        override fun update(id: String) = super.update(id)
+    }
+
+    @Test
+    fun `an override with a primitive warns unless it repeats the annotation`() {
+        assertWarns(outcomeOf<Primitive> { update(7) }, "Repeat @Locked")
+        assertThat(outcomeOf<Repeated> { update(7) }).isEqualTo(locked)
+        assertThat(outcomeOf<Generic<Long>>(Repeated::class.java) { update(7) }).isEqualTo(locked)
+        assertThat(outcomeOf<Text> { update("7") }).isEqualTo(locked)
+    }
+
+    interface WithBody {
+        @Locked("item:#{#id}")
+        fun buy(id: Long = 7): String = Locks.currentLease().orElseThrow().name()
+    }
+
+    open class Inherits : WithBody
+
+    open class Delegates : WithBody by Inherits()
+
+    @Test
+    fun `a function of an interface is locked if it is inherited or delegated`() {
+        assertThat(outcomeOf<Inherits> { buy() }).isEqualTo(locked)
+        assertThat(outcomeOf<Delegates> { buy() }).isEqualTo(locked)
+    }
+
+    open class Reified : Program() {
+        @Locked("item:7")
+        inline fun <reified T> buy() = held()
+    }
+
+    open class WithCompanion : Program() {
+        companion object Sales {
+            @Locked("item:7")
+            fun buy(program: Program) = program.held()
+        }
+    }
+
+    @Test
+    fun `a function that no proxy reaches causes a warning`() {
+        assertWarns(outcomeOf<Reified> { buy<Int>() }, "buy is @Locked and final or inline")
+        assertWarns(outcomeOf<WithCompanion> { WithCompanion.buy(this) }, "in a companion object")
+    }
+
+    open class ReadsInDefault : Program() {
+        @Locked("item:7")
+        open fun buy(seen: String = held()) = seen
+    }
+
+    open class ReturnsLambda : Program() {
+        @Locked("item:7")
+        open fun buy(): suspend () -> String = { held() }
+    }
+
+    @Test
+    fun `code that runs before or after the lock causes a warning`() {
+        assertWarns(outcomeOf<ReadsInDefault> { buy() }, "buy calls held before the lock")
+        assertWarns(outcomeOf<ReturnsLambda> { buy()() }, "returns a suspend lambda")
+    }
+
+    open class Positional : Program() {
+        @Locked("item:#{#p0}")
+        open fun String.buy(id: Long) = held()
+    }
+
+    @Test
+    fun `a position that counts a receiver keeps its name, and causes a warning`() {
+        assertWarns(outcomeOf<Positional> { "shop".buy(7) }, "#root.args[N]", held = "item:shop")
+    }
+}

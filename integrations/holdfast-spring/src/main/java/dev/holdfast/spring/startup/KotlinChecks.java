@@ -1,0 +1,181 @@
+package dev.holdfast.spring.startup;
+
+import dev.holdfast.spring.declaration.LockedMethods;
+import dev.holdfast.spring.startup.CallsOnThis.Call;
+import dev.holdfast.spring.support.Warning;
+import java.lang.reflect.Executable;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.asm.ClassReader;
+import org.springframework.core.KotlinDetector;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Finds the calls of one bean's Kotlin functions that take no lock because of how they are
+ * compiled. It only warns, since a program is correct if such a call's caller holds the lock.
+ * Confined to the thread that starts the application.
+ */
+final class KotlinChecks {
+
+  private final Class<?> type;
+  private final BypassReporter reporter;
+  private final Set<String> reportedSelfCalls;
+  private final Map<String, ClassReader> classFiles = new HashMap<>();
+  private final Set<String> messages = new HashSet<>();
+
+  /** The signatures for which the proxy takes a lock. */
+  private final Set<String> locked = new HashSet<>();
+
+  /** Takes what {@link SelfCalls} has reported for this class, to avoid repeating it. */
+  KotlinChecks(Class<?> type, BypassReporter reporter, Set<String> reportedSelfCalls) {
+    this.type = type;
+    this.reporter = reporter;
+    this.reportedSelfCalls = reportedSelfCalls;
+  }
+
+  void run() {
+    try {
+      List<Class<?>> classes = new ArrayList<>();
+      for (Class<?> it = type; it != null; it = it.getSuperclass()) {
+        if (KotlinDetector.isKotlinType(it)) {
+          classes.add(it);
+        }
+      }
+      if (!classes.isEmpty()) {
+        checkFunctions(classes);
+        classes.forEach(this::checkCompanion);
+      }
+    } catch (RuntimeException | LinkageError failure) {
+      if (!locked.isEmpty()) {
+        reporter.report(false, Warning.UNREADABLE_CLASS, type.getName(), type.getName(), failure);
+      }
+    }
+  }
+
+  private void checkFunctions(List<Class<?>> classes) {
+    List<Method> methods = List.of(ReflectionUtils.getAllDeclaredMethods(type));
+    for (Method method : methods) {
+      if (isAnnotated(AopUtils.getMostSpecificMethod(method, type))) {
+        locked.add(SelfCalls.signature(method));
+      }
+    }
+    for (Method method : methods) {
+      // A bridge that is not synthetic stands for a function that an interface implements.
+      if (method.isBridge() && method.isSynthetic()) {
+        checkBridge(method);
+      } else if (!Modifier.isStatic(method.getModifiers())) {
+        checkSelfCalls(method);
+        if (method.isSynthetic() && isFinal(method) && isAnnotated(method)) {
+          report(Warning.UNPROXYABLE_FUNCTION, method, "final or inline");
+        }
+      } else if (method.getName().endsWith("$default")) {
+        checkDefaultArguments(method);
+      }
+    }
+    for (Class<?> it : classes) {
+      for (Executable constructor : it.getDeclaredConstructors()) {
+        checkSelfCalls(constructor);
+      }
+    }
+  }
+
+  private void checkSelfCalls(Executable function) {
+    if (locked.isEmpty()) {
+      return;
+    }
+    for (Call call : callsOf(function)) {
+      if (locked.contains(call.signature())
+          && !continuesLockedCall(function, call)
+          && !reportedSelfCalls.contains(SelfCalls.describe(call.caller(), call.name()))) {
+        report(Warning.KOTLIN_SELF_INVOCATION, function, sourceName(call.name()));
+      }
+    }
+  }
+
+  /** Whether an override calls {@code super}, or a method of {@code @JvmOverloads} forwards. */
+  private boolean continuesLockedCall(Executable function, Call call) {
+    return function instanceof Method method
+        && locked.contains(SelfCalls.signature(method))
+        && sourceName(method.getName()).equals(sourceName(call.name()))
+        && (call.isSuper()
+            || (isFinal(method) && !SelfCalls.signature(method).equals(call.signature())));
+  }
+
+  /**
+   * If a type argument is a primitive or a value class, an override has other parameter types or
+   * another name than the generic function. Spring then treats the two as unrelated.
+   */
+  private void checkBridge(Method bridge) {
+    if (locked.isEmpty() && !isAnnotated(bridge)) {
+      return;
+    }
+    for (Call call : directCallsOf(bridge)) {
+      boolean overrideIsLocked = locked.contains(call.signature());
+      if (overrideIsLocked && !locked.contains(SelfCalls.signature(bridge))) {
+        report(Warning.UNLOCKED_BRIDGE, bridge, "");
+      } else if (!overrideIsLocked && isAnnotated(bridge)) {
+        report(Warning.UNINHERITED_ANNOTATION, bridge, "");
+      }
+    }
+  }
+
+  /** This static method takes the bean, computes the omitted arguments, and calls the function. */
+  private void checkDefaultArguments(Method defaults) {
+    if (locked.isEmpty()) {
+      return;
+    }
+    List<Call> calls = directCallsOf(defaults);
+    if (calls.size() > 1 && locked.contains(calls.get(calls.size() - 1).signature())) {
+      report(Warning.DEFAULT_BEFORE_LOCK, defaults, sourceName(calls.get(0).name()));
+    }
+  }
+
+  /** A companion object is in a static field that has its name. */
+  private void checkCompanion(Class<?> owner) {
+    for (Field field : owner.getDeclaredFields()) {
+      if (field.getType().getName().equals(owner.getName() + "$" + field.getName())) {
+        for (Method method : LockedMethods.annotations(field.getType()).keySet()) {
+          report(Warning.UNPROXYABLE_FUNCTION, method, "in a companion object");
+        }
+      }
+    }
+  }
+
+  private List<Call> callsOf(Executable function) {
+    return CallsOnThis.of(
+        function, name -> classFiles.computeIfAbsent(name, it -> CallsOnThis.read(type, it)));
+  }
+
+  private List<Call> directCallsOf(Method method) {
+    return callsOf(method).stream().filter(it -> it.caller().equals(method.getName())).toList();
+  }
+
+  private boolean isAnnotated(Method method) {
+    return LockedMethods.annotation(method, type) != null;
+  }
+
+  private static boolean isFinal(Method method) {
+    return Modifier.isFinal(method.getModifiers());
+  }
+
+  private void report(Warning warning, Executable function, String detail) {
+    String name = function instanceof Method ? sourceName(function.getName()) : "init";
+    if (messages.add(warning.format(type.getName(), name, detail))) {
+      String place = type.getName() + "." + name;
+      reporter.report(/* fenced= */ false, warning, place, type.getName(), name, detail);
+    }
+  }
+
+  /** Removes the suffix of a function that is internal, or has a value class in its signature. */
+  private static String sourceName(String compiled) {
+    return compiled.replaceFirst("[-$].*", "");
+  }
+}
