@@ -2,9 +2,9 @@ package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import dev.holdfast.spring.support.ThreadTransaction;
-import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.hibernate.Hibernate;
@@ -24,8 +24,7 @@ final class RolledBackArguments {
 
   /** An argument's values after the rollback; null if it had unflushed changes before the call. */
   @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-  private record Detached(
-      WeakReference<Object> entity, EntityEntry entry, Object @Nullable [] values) {}
+  private record Detached(EntityEntry entry, Object @Nullable [] values) {}
 
   private static final class Rollbacks implements SessionEventListener {
 
@@ -50,7 +49,7 @@ final class RolledBackArguments {
 
   private final SessionImplementor session;
   private final Rollbacks rollbacks = new Rollbacks();
-  private final List<Detached> detached = new ArrayList<>();
+  private final IdentityHashMap<Object, Detached> detached = new IdentityHashMap<>();
 
   RolledBackArguments(SessionImplementor session) {
     this.session = session;
@@ -63,12 +62,10 @@ final class RolledBackArguments {
    * argument.
    */
   AfterCall replaceAndTrack(@Nullable Object[] arguments) {
-    // An entity that the application has dropped cannot be passed again.
-    detached.removeIf(it -> it.entity.refersTo(null));
     List<Runnable> checks = new ArrayList<>();
     for (int i = 0; i < arguments.length; i++) {
       Object entity = Values.flatten(arguments[i]).findFirst().orElse(null);
-      Detached earlier = find(entity);
+      Detached earlier = detached.get(entity);
       if (entity != null && earlier != null && entry(entity) == null) {
         entity = reload(entity, earlier);
         arguments[i] = entity;
@@ -85,10 +82,6 @@ final class RolledBackArguments {
         checks.forEach(Runnable::run);
       }
     };
-  }
-
-  private @Nullable Detached find(@Nullable Object entity) {
-    return detached.stream().filter(it -> it.entity.refersTo(entity)).findAny().orElse(null);
   }
 
   private Object reload(Object entity, Detached earlier) {
@@ -121,8 +114,7 @@ final class RolledBackArguments {
                 Values.isPresent(values[i])
                     ? types[i].deepCopy(values[i], session.getFactory())
                     : values[i]);
-        detached.removeIf(it -> it.entity.refersTo(entity));
-        detached.add(new Detached(new WeakReference<>(entity), entry, changed ? null : values));
+        detached.put(entity, new Detached(entry, changed ? null : values));
       }
     };
   }

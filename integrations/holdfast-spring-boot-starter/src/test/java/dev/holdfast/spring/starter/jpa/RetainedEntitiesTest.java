@@ -1,14 +1,11 @@
 package dev.holdfast.spring.starter.jpa;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
-import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -77,29 +74,6 @@ class RetainedEntitiesTest {
     try (LineProcess jobs = ChildJvm.of(Jobs.class).options("-Xmx192m").start()) {
       jobs.await("detach sent", Duration.ofSeconds(100));
       assertThat(jobs.lines()).contains("transactions sent " + ROWS, "detach sent " + ROWS);
-    }
-  }
-
-  @Test
-  void argumentOfAFailedCall_isCollectedWhileItsSessionIsOpen() {
-    try (Shop shop = outbox()) {
-      shop.openView();
-      var mail = new WeakReference<>(shop.entities.find(Mail.class, 1));
-      assertThatThrownBy(
-              () ->
-                  shop.service.lockedWith(
-                      mail.get(),
-                      it -> {
-                        throw new IllegalStateException("Bounced");
-                      }))
-          .hasMessage("Bounced");
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .until(
-              () -> {
-                System.gc();
-                return mail.refersTo(null);
-              });
     }
   }
 }
