@@ -24,21 +24,10 @@ import java.util.concurrent.TimeUnit;
  * counting down does nothing. Set the count before anything awaits it. A nonzero count stays in the
  * store until it reaches zero or is deleted; the record of a completed round expires.
  *
- * <p><b>Which round is awaited.</b> An await applies to the round that is open, unless it follows
- * {@link #trySetCount} on the same instance:
- *
- * <ul>
- *   <li>If that call started a round, awaits in any thread wait for that round, until one succeeds.
- *   <li>If it was refused, the calling thread instead waits for the round that refused it, until an
- *       await succeeds or reports the round lost. Because threads are pooled, this also ends after
- *       a minute in which the thread does not await.
- * </ul>
- *
- * <p>Both end when the instance starts another round or deletes the latch, or when another round
- * refuses the same thread. An asynchronous await belongs to the thread that calls it. To keep tasks
- * independent of each other, give each its own instance.
- *
- * <p>Thread-safe. Instances with the same name are the same latch.
+ * <p>Thread-safe. Instances with the same name are the same latch. If {@link #trySetCount} starts a
+ * round, later awaits on the same instance wait for that round, until one succeeds. A thread that
+ * another round refuses waits for that round instead. If that has already ended when the thread
+ * calls await, it may wait for the next one. To keep tasks independent, give each its own instance.
  *
  * <p>Unless stated otherwise, methods throw {@link StoreUnavailableException} if the store is
  * unreachable, {@link StoreRefusedException} if it returns an error, {@link ClientClosedException}
@@ -60,8 +49,7 @@ public interface DistributedCountDownLatch {
   String name();
 
   /**
-   * Starts a round, unless one is open. An await that follows waits for the round that this call
-   * started, or for the round that refused it.
+   * Starts a round, unless one is open.
    *
    * <p>Blocks uninterruptibly for at most 30 seconds. If it throws, the round may or may not have
    * started.
@@ -103,8 +91,7 @@ public interface DistributedCountDownLatch {
   long getCount();
 
   /**
-   * Waits until the current round ends; returns immediately if none is open. After {@link
-   * #trySetCount}, waits for the round that was started or that refused the caller.
+   * Waits until the current round ends; returns immediately if none is open.
    *
    * <p>Has no timeout, but throws {@link StoreUnavailableException} after 30 seconds without
    * contact with the store. The wait survives the loss of its session, leaves nothing in the store

@@ -2,7 +2,6 @@ package dev.holdfast.engine.latch;
 
 import dev.holdfast.DistributedCountDownLatch;
 import dev.holdfast.HoldfastException;
-import dev.holdfast.LatchLostException;
 import dev.holdfast.engine.latch.LatchCommand.Outcome;
 import dev.holdfast.engine.latch.RoundBindings.Choice;
 import dev.holdfast.engine.request.StoreQueries;
@@ -18,7 +17,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -35,14 +33,13 @@ public final class EngineLatch implements DistributedCountDownLatch {
   private final EngineContext context;
   private final LatchRegistry latches;
   private final ResourceId resource;
-  private final RoundBindings bindings;
+  private final RoundBindings bindings = new RoundBindings();
 
   public EngineLatch(SessionServices client, LatchRegistry latches, ResourceId resource) {
     this.client = client;
     this.context = client.context();
     this.latches = latches;
     this.resource = resource;
-    this.bindings = new RoundBindings(client::nanos);
   }
 
   @Override
@@ -70,7 +67,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
   @Override
   public boolean delete() {
     boolean wasOpen = executeOrAbandon(new LatchOperation.Delete()).changed();
-    bindings.onDeleted();
+    bindings.clear();
     return wasOpen;
   }
 
@@ -116,9 +113,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
   @Override
   public CompletableFuture<Void> countDownAsync() {
     return mapOnCallbackExecutor(
-        startCommand(new LatchOperation.CountDown()).outcome(),
-        (outcome, failure) -> {},
-        outcome -> null);
+        startCommand(new LatchOperation.CountDown()).outcome(), outcome -> null);
   }
 
   // ---- awaiting ----------------------------------------------------------------------------
@@ -146,24 +141,19 @@ public final class EngineLatch implements DistributedCountDownLatch {
     Wait wait = beginWait(choice.round(), waitNanos);
     try {
       boolean ended = wait.done().get();
-      updateBindings(choice, ended, null);
+      clearRoundIfEnded(ended, choice);
       return ended;
     } catch (InterruptedException interrupt) {
       wait.cancel().run();
       throw interrupt;
     } catch (ExecutionException failure) {
-      updateBindings(choice, null, failure.getCause());
       throw forCaller(failure);
     }
   }
 
-  private void updateBindings(Choice choice, @Nullable Boolean ended, @Nullable Throwable failure) {
-    if (ended != null && ended) {
+  private void clearRoundIfEnded(boolean ended, Choice choice) {
+    if (ended) {
       bindings.onEnded(choice);
-    } else if (failure instanceof LatchLostException) {
-      bindings.onLost(choice);
-    } else {
-      bindings.onUndecided(choice);
     }
   }
 
@@ -183,7 +173,11 @@ public final class EngineLatch implements DistributedCountDownLatch {
     Wait wait = beginWait(choice.round(), waitNanos);
     CompletableFuture<T> result =
         mapOnCallbackExecutor(
-            wait.done(), (ended, failure) -> updateBindings(choice, ended, failure), value);
+            wait.done(),
+            ended -> {
+              clearRoundIfEnded(ended, choice);
+              return value.apply(ended);
+            });
     // The application may cancel the future or complete it, as orTimeout does.
     var unused = result.whenComplete((ended, failure) -> wait.cancel().run());
     return result;
@@ -229,17 +223,14 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   /**
    * Returns a future that completes on the callback executor with the mapped result of {@code
-   * source}. The observer sees the outcome before the application does.
+   * source}.
    */
   private <S, T extends @Nullable Object> CompletableFuture<T> mapOnCallbackExecutor(
-      CompletableFuture<S> source,
-      BiConsumer<@Nullable S, @Nullable Throwable> observer,
-      Function<S, T> mapper) {
+      CompletableFuture<S> source, Function<S, T> mapper) {
     CompletableFuture<T> result = new CompletableFuture<>();
     var unused =
         source.whenCompleteAsync(
             (value, failure) -> {
-              observer.accept(value, failure);
               if (failure == null) {
                 result.complete(mapper.apply(value));
               } else {

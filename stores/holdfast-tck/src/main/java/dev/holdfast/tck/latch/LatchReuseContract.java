@@ -56,33 +56,31 @@ final class LatchReuseContract {
   }
 
   @Test
-  void refusedCaller_keepsItsRoundAfterATimeout_untilAWaitSucceeds() throws Exception {
+  void refusedFormerStarter_keepsItsRoundAfterATimeout_untilAWaitSucceeds() throws Exception {
+    assertThat(start()).isTrue();
     startNextRoundRemotely();
-    assertThat(start()).isFalse();
-    assertThat(ended()).isFalse();
+    assertThat(endedAfterRefusal()).isFalse();
     startNextRoundRemotely();
     assertThat(resultOf(latch.awaitAsync(Duration.ZERO))).isTrue();
     assertThat(ended()).isFalse();
   }
 
   @Test
-  void refusingRoundDeleted_isReportedLost_andItsReplacementCanBeAwaited() throws Exception {
+  void refusedFormerStarter_learnsThatTheRefusingRoundWasDeleted() throws Exception {
+    assertThat(start()).isTrue();
     startNextRoundRemotely();
     assertThat(start()).isFalse();
     remote.delete();
     startNextRoundRemotely();
-    assertThatThrownBy(() -> resultOf(latch.awaitAsync(Duration.ZERO)))
-        .hasCauseInstanceOf(LatchLostException.class);
-    assertThat(ended()).isFalse();
+    assertThatThrownBy(this::ended).isInstanceOf(LatchLostException.class);
+    assertThat(endedAfterRefusal()).isFalse();
   }
 
+  /** For example, one request learns that an import is running, and a later one awaits another. */
   @Test
-  @Needs(Capability.FORGET)
-  void refusingRoundLost_isReportedLost() throws Exception {
+  void pooledThreadThatWasRefusedAndDidNotWait_laterAwaitsTheOpenRound() throws Exception {
     startNextRoundRemotely();
     assertThat(start()).isFalse();
-    fixture.store().forget(fixture.latch());
-    assertThatThrownBy(this::ended).isInstanceOf(LatchLostException.class);
     startNextRoundRemotely();
     assertThat(ended()).isFalse();
   }
@@ -106,8 +104,9 @@ final class LatchReuseContract {
   }
 
   @Test
-  void starter_keepsItsRound_afterAThreadThatItRefusedHasAwaitedIt() throws Exception {
+  void starter_keepsItsRound_afterAnotherThreadHasAwaitedALaterOne() throws Exception {
     assertThat(start()).isTrue();
+    startNextRoundRemotely();
     Callable<Boolean> refusedCaller =
         () -> {
           assertThat(start()).isFalse();
