@@ -16,8 +16,10 @@ class CompiledFunctionsTest : ProgramFixture() {
     }
 
     open class Features : Program() {
+        open val defaultId = 7L
+
         @Locked("item:#{#id}")
-        open fun withDefault(id: Long = 7, work: () -> String = { held() }) = work()
+        open fun withDefault(id: Long = defaultId, work: () -> String = { held() }) = work()
 
         @Locked("item:#{#id}")
         internal open fun hidden(id: Long) = held()
@@ -173,13 +175,13 @@ class CompiledFunctionsTest : ProgramFixture() {
 
     open class ReturnsLambda : Program() {
         @Locked("item:7")
-        open fun buy(): suspend () -> String = { held() }
+        open fun buy(): suspend (Int) -> String = { held() }
     }
 
     @Test
     fun `code that runs before or after the lock causes a warning`() {
         assertWarns(outcomeOf<ReadsInDefault> { buy() }, "buy calls held before the lock")
-        assertWarns(outcomeOf<ReturnsLambda> { buy()() }, "returns a suspend lambda")
+        assertWarns(outcomeOf<ReturnsLambda> { buy()(1) }, "returns a suspend lambda")
     }
 
     open class Positional : Program() {

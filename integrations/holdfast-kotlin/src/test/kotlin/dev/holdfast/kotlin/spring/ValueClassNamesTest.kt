@@ -23,6 +23,9 @@ class ValueClassNamesTest : ProgramFixture() {
         @Locked("a:#{#p1}")
         open fun positional(amount: Long, id: Id) = held()
 
+        @Locked("a:#{#root.args[0]}")
+        open fun indexed(id: Id) = held()
+
         @Locked("a:#{#payment.account}")
         open fun property(payment: Payment) = held()
 
@@ -58,6 +61,7 @@ class ValueClassNamesTest : ProgramFixture() {
     fun `both texts keep their names, and cause a warning`() {
         assertWarns("a:7") { bare(id) }
         assertWarns("a:7") { positional(1, id) }
+        assertWarns("a:7") { indexed(id) }
         assertWarns("a:7") { property(Payment(id)) }
         assertWarns("a:Id(value=7)") { nullable(id) }
         assertWarns("a:Id(value=7)") { concatenated(id) }

@@ -27,10 +27,10 @@ final class KotlinFunctions {
     return types.length > 0 && types[types.length - 1].getName().equals(CONTINUATION);
   }
 
-  /** Whether the type is {@code suspend () -> T}. */
+  /** The type arguments of such a lambda end with a continuation and the result. */
   static boolean isSuspendingLambda(ResolvableType type) {
-    return type.toClass().getName().equals("kotlin.jvm.functions.Function1")
-        && type.getGeneric(0).toClass().getName().equals(CONTINUATION);
+    return type.toClass().getName().matches("kotlin\\.jvm\\.functions\\.Function\\d+")
+        && type.getGeneric(type.getGenerics().length - 2).toClass().getName().equals(CONTINUATION);
   }
 
   /**

@@ -71,7 +71,7 @@ final class ValueClasses {
 
   /** The type of a path in the Kotlin source; {@code Object} if kotlin-reflect cannot tell. */
   private Class<?> declaredType(String expression) {
-    Matcher source = PATH.matcher(expression);
+    Matcher source = PATH.matcher(expression.replaceFirst("^#root\\.args\\[(\\d+)]", "#p$1"));
     if (!source.matches() || !KotlinDetector.isKotlinType(method.getDeclaringClass())) {
       return Object.class;
     }

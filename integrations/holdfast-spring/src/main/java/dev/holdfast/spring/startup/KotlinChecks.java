@@ -17,6 +17,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.asm.ClassReader;
 import org.springframework.core.KotlinDetector;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
 
 /**
  * Finds the calls of one bean's Kotlin functions that take no lock because of how they are
@@ -132,10 +133,19 @@ final class KotlinChecks {
     if (locked.isEmpty()) {
       return;
     }
-    List<Call> calls = directCallsOf(defaults);
+    List<Call> calls = directCallsOf(defaults).stream().filter(it -> !readsSetting(it)).toList();
     if (calls.size() > 1 && locked.contains(calls.get(calls.size() - 1).signature())) {
       report(Warning.DEFAULT_BEFORE_LOCK, defaults, sourceName(calls.get(0).name()));
     }
+  }
+
+  /** Whether this is the getter of a {@code val} with a type of the JDK, such as a clock. */
+  private boolean readsSetting(Call call) {
+    String property = StringUtils.uncapitalize(sourceName(call.name()).replaceFirst("^get", ""));
+    Field field = ReflectionUtils.findField(type, property);
+    return field != null
+        && Modifier.isFinal(field.getModifiers())
+        && call.descriptor().matches("\\(\\)(.|Ljava/.*)");
   }
 
   /** A companion object is in a static field that has its name. */

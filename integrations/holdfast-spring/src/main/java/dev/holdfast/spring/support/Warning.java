@@ -152,8 +152,9 @@ public enum Warning {
       "{0}uses the value class {1}, which has two texts. A parameter or property usually gives its"
           + " bare value. A collection, a nullable or generic type, or a string template can give"
           + " its toString(), which names another lock. Override toString() to return the"
-          + " value''s text. That renames the locks with the second text, so for one rolling"
-          + " deploy, lock both the old and the new name there"),
+          + " value''s text, or pass plain values. That renames every lock with the second text,"
+          + " also inside a data class, so for one rolling deploy, lock both the old and the new"
+          + " name there. Check other uses of toString() too, such as cache keys"),
   SHIFTED_PARAMETER(
       "intercept.LockName",
       "{0}: #{1} in the lock''s name ''{2}'' may be another parameter than you expect, because"
