@@ -121,20 +121,30 @@ public record StrictMode(boolean enabled, List<String> exemptions) {
     if (entries.isEmpty()) {
       return false;
     }
-    String name = normalize(place) + ".";
-    return entries.stream().anyMatch(it -> name.startsWith(it + "."));
+    String compiled = normalize(place) + ".";
+    String source = sourceName(place) + ".";
+    return entries.stream()
+        .anyMatch(it -> compiled.startsWith(it + ".") || source.startsWith(it + "."));
+  }
+
+  /**
+   * Kotlin compiles {@code Orders.pay} to names such as {@code Orders.pay-CE2eFd8}, and its lambdas
+   * to classes such as {@code Orders$pay$1}.
+   */
+  private static String sourceName(String place) {
+    return normalize(place).replaceFirst("^(\\w+)[.$](\\p{Ll}\\w*)[-$].*", "$1.$2");
   }
 
   /** The sentence that says how to exempt the place. */
   public static String exemptionAdvice(String place) {
-    return "If it is safe, add %s to %s".formatted(normalize(place), EXEMPT);
+    return "If it is safe, add %s to %s".formatted(sourceName(place), EXEMPT);
   }
 
   /** The same for a release in a helper, which may be safe in only some transactions. */
   public static String exemptionAdvice(String helper, String transaction) {
     return ("If it is safe for every caller, add %s to %s. If only this transaction's releases are"
             + " safe, add %s to that list instead")
-        .formatted(normalize(helper), EXEMPT, normalize(transaction));
+        .formatted(sourceName(helper), EXEMPT, sourceName(transaction));
   }
 
   /** Calls {@link #fail} if the warning is a failure here. */
