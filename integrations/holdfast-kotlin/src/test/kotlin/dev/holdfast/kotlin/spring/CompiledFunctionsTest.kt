@@ -1,8 +1,10 @@
 package dev.holdfast.kotlin.spring
 
-import dev.holdfast.spring.HoldfastTemplate
 import dev.holdfast.spring.Locked
 import dev.holdfast.spring.Locks
+import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.coroutineScope
+import kotlinx.coroutines.launch
 import org.assertj.core.api.Assertions.assertThat
 import org.junit.jupiter.api.Test
 
@@ -94,19 +96,12 @@ class CompiledFunctionsTest : ProgramFixture() {
         override fun handle(id: Long) = runCatching { held() }
     }
 
-    open class WithTemplate(private val holdfast: HoldfastTemplate) :
-        Program(),
-        Handler<OrderId, String> {
-        override fun handle(id: OrderId): String = holdfast.lock("item:${id.text}").call { held() }
-    }
-
     @Test
     fun `an override with a value class warns of calls through its generic supertype`() {
         val warning = "handle is @Locked, but calls through its generic supertype take no lock"
         assertWarns(outcomeOf<OfValueClass> { dispatch(this, OrderId("7")) }, warning)
         assertWarns(outcomeOf<OfResult> { dispatch(this, 7).getOrThrow() }, warning)
         assertThat(outcomeOf<OfLong> { dispatch(this, 7) }).isEqualTo(locked)
-        assertThat(outcomeOf<WithTemplate> { dispatch(this, OrderId("7")) }).isEqualTo(locked)
     }
 
     open class Generic<T> : Program() {
@@ -182,6 +177,48 @@ class CompiledFunctionsTest : ProgramFixture() {
     fun `code that runs before or after the lock causes a warning`() {
         assertWarns(outcomeOf<ReadsInDefault> { buy() }, "buy calls held before the lock")
         assertWarns(outcomeOf<ReturnsLambda> { buy()(1) }, "returns a suspend lambda")
+    }
+
+    open class Launches : Program() {
+        @Locked("item:7")
+        open fun CoroutineScope.buy(seen: StringBuilder) {
+            launch { seen.append(held()) }
+        }
+    }
+
+    open class AwaitsChildren : Program() {
+        @Locked("item:7")
+        open suspend fun buy(seen: StringBuilder) {
+            coroutineScope { launch { seen.append(held()) } }
+        }
+    }
+
+    @Test
+    fun `a function that can launch work in its caller's scope causes a warning`() {
+        val outcome = outcomeOf<Launches> {
+            StringBuilder().also { coroutineScope { buy(it) } }.toString()
+        }
+        assertWarns(outcome, "receives a CoroutineScope")
+        assertThat(outcomeOf<AwaitsChildren> { buildString { buy(this) } }).isEqualTo(locked)
+    }
+
+    open class Skips {
+        @Locked(name = "busy", waitFor = "0", ifBusy = Locked.IfBusy.SKIP)
+        open fun result() = runCatching { "ran" }
+
+        @Locked(name = "busy", waitFor = "0", ifBusy = Locked.IfBusy.SKIP)
+        open fun nullable(): Result<String>? = runCatching { "ran" }
+
+        @Locked(name = "busy", waitFor = "0", ifBusy = Locked.IfBusy.SKIP)
+        open fun job() {}
+    }
+
+    @Test
+    fun `a skipped Result looks like a success, and warns unless it is nullable`() {
+        val outcome = other.lock("busy").acquire().use {
+            outcomeOf<Skips> { "${result().isSuccess} ${nullable()}" }
+        }
+        assertWarns(outcome, "add Skips.result to", held = "true null")
     }
 
     open class Positional : Program() {

@@ -26,6 +26,9 @@ class ValueClassNamesTest : ProgramFixture() {
         @Locked("a:#{#root.args[0]}")
         open fun indexed(id: Id) = held()
 
+        @Locked(names = ["a:#{#payments.![account]}"])
+        open fun projected(payments: List<Payment>) = held()
+
         @Locked("a:#{#payment.account}")
         open fun property(payment: Payment) = held()
 
@@ -62,6 +65,7 @@ class ValueClassNamesTest : ProgramFixture() {
         assertWarns("a:7") { bare(id) }
         assertWarns("a:7") { positional(1, id) }
         assertWarns("a:7") { indexed(id) }
+        assertWarns("a:7") { projected(listOf(Payment(id))) }
         assertWarns("a:7") { property(Payment(id)) }
         assertWarns("a:Id(value=7)") { nullable(id) }
         assertWarns("a:Id(value=7)") { concatenated(id) }
@@ -71,10 +75,10 @@ class ValueClassNamesTest : ProgramFixture() {
     }
 
     @Test
-    fun `a plain value or an exempt class is silent`() {
+    fun `a plain value or an exempt function is silent`() {
         assertThat(outcomeOf<Accounts> { unwrapped(listOf(id), id, Payment(id), id) })
             .isEqualTo(Outcome("a:7"))
-        assertThat(outcomeOf(Accounts::class.java, "Accounts") { bare(id) })
+        assertThat(outcomeOf(Accounts::class.java, "Accounts.bare") { bare(id) })
             .isEqualTo(Outcome("a:7"))
     }
 

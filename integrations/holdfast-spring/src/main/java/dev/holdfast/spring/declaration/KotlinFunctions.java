@@ -27,6 +27,23 @@ final class KotlinFunctions {
     return types.length > 0 && types[types.length - 1].getName().equals(CONTINUATION);
   }
 
+  static boolean receivesScope(Method method) {
+    return Arrays.stream(method.getParameterTypes())
+        .anyMatch(it -> it.getName().equals("kotlinx.coroutines.CoroutineScope"));
+  }
+
+  /** Whether this is a Kotlin function whose result is known not to be nullable. */
+  static boolean hasNonNullResult(Method method) {
+    try {
+      return KotlinDetector.isKotlinReflectPresent()
+          && KotlinDetector.isKotlinType(method.getDeclaringClass())
+          && method.getReturnType() != void.class
+          && !new MethodParameter(method, -1).isOptional();
+    } catch (RuntimeException | LinkageError unreadable) {
+      return false;
+    }
+  }
+
   /** The type arguments of such a lambda end with a continuation and the result. */
   static boolean isSuspendingLambda(ResolvableType type) {
     return type.toClass().getName().matches("kotlin\\.jvm\\.functions\\.Function\\d+")

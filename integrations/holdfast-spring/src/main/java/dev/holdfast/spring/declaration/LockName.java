@@ -217,7 +217,8 @@ public final class LockName {
         warnIfVarying(part, String.join(" ", names), elements, context);
         elements.stream()
             .limit(1)
-            .forEach(it -> warnIfValueClass(part, "", it, String.valueOf(it)));
+            .forEach(
+                it -> warnIfValueClass(part, part.getExpressionString(), it, String.valueOf(it)));
       }
     }
     return names;

@@ -13,6 +13,7 @@ import dev.holdfast.spring.fence.Fencing;
 import dev.holdfast.spring.support.Caller;
 import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.Switches;
+import dev.holdfast.spring.support.Warning;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
@@ -173,6 +174,13 @@ public final class LockedMethods {
     }
     if (skip && result == ResultKind.SUSPEND && locked.fallback().isEmpty()) {
       KotlinFunctions.requireSkippable(method, methodName);
+    }
+    if (skip
+        && !scheduled
+        && result == ResultKind.VALUE
+        && locked.fallback().isEmpty()
+        && KotlinFunctions.hasNonNullResult(method)) {
+      strict.report(Warning.SKIP_WITHOUT_NULL, methodName, methodName);
     }
     if (locked.onLost() == OnLost.INTERRUPT && result != ResultKind.VALUE) {
       throw new LockedDeclarationException(

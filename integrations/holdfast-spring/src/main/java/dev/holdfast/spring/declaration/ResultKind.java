@@ -58,6 +58,9 @@ public enum ResultKind {
     if (KotlinFunctions.isSuspendingLambda(delivered)) {
       strict.report(Warning.SUSPENDING_RESULT, methodName, methodName);
     }
+    if (kind == VALUE && KotlinFunctions.receivesScope(method)) {
+      strict.report(Warning.CALLERS_SCOPE, methodName, methodName);
+    }
     if (kind == SUSPEND || kind == FLOW) {
       KotlinFunctions.requireLibraries(method, methodName, coroutinesSupported);
     }

@@ -21,8 +21,9 @@ import org.springframework.util.StringUtils;
  */
 final class ValueClasses {
 
-  /** A parameter and its properties (1), followed by nothing that changes their text. */
-  private static final Pattern PATH = Pattern.compile("(#\\w+(?:\\??\\.\\w+)*)(?:\\s*\\?:.*)?");
+  /** A parameter with its properties and any projection (1), and optionally a default. */
+  private static final Pattern PATH =
+      Pattern.compile("(#\\w+(?:\\??\\.\\w+)*(?:\\.!\\[[\\w.]+])?)(?:\\s*\\?:.*)?");
 
   private static final ClassValue<Boolean> IS_VALUE_CLASS =
       new ClassValue<>() {
@@ -76,7 +77,7 @@ final class ValueClasses {
       return Object.class;
     }
     try {
-      List<String> path = List.of(StringUtils.tokenizeToStringArray(source.group(1), "#?."));
+      List<String> path = List.of(StringUtils.tokenizeToStringArray(source.group(1), "#?.[]"));
       Object function =
           load("reflect.jvm.ReflectJvmMapping")
               .getMethod("getKotlinFunction", Method.class)
@@ -87,18 +88,27 @@ final class ValueClasses {
           path.get(0).matches("[pa]\\d+")
               ? parameters.get(1 + Integer.parseInt(path.get(0).substring(1)))
               : named(parameters, "KParameter", path.get(0));
-      Object type = get(get(parameter, "KParameter", "getType"), "KType", "getClassifier");
-      for (String name : path.subList(1, path.size())) {
-        Object property = named((Iterable<?>) get(type, "KClass", "getMembers"), "KCallable", name);
-        type = get(get(property, "KCallable", "getReturnType"), "KType", "getClassifier");
+      Object type = get(parameter, "KParameter", "getType");
+      for (String step : path.subList(1, path.size())) {
+        type = step.equals("!") ? elementType(type) : propertyType(type, step);
       }
       return (Class<?>)
           load("jvm.JvmClassMappingKt")
               .getMethod("getJavaClass", load("reflect.KClass"))
-              .invoke(null, type);
+              .invoke(null, get(type, "KType", "getClassifier"));
     } catch (ReflectiveOperationException | RuntimeException | LinkageError unknown) {
       return Object.class;
     }
+  }
+
+  private Object propertyType(Object type, String name) throws ReflectiveOperationException {
+    Object members = get(get(type, "KType", "getClassifier"), "KClass", "getMembers");
+    return get(named((Iterable<?>) members, "KCallable", name), "KCallable", "getReturnType");
+  }
+
+  private Object elementType(Object type) throws ReflectiveOperationException {
+    List<?> arguments = (List<?>) get(type, "KType", "getArguments");
+    return get(arguments.get(0), "KTypeProjection", "getType");
   }
 
   private Object named(Iterable<?> candidates, String type, String name)

@@ -148,6 +148,13 @@ public final class OpenTransactions {
 
   /** Checks a method whose work continues after it has returned. */
   public static void checkAsynchronous(LockedMethod method, Release defaultRelease) {
+    if ((method.result() == ResultKind.SUSPEND || method.result() == ResultKind.FLOW)
+        && method.expectsCommitBeforeRelease()
+        && ThreadTransaction.isOpen()
+        && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+      String place = method.methodName();
+      method.strict().report(Warning.COROUTINE_IN_TRANSACTION, place, place);
+    }
     if (defaultRelease == Release.AFTER_TRANSACTION && method.release() == Release.DEFAULT) {
       Warning.DEFAULT_RELEASE_IGNORED.logOnce(method.methodName(), method.methodName());
     }

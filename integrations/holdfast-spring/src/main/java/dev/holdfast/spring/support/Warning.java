@@ -134,7 +134,8 @@ public enum Warning {
       "intercept.LockedChecks",
       "{0}.{1} is @Locked, but calls through its generic supertype take no lock: Spring cannot"
           + " match an override that has a value class, such as an id or Result, to the generic"
-          + " function. Lock inside it with HoldfastTemplate, or move the work to another bean"),
+          + " function. Move the work and its annotations, including any @Transactional, to a"
+          + " function of another bean"),
   UNINHERITED_ANNOTATION(
       "intercept.LockedChecks",
       "{0}.{1} overrides a generic @Locked function with a primitive or a value class, so it does"
@@ -147,6 +148,19 @@ public enum Warning {
   SUSPENDING_RESULT(
       "intercept.DeferredWork",
       "{0} returns a suspend lambda, which runs after the lock is released; return its result"),
+  CALLERS_SCOPE(
+      "intercept.DeferredWork",
+      "{0} receives a CoroutineScope. A coroutine that it launches there can run after the lock is"
+          + " released; use coroutineScope in a suspend function instead"),
+  SKIP_WITHOUT_NULL(
+      "intercept.LockedChecks",
+      "{0} returns null if it is skipped, but its result is not nullable. A Result then counts as"
+          + " a success. Make the result nullable, or use ifBusy = THROW"),
+  COROUTINE_IN_TRANSACTION(
+      "intercept.OpenTransactions",
+      "{0} is called on a thread with an open transaction, which cannot keep a coroutine''s lock"
+          + " until the commit: the next holder may not see what was written. Acquire the lock"
+          + " outside the transaction"),
   VALUE_CLASS_IN_NAME(
       "intercept.LockName",
       "{0}uses the value class {1}, which has two texts. A parameter or property usually gives its"
