@@ -25,9 +25,10 @@ import java.util.concurrent.TimeUnit;
  * store until it reaches zero or is deleted; the record of a completed round expires.
  *
  * <p>Thread-safe. Instances with the same name are the same latch. If {@link #trySetCount} starts a
- * round, later awaits on the same instance wait for that round, until one succeeds. A thread that
- * another round refuses waits for that round instead. If that has already ended when the thread
- * calls await, it may wait for the next one. To keep tasks independent, give each its own instance.
+ * round, later awaits on the same instance wait for that round, until it has been awaited. A thread
+ * that another round refuses waits for that round instead. If that has already ended when the
+ * thread calls await, it may wait for the next one. To keep tasks independent, give each its own
+ * instance.
  *
  * <p>Unless stated otherwise, methods throw {@link StoreUnavailableException} if the store is
  * unreachable, {@link StoreRefusedException} if it returns an error, {@link ClientClosedException}

@@ -53,10 +53,10 @@ final class RoundBindings {
   synchronized void onEnded(Choice wait) {
     boolean wasBound = threads.remove(wait.thread(), wait.round());
     long started = startedRound;
-    if (started != OPEN_ROUND && (wasBound || wait.round() == started)) {
+    if (wasBound || wait.round() == started) {
       clear();
       Thread thread = starter.get();
-      if (wait.round() != started && thread != null) {
+      if (started != OPEN_ROUND && wait.round() != started && thread != null) {
         // The result of the starter's own round is still unknown.
         threads.put(thread, started);
       }

@@ -124,6 +124,10 @@ final class LatchReuseContract {
     startNextRoundRemotely();
     assertThat(start()).isFalse();
     assertThat(inNewThread(this::ended)).isFalse();
+    remote.countDown();
+    assertThat(inNewThread(this::ended)).isTrue();
+    startNextRoundRemotely();
+    assertThat(ended()).as("the refused thread's next wait").isFalse();
   }
 
   @Test
