@@ -139,13 +139,13 @@ final class KotlinChecks {
     }
   }
 
-  /** Whether this is the getter of a {@code val} with a type of the JDK, such as a clock. */
+  /** Whether this is the getter of a {@code val} such as a number, a string or a clock. */
   private boolean readsSetting(Call call) {
     String property = StringUtils.uncapitalize(sourceName(call.name()).replaceFirst("^get", ""));
     Field field = ReflectionUtils.findField(type, property);
     return field != null
         && Modifier.isFinal(field.getModifiers())
-        && call.descriptor().matches("\\(\\)(.|Ljava/.*)");
+        && call.descriptor().matches("\\(\\)(.|Ljava/(lang|math|time)/.*)");
   }
 
   /** A companion object is in a static field that has its name. */
