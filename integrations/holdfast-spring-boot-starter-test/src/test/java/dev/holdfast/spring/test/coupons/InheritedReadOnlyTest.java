@@ -66,7 +66,8 @@ class InheritedReadOnlyTest {
 
   private int storedOfTen(Consumer<Runnable> method) {
     jdbc.update("DELETE FROM coupon");
-    jdbc.update("INSERT INTO coupon (id, version, stock, code) VALUES (1, 0, 0, 'a')");
+    jdbc.update(
+        "INSERT INTO coupon (id, version, stock, code, updated) VALUES (1, 0, 0, 'a', now())");
     for (int i = 0; i < 10; i++) {
       method.accept(() -> coupons.findById(1L).orElseThrow().stock++);
     }
