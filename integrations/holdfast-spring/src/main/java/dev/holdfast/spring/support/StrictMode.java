@@ -4,6 +4,7 @@ import dev.holdfast.spring.LockedDeclarationException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.env.Environment;
@@ -22,6 +23,11 @@ public record StrictMode(boolean enabled, List<String> exemptions) {
   public static final StrictMode OFF = new StrictMode(false, List.of());
 
   private static final String EXEMPT = "holdfast.spring.strict-exempt";
+
+  // Compiled once, because every call of an exempt place is compared with the list.
+  private static final Pattern PARAMETERS_OR_SPACE = Pattern.compile("\\([^)]*\\)|\\s");
+  private static final Pattern QUALIFIER = Pattern.compile("[^,]*[.$](?=\\p{Lu})");
+  private static final Pattern KOTLIN_NAME = Pattern.compile("^(\\w+)[.$](\\p{Ll}\\w*)[-$].*");
 
   private static final Set<Warning> FAIL_AT_ONCE =
       EnumSet.of(
@@ -75,10 +81,8 @@ public record StrictMode(boolean enabled, List<String> exemptions) {
 
   /** Leaves only {@code Class} or {@code Class.method}, because some places have no package. */
   private static String normalize(String places) {
-    return places
-        .replaceAll("\\([^)]*\\)|\\s", "")
-        .replaceAll("#|::", ".")
-        .replaceAll("[^,]*[.$](?=\\p{Lu})", "");
+    String names = PARAMETERS_OR_SPACE.matcher(places).replaceAll("");
+    return QUALIFIER.matcher(names.replace("::", ".").replace('#', '.')).replaceAll("");
   }
 
   /** Logs the warning once per place, and applies {@link #check} every time. */
@@ -132,7 +136,7 @@ public record StrictMode(boolean enabled, List<String> exemptions) {
    * to classes such as {@code Orders$pay$1}.
    */
   private static String sourceName(String place) {
-    return normalize(place).replaceFirst("^(\\w+)[.$](\\p{Ll}\\w*)[-$].*", "$1.$2");
+    return KOTLIN_NAME.matcher(normalize(place)).replaceFirst("$1.$2");
   }
 
   /** The sentence that says how to exempt the place. */
