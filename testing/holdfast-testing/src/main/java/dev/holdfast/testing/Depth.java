@@ -9,7 +9,7 @@ public enum Depth {
   QUICK,
   /** {@code dev/test --ci}: every store, format and database once, with fixed seeds. */
   CI,
-  /** {@code dev/test --full}: every combination, with random seeds. */
+  /** {@code dev/test --full}: every test, also with fixed seeds. */
   FULL;
 
   /** Returns the depth in the system property {@code depth}. Without it, as in an IDE: full. */
@@ -17,16 +17,21 @@ public enum Depth {
     return valueOf(System.getProperty("depth", "full").toUpperCase(Locale.ROOT));
   }
 
-  /** Returns whether this run includes every combination. */
+  /** Returns whether this run includes every test. */
   public static boolean isFull() {
     return current() == FULL;
   }
 
+  /** Returns whether this is {@code dev/test --search}: a full run with every combination. */
+  public static boolean isSearch() {
+    return isFull() && Boolean.getBoolean("search");
+  }
+
   /**
    * Returns the seed for a test's random choices: the system property {@code seed} if it is set.
-   * Otherwise only a full run draws one, so that a new seed cannot fail an unrelated change.
+   * Otherwise only a search draws one, so that a new seed cannot fail an unrelated change.
    */
   public static long seed() {
-    return Long.getLong("seed", isFull() ? ThreadLocalRandom.current().nextInt(1_000_000) : 1);
+    return Long.getLong("seed", isSearch() ? ThreadLocalRandom.current().nextInt(1_000_000) : 1);
   }
 }
