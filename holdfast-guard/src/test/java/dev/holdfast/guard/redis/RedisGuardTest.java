@@ -15,7 +15,9 @@ import io.lettuce.core.cluster.SlotHash;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -99,6 +101,52 @@ class RedisGuardTest {
     assertThatThrownBy(() -> guard.set("read", LOW_TOKEN, "late"))
         .isInstanceOf(StaleTokenException.class);
     assertThatThrownBy(() -> guard.get("read", LOW_TOKEN)).isInstanceOf(StaleTokenException.class);
+  }
+
+  private static List<LongConsumer> operations(RedisGuard subject, String key) {
+    return List.of(
+        token -> subject.get(key, token),
+        token -> subject.delete(key, token),
+        token -> subject.set(key, token, "by " + token),
+        token -> subject.set(key, token, "by " + token, Duration.ofHours(1)));
+  }
+
+  /** The stale token has fewer digits, and so is the higher one in alphabetical order. */
+  @Test
+  void everyOperation_recordsItsTokenForGood_andARejectedOneChangesNothing() {
+    long token = 1;
+    for (LongConsumer accepted : operations(guard, "each")) {
+      token *= 10;
+      accepted.accept(token);
+      Object value = raw.command("GET", "each");
+      long stale = token - 1;
+      for (LongConsumer rejected : operations(guard, "each")) {
+        assertThatThrownBy(() -> rejected.accept(stale)).isInstanceOf(StaleTokenException.class);
+        assertThat(raw.command("GET", "each")).isEqualTo(value);
+      }
+      assertThat(raw.command("PTTL", "{each}:fence")).isEqualTo(-1L);
+    }
+  }
+
+  @Test
+  void unreadableToken_failsEveryOperation() {
+    raw.command("LPUSH", "{unreadable}:fence", "x");
+
+    for (LongConsumer operation : operations(guard, "unreadable")) {
+      assertThatThrownBy(() -> operation.accept(1)).hasMessageContaining("WRONGTYPE");
+    }
+    assertThat(raw.command("GET", "unreadable")).isNull();
+  }
+
+  /** Clients reply like this inside a pipeline or transaction, before the script has run. */
+  @Test
+  void replyThatConfirmsNothing_failsEveryOperation() {
+    for (Object reply : Arrays.asList(null, "QUEUED", List.of("QUEUED"))) {
+      for (LongConsumer operation :
+          operations(RedisGuard.over((script, keys, arguments) -> reply), "k")) {
+        assertThatThrownBy(() -> operation.accept(1)).isInstanceOf(IllegalStateException.class);
+      }
+    }
   }
 
   @Test
