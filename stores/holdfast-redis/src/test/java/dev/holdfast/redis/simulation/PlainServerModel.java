@@ -97,6 +97,18 @@ final class PlainServerModel extends SimulatedServer {
     keys.put(key, new Entry(value, nowMillis() + millis));
   }
 
+  void delete(String key) {
+    keys.remove(key);
+  }
+
+  boolean has(String key) {
+    return get(key) != null;
+  }
+
+  void setCounter(String key, long sequence) {
+    counters.put(key, sequence);
+  }
+
   private @Nullable Entry get(String key) {
     Entry current = keys.get(key);
     return current == null || millisLeft(current) < 0 ? null : current;

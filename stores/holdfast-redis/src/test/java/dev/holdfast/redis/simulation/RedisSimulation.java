@@ -37,6 +37,7 @@ final class RedisSimulation implements AutoCloseable {
   final VirtualTime time;
   final List<SimulatedServer> servers;
   final List<Client> clients = new ArrayList<>();
+  final List<SimulatedSession> sessions = new ArrayList<>();
   final List<String> loggedErrors = new ArrayList<>();
   final List<String> events = new ArrayList<>();
 
@@ -68,10 +69,7 @@ final class RedisSimulation implements AutoCloseable {
   Client connect(String scheme, String options, Duration ttl) {
     String name = "client-" + clients.size();
     List<Route> routes = servers.stream().map(server -> new Route(time, random, server)).toList();
-    String uri =
-        IntStream.rangeClosed(1, servers.size())
-            .mapToObj(port -> "127.0.0.1:" + port)
-            .collect(Collectors.joining(",", scheme + "://", "?" + options));
+    String uri = uri(scheme, options);
     SkewedTime clock = new SkewedTime(time, random.nextInt(9) - 4, Duration.ZERO);
     LockClient locks =
         SimulatedStoreProvider.connect(
@@ -91,6 +89,24 @@ final class RedisSimulation implements AutoCloseable {
     clients.add(client);
     time.advance(Duration.ofMillis(10));
     return client;
+  }
+
+  /** Opens a store session without a lock engine, on a network without latency. */
+  SimulatedSession openSession(String scheme, String options, Duration ttl) {
+    List<Route> routes = servers.stream().map(server -> new Route(time, random, server)).toList();
+    routes.forEach(route -> route.latency = Duration.ZERO);
+    String name = "session-" + sessions.size();
+    StoreContext context = new StoreContext(name, "host", 42, time, time);
+    LockStore store = store(uri(scheme, options), context, routes);
+    SimulatedSession session = new SimulatedSession(name, time, store, routes, ttl);
+    sessions.add(session);
+    return session;
+  }
+
+  private String uri(String scheme, String options) {
+    return IntStream.rangeClosed(1, servers.size())
+        .mapToObj(port -> "127.0.0.1:" + port)
+        .collect(Collectors.joining(",", scheme + "://", "?" + options));
   }
 
   private LockStore store(String uri, StoreContext context, List<Route> routes) {
@@ -183,6 +199,7 @@ final class RedisSimulation implements AutoCloseable {
       }
       LockSupport.parkNanos(100_000);
     }
+    sessions.forEach(SimulatedSession::closeStore);
     servers.forEach(SimulatedServer::close);
     logger.removeHandler(errorLog);
     logger.setUseParentHandlers(true);

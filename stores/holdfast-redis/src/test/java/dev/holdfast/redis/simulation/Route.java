@@ -1,19 +1,34 @@
 package dev.holdfast.redis.simulation;
 
 import dev.holdfast.tck.time.VirtualTime;
+import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The network between one client and one server, and its faults. */
 public final class Route {
+
+  /** Acts when a command reaches the server. */
+  interface Interceptor {
+
+    /** Answers with an error, without running the command. */
+    Interceptor REJECT = command -> new RedisCommandExecutionException("ERR rejected by the test");
+
+    /** Returns the reply. The server runs the command only if this calls it. */
+    Object reply(Supplier<Object> command);
+  }
 
   final VirtualTime time;
   final Random random;
@@ -49,6 +64,11 @@ public final class Route {
   /** The scripts that the client runs instead of today's, if any. */
   @Nullable ReleasedScripts releasedScripts;
 
+  /** Changes the server's reply to {@code INFO}. */
+  UnaryOperator<String> rewriteInfo = info -> info;
+
+  private final Map<String, Interceptor> interceptors = new LinkedHashMap<>();
+
   long commandsSent;
   int peakInFlight;
   long stalledUntilNanos;
@@ -80,7 +100,46 @@ public final class Route {
   }
 
   public String info() {
-    return server.info();
+    return rewriteInfo.apply(server.info());
+  }
+
+  /** Intercepts {@code WAIT}, {@code INFO}, or the scripts whose file name starts as given. */
+  void intercept(String command, Interceptor interceptor) {
+    interceptors.put(command, interceptor);
+  }
+
+  void interceptOnce(String command, Interceptor interceptor) {
+    intercept(
+        command,
+        execution -> {
+          interceptors.remove(command);
+          return interceptor.reply(execution);
+        });
+  }
+
+  /** Runs an action after the server's next execution of a command, before the reply leaves. */
+  void afterNext(String command, Runnable action) {
+    interceptOnce(
+        command,
+        execution -> {
+          Object reply = execution.get();
+          action.run();
+          return reply;
+        });
+  }
+
+  /** Stalls the route between the next execution of a command and its reply. */
+  void delayNextReply(String command, Duration delay) {
+    afterNext(command, () -> stall(delay));
+  }
+
+  Object execute(String command, Supplier<Object> execution) {
+    for (String prefix : interceptors.keySet()) {
+      if (command.startsWith(prefix)) {
+        return interceptors.get(prefix).reply(execution);
+      }
+    }
+    return execution.get();
   }
 
   long latencyNanos() {
@@ -104,6 +163,7 @@ public final class Route {
   }
 
   void heal() {
+    interceptors.clear();
     latency = Duration.ofMillis(1);
     bytesPerSecond = Long.MAX_VALUE;
     replicaLag = Duration.ZERO;

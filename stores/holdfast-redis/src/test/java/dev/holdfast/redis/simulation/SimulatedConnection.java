@@ -92,7 +92,7 @@ final class SimulatedConnection implements InvocationHandler {
       case "dispatch" -> evaluate((AsyncCommand<String, String, Object>) arguments[0]);
       case "subscribe" -> subscribe(((Object[]) arguments[0])[0].toString(), true);
       case "unsubscribe" -> subscribe(((Object[]) arguments[0])[0].toString(), false);
-      case "info" -> send(command(), SHORT_MESSAGE_BYTES, server::info);
+      case "info" -> send(command(), SHORT_MESSAGE_BYTES, this::info);
       case "waitForReplication" -> awaitReplica((Long) arguments[1]);
       case "closeAsync" -> {
         close();
@@ -133,9 +133,16 @@ final class SimulatedConnection implements InvocationHandler {
   }
 
   private Object run(Script script, List<String> keys, List<String> arguments) {
-    return route.releasedScripts != null
-        ? server.evaluateAsReleased(route.releasedScripts, script, keys, arguments)
-        : server.evaluate(script, keys, arguments);
+    return route.execute(
+        script.file(),
+        () ->
+            route.releasedScripts != null
+                ? server.evaluateAsReleased(route.releasedScripts, script, keys, arguments)
+                : server.evaluate(script, keys, arguments));
+  }
+
+  private Object info() {
+    return route.execute("INFO", () -> route.rewriteInfo.apply(server.info()));
   }
 
   private Object subscribe(String channel, boolean subscribing) {
@@ -157,7 +164,11 @@ final class SimulatedConnection implements InvocationHandler {
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     AsyncCommand<String, String, Object> command = command();
     Runnable acknowledge =
-        () -> send(command, SHORT_MESSAGE_BYTES, () -> lagNanos <= timeoutNanos ? 1L : 0L);
+        () ->
+            send(
+                command,
+                SHORT_MESSAGE_BYTES,
+                () -> route.execute("WAIT", () -> lagNanos <= timeoutNanos ? 1L : 0L));
     var unused = route.time.schedule(acknowledge, Math.min(lagNanos, timeoutNanos));
     return command;
   }
