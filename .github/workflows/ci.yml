@@ -7,6 +7,12 @@ on:
   schedule:
     - cron: '17 3 * * 1'
   workflow_dispatch:
+    inputs:
+      depth:
+        description: The depth of dev/test
+        type: choice
+        options: [full, search]
+        default: full
 
 permissions:
   contents: read
@@ -19,14 +25,14 @@ jobs:
   test:
     name: ${{ matrix.part }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: ${{ (github.event_name == 'schedule' || inputs.depth == 'search') && 300 || 120 }}
     strategy:
       fail-fast: false
-      # Together they run what .ci/run does, or dev/test --full.
+      # Together they run what dev/test does at that depth.
       matrix:
         part: [stores, spring, verification, others, checks]
     env:
-      FULL: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
+      DEPTH: ${{ github.event_name == 'schedule' && 'search' || inputs.depth || 'ci' }}
       STORES: holdfast-redis,holdfast-etcd,holdfast-zookeeper,holdfast-jdbc
       SPRING: holdfast-spring-boot-starter,verification-spring,verification-libraries
     steps:
@@ -60,9 +66,9 @@ jobs:
         env:
           PART: ${{ matrix.part }}
         run: |
-          depth=--ci
+          depth=--$DEPTH
           packaging=(clone)
-          [ "$FULL" != true ] || depth=--full packaging=()
+          [ "$DEPTH" = ci ] || packaging=()
           named=$STORES,$SPRING,verification
           case $PART in
             stores) dev/test "$depth" -pl "$STORES" ;;
@@ -76,7 +82,8 @@ jobs:
               exit "$status"
               ;;
           esac
-      - if: failure()
+      # Also after a success, because the reports have the time of each class and test.
+      - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v6
         with:
           name: test-reports-${{ matrix.part }}
