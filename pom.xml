@@ -20,15 +20,16 @@
     </license>
   </licenses>
 
+  <!-- Modules that are ready start in this order. Those with long tests or many dependents lead. -->
   <modules>
     <module>holdfast-bom</module>
     <module>holdfast-core</module>
     <module>stores/holdfast-netty</module>
     <module>stores/holdfast-reactor</module>
     <module>stores/holdfast-redis</module>
+    <module>stores/holdfast-jdbc</module>
     <module>stores/holdfast-etcd</module>
     <module>stores/holdfast-zookeeper</module>
-    <module>stores/holdfast-jdbc</module>
     <module>stores/holdfast-tck</module>
     <module>cli/holdfast-embedded</module>
     <module>holdfast-guard</module>
@@ -36,9 +37,9 @@
     <module>integrations/holdfast-shedlock</module>
     <module>integrations/holdfast-spring-integration</module>
     <module>integrations/holdfast-spring</module>
+    <module>integrations/holdfast-spring-boot-starter</module>
     <module>integrations/holdfast-kotlin</module>
     <module>integrations/holdfast-spring-boot3-starter</module>
-    <module>integrations/holdfast-spring-boot-starter</module>
     <module>integrations/holdfast-spring-boot-starter-test</module>
     <module>integrations/holdfast-spring-boot4-tests</module>
     <module>cli/holdfast-cli</module>
@@ -895,7 +896,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Every combination. -->
+      <!-- Every test. -->
       <id>full</id>
       <activation>
         <property>
