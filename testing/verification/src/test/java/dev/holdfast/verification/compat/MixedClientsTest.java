@@ -144,22 +144,32 @@ class MixedClientsTest implements UsesReleases {
   }
 
   /**
-   * Excludes version 0.1 as the holder, because it cannot set a minimum hold ({@code atLeast}). As
-   * a waiter, it must still respect one. These tests take seconds each, so version 0.3 runs only on
-   * the stores that it added; the others have the format of 0.2. Only a full run has the current
-   * version as the holder.
+   * Version 0.1 cannot set a minimum hold ({@code atLeast}). As a waiter, it must still respect
+   * one. Only a full run has the current version as the holder.
    */
-  private static boolean checksMinimumHolds(Arguments arguments) {
-    List<Object> values = List.of(arguments.get());
-    Store store = (Store) values.get(0);
-    return !values.get(1).equals(Version.of(Release.V0_1))
-        && (!values.get(1).equals(Version.CURRENT) || Depth.isFull())
-        && (!values.contains(Version.of(Release.V0_3)) || store.firstSupportedIn == Release.V0_3);
+  private static boolean checksMinimumHolds(Arguments pair) {
+    return pair.get()[1].equals(Version.CURRENT)
+        ? Depth.isFull() && hasOldestOrNewest(pair, Release.V0_1)
+        : hasOldestOrNewest(pair, Release.V0_2);
   }
 
-  /** Each store that can cache locks, with each older version that supports the store. */
+  /** Limits a slow test to two of the releases that have both its store and its feature. */
+  private static boolean hasOldestOrNewest(Arguments arguments, Release featureSince) {
+    List<Object> values = List.of(arguments.get());
+    Release storeSince = ((Store) values.get(0)).firstSupportedIn;
+    return Version.oldestAndNewest(old -> old.isAtLeast(storeSince) && old.isAtLeast(featureSince))
+        .anyMatch(values::contains);
+  }
+
+  /** Both clients of a contended lock do the same, so their order does not matter. */
+  static Stream<Arguments> contenders() {
+    return allStores().filter(pair -> Depth.isSearch() || pair.get()[2].equals(Version.CURRENT));
+  }
+
+  /** Each store that can cache locks, with older versions that support the store. */
   static Stream<Arguments> cachingStores() {
     return storesWithEveryPrimitive()
+        .filter(pair -> hasOldestOrNewest(pair, Release.V0_1))
         .map(Arguments::get)
         .filter(pair -> pair[0] != Store.MARIADB && !pair[1].equals(Version.CURRENT))
         .map(pair -> Arguments.of(pair[0], pair[1]));
@@ -199,7 +209,7 @@ class MixedClientsTest implements UsesReleases {
   }
 
   @ParameterizedTest
-  @MethodSource("allStores")
+  @MethodSource("contenders")
   void contendedLock_hasOneHolderAtATime(Store store, Version first, Version second)
       throws Exception {
     connect(store, first, second);
@@ -420,7 +430,7 @@ class MixedClientsTest implements UsesReleases {
     }
   }
 
-  static Stream<Arguments> storesWithQueues() {
+  private static Stream<Arguments> storesWithQueues() {
     return (Depth.isFull() ? allStores() : storesWithEveryPrimitive())
         .map(Arguments::get)
         .filter(
@@ -431,8 +441,12 @@ class MixedClientsTest implements UsesReleases {
         .map(pair -> Arguments.of(pair[0], pair[1]));
   }
 
+  static Stream<Arguments> releasesThatMeetReports() {
+    return storesWithQueues().filter(pair -> hasOldestOrNewest(pair, Release.V0_1));
+  }
+
   @ParameterizedTest
-  @MethodSource("storesWithQueues")
+  @MethodSource("releasesThatMeetReports")
   void reportOfLongHoldsAndWaits_correctsTheView_ofEachVersionThatReadsIt(
       Store store, Version older) throws Exception {
     connect(store, older, Version.CURRENT);
@@ -464,7 +478,7 @@ class MixedClientsTest implements UsesReleases {
   }
 
   static Stream<Arguments> reportingReleases() {
-    return storesWithQueues().filter(pair -> ((Version) pair.get()[1]).isAtLeast(Release.V0_5));
+    return storesWithQueues().filter(pair -> hasOldestOrNewest(pair, Release.V0_5));
   }
 
   @ParameterizedTest

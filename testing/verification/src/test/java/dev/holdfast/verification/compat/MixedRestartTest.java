@@ -17,6 +17,7 @@ import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -62,13 +63,23 @@ class MixedRestartTest implements UsesReleases {
     }
   }
 
+  static Stream<Version> releases() {
+    return Version.oldestAndNewest(old -> true);
+  }
+
   static Stream<Arguments> releasesAndOptions() {
-    return Version.testedReleases()
-        .flatMap(old -> Stream.of(Arguments.of(old, ""), Arguments.of(old, GUARANTEED)));
+    return withOptions(old -> true);
+  }
+
+  /** With {@code longestTtl}, each case first awaits the pause of a new server. */
+  private static Stream<Arguments> withOptions(Predicate<Version> releases) {
+    return Stream.concat(
+        Version.testedReleases().filter(releases).map(old -> Arguments.of(old, "")),
+        Version.oldestAndNewest(releases).map(old -> Arguments.of(old, GUARANTEED)));
   }
 
   static Stream<Arguments> releasesThatIgnoreThePause() {
-    return releasesAndOptions().filter(row -> !((Version) row.get()[0]).isAtLeast(Release.V0_6));
+    return withOptions(old -> !old.isAtLeast(Release.V0_6));
   }
 
   static Stream<Arguments> crashesAndVersionsThatReclaim() {
@@ -76,7 +87,7 @@ class MixedRestartTest implements UsesReleases {
   }
 
   static Stream<Version> releasesThatDoNotReportTheOption() {
-    return Version.testedReleases().filter(old -> !old.isAtLeast(Release.V0_7));
+    return Version.oldestAndNewest(old -> !old.isAtLeast(Release.V0_7));
   }
 
   static Stream<Object[]> versionsThatReportTheOption() {
@@ -253,7 +264,7 @@ class MixedRestartTest implements UsesReleases {
   /** The server's start proves nothing after a promotion, so only the counter shows the grant. */
   @Tag("full")
   @ParameterizedTest
-  @MethodSource("dev.holdfast.verification.compat.Version#testedReleases")
+  @MethodSource("releases")
   void grantOnAPromotedReplica_endsTheLease(Version old) throws Exception {
     try (LockClient holder = connectHolder(GUARANTEED)) {
       Lease lease = holder.lock("n").acquire(WAIT);

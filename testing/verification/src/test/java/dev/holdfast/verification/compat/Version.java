@@ -7,6 +7,7 @@ import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
+import dev.holdfast.testing.Depth;
 import dev.holdfast.testing.Release;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
 
@@ -65,6 +67,17 @@ record Version(String name) {
   /** The {@linkplain Release#tested releases} that this run mixes with the current version. */
   static Stream<Version> testedReleases() {
     return Release.tested().stream().map(Version::of);
+  }
+
+  /**
+   * The oldest and the newest tested release that meets a condition, for a test that takes seconds
+   * per release. A search also has those in between.
+   */
+  static Stream<Version> oldestAndNewest(Predicate<Version> condition) {
+    List<Version> all = testedReleases().filter(condition).toList();
+    return Depth.isSearch() || all.size() <= 2
+        ? all.stream()
+        : Stream.of(all.get(0), all.get(all.size() - 1));
   }
 
   /**

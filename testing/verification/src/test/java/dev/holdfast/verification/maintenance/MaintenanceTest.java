@@ -32,7 +32,7 @@ class MaintenanceTest {
   }
 
   static Stream<Procedure> procedures() {
-    int failovers = Depth.isFull() ? 10 : 2;
+    int failovers = Depth.isSearch() ? 10 : 2;
     Pattern selected = Pattern.compile(System.getProperty("procedures", ""));
     return Stream.of(
             new Procedure(CI, "Redis restart", RedisProcedures::restart),

@@ -48,8 +48,8 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * Every primitive that can move does so from each store to each other one. In CI, each store is the
- * source of one move and the target of another.
+ * Moves every primitive that can move. Each store is the source of one move and the target of
+ * another. A search moves from each store to each other one.
  */
 @Tag("slow")
 class StorePairsTest {
@@ -118,7 +118,7 @@ class StorePairsTest {
         .flatMap(
             from ->
                 Stream.of(Store.values())
-                    .filter(to -> Depth.isFull() ? to != from : to == from.next())
+                    .filter(to -> Depth.isSearch() ? to != from : to == from.next())
                     .map(to -> Arguments.of(from, to)));
   }
 

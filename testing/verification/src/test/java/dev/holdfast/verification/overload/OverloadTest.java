@@ -83,6 +83,10 @@ class OverloadTest {
     LoadStore.REDIS, LoadStore.ETCD, LoadStore.ZOOKEEPER, LoadStore.POSTGRESQL
   };
 
+  /** Further topologies and layouts of a store. Only a search runs every scenario on them. */
+  private static final Set<LoadStore> VARIANTS =
+      Set.of(LoadStore.SENTINEL, LoadStore.CLUSTER, LoadStore.REDISSON, LoadStore.PGBOUNCER);
+
   /** Shared by all scenarios of a store, and recreated after a scenario fails. */
   private @Nullable OverloadFixture fixture;
 
@@ -108,12 +112,13 @@ class OverloadTest {
                     .map(scenario -> Arguments.of(store, scenario)));
   }
 
-  /** CI has every scenario on Redis, and one on each other store. */
   private static boolean runsAtThisDepth(LoadStore store, Scenario scenario) {
-    return Depth.current() != Depth.CI
-        || System.getProperty("scenarios") != null
-        || store == LoadStore.REDIS
-        || scenario == Scenario.STALL;
+    if (Depth.isSearch() || System.getProperty("scenarios") != null || scenario == Scenario.STALL) {
+      return true;
+    }
+    return Depth.current() == Depth.CI
+        ? store == LoadStore.REDIS
+        : !VARIANTS.contains(store) || scenario == Scenario.OUTAGE;
   }
 
   private static <T extends Enum<T>> Stream<T> selected(String property, T[] all) {
