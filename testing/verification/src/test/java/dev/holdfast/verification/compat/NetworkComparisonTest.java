@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import dev.holdfast.testing.Depth;
+import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.verification.compat.ProxiedClient.Outcome;
 import dev.holdfast.verification.lifecycle.Store;
@@ -26,8 +27,9 @@ import org.junit.jupiter.api.TestFactory;
 
 /**
  * Runs each {@link NetworkProgram} on a release and on the candidate at the same time, and fails if
- * the candidate {@linkplain NetworkComparison does worse}. The system property {@code compare.rows}
- * selects rows by a regular expression, such as {@code ETCD.*STALL}.
+ * the candidate {@linkplain NetworkComparison does worse} or lacks the {@linkplain
+ * NetworkProgram#isExpected expected outcome}. The system property {@code compare.rows} selects
+ * rows by a regular expression, such as {@code ETCD.*STALL}.
  */
 @Tag("slow")
 class NetworkComparisonTest implements UsesReleases {
@@ -77,11 +79,17 @@ class NetworkComparisonTest implements UsesReleases {
   @TestFactory
   Stream<DynamicTest> networkFault_candidateIsNoWorseThanTheRelease() {
     // The stream is lazy: a group starts when the tests of the previous one have ended.
-    return Version.baselines()
+    return baselines()
         .flatMap(baseline -> groups().map(rows -> Map.entry(baseline, rows)))
         .toList()
         .stream()
         .flatMap(group -> start(group.getKey(), group.getValue()).stream());
+  }
+
+  /** No release has better outcomes than the expected ones, so only a search runs older ones. */
+  private static Stream<Version> baselines() {
+    List<Version> all = Version.baselines().toList();
+    return all.stream().skip(Depth.isSearch() ? 0 : all.size() - 1);
   }
 
   /** The rows that run at the same time, each on a different store. */
@@ -109,19 +117,26 @@ class NetworkComparisonTest implements UsesReleases {
     for (Row row : rows) {
       Future<NetworkComparison> result = threads.submit(() -> compare(baseline, row, phases));
       String name = baseline + ">" + Version.candidate() + " " + row.name();
-      tests.add(dynamicTest(name, () -> check(name, row, result.get(5, MINUTES))));
+      tests.add(dynamicTest(name, () -> check(name, baseline, row, result.get(5, MINUTES))));
     }
     return tests;
   }
 
-  private static void check(String name, Row row, NetworkComparison comparison) {
+  private static void check(String name, Version baseline, Row row, NetworkComparison comparison) {
     System.out.printf("%-50s %s%n", name, comparison.summary());
     assertThat(comparison.regressions()).as("%s: %s", name, comparison).isEmpty();
-    if (CI_ROWS.contains(row)) {
-      assertThat(comparison.candidate())
-          .as("%s must not pass because both versions fail", name)
-          .anyMatch(Outcome::isSuccess);
+    checkOutcome(Version.candidate(), row, comparison.candidate());
+    // A release that fails only because of the fixture would excuse the candidate's connections.
+    // Those before 0.7 have real faults in these programs.
+    if (baseline.isAtLeast(Release.V0_7)) {
+      checkOutcome(baseline, row, comparison.baseline());
     }
+  }
+
+  private static void checkOutcome(Version version, Row row, List<Outcome> clients) {
+    assertThat(row.program().isExpected(clients))
+        .withFailMessage("%s: too few clients of %s succeeded: %s", row.name(), version, clients)
+        .isTrue();
   }
 
   /** The rows of a group set up, run and close together, so that nothing delays a program. */

@@ -4,8 +4,10 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 
+import dev.holdfast.verification.compat.ProxiedClient.Outcome;
 import dev.holdfast.verification.lifecycle.Store;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 
 /** The programs of {@link NetworkComparisonTest}. Each starts with a client that holds a lease. */
@@ -55,6 +57,20 @@ enum NetworkProgram {
       case REFUSAL_BEFORE_CALL -> client.refuse().pause(1500).tryLockInOutage().restore().acquire();
       case RENAMED_INDEX -> client.roundTrip(300).renameIndex().tryLock().tryLock().release();
     }
+  }
+
+  /**
+   * Whether the clients of one version have the expected outcome: every call has its correct
+   * result, the lease stays held, and a refused port is reported before the timeout. A pause of the
+   * machine can fail some clients, so half of them suffice.
+   */
+  boolean isExpected(List<Outcome> clients) {
+    long successes = clients.stream().filter(Outcome::isSuccess).count();
+    return switch (this) {
+      // These have little time to spare, which most clients miss on a busy machine.
+      case LONGEST_STALL_AT_RENEWAL, DISTANT_DROP_BEFORE_CALL -> successes > 0;
+      default -> 2 * successes >= clients.size();
+    };
   }
 
   /** Leaves out the stores on which a program gives no version enough time to succeed. */

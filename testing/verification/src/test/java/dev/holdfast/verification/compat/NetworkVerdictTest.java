@@ -7,8 +7,10 @@ import dev.holdfast.verification.compat.NetworkComparison.Measure;
 import dev.holdfast.verification.compat.ProxiedClient.Outcome;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** The rules by which {@link NetworkComparison} fails a row. */
+/** The rules by which {@link NetworkComparisonTest} fails a row. */
 class NetworkVerdictTest {
 
   private static final Outcome GOOD = connections(0, 0);
@@ -31,6 +33,23 @@ class NetworkVerdictTest {
   @Test
   void connectionsThatPreventFailures_areAllowed() {
     assertThat(regressions(BAD, nCopies(4, connections(0, 2)))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void failureOfEveryClient_isNeverExpected(NetworkProgram program) {
+    Outcome failedCall = new Outcome(List.of("release"), false, 0, 0, 0);
+    Outcome lostLease = new Outcome(List.of(), true, 0, 0, 0);
+    Outcome lateRefusal = new Outcome(List.of(), false, 1, 0, 0);
+
+    assertThat(List.of(failedCall, lostLease, lateRefusal))
+        .noneMatch(outcome -> program.isExpected(nCopies(4, outcome)));
+    assertThat(program.isExpected(List.of(BAD, BAD, GOOD, GOOD))).isTrue();
+  }
+
+  @Test
+  void failureOfMostClients_isUnexpected_ifTheProgramHasTimeToSpare() {
+    assertThat(NetworkProgram.SLOW_LINK.isExpected(List.of(BAD, BAD, BAD, GOOD))).isFalse();
   }
 
   private static Outcome connections(int abandoned, int opened) {

@@ -43,7 +43,7 @@ final class ProxiedClient implements AutoCloseable {
   record Outcome(List<String> failures, boolean lost, long timeouts, long abandoned, long opened) {
 
     boolean isSuccess() {
-      return failures.isEmpty() && !lost;
+      return failures.isEmpty() && !lost && timeouts == 0;
     }
   }
 

@@ -56,6 +56,18 @@ class SpringComparisonTest implements UsesReleases {
       return this != TEMPLATE_SERVICE || version.isAtLeast(Release.V0_7);
     }
 
+    /** The known faults of releases. */
+    boolean failsOn(Version version) {
+      boolean is05 = version.equals(Version.of(Release.V0_5));
+      boolean is06 = version.equals(Version.of(Release.V0_6));
+      return switch (this) {
+        case HANDLER_BY_CLASS, LOCKED_AND_UNLOCKED_JOBS -> is05 || is06;
+        case HANDLER_BY_TARGET_CLASS, LOCKED_JOB, UNLOCKED_JOB_BESIDE_ASYNC -> is05;
+        case JOB_WITH_FAILING_ITEM, NULL_BEAN_NAME, READ_ONLY_JOB -> is06;
+        default -> false;
+      };
+    }
+
     List<Row> correctRows() {
       boolean locked = this != UNLOCKED_JOB_BESIDE_ASYNC && this != UNLOCKED_EVENT_LISTENER;
       return Arrays.stream(ids).mapToObj(id -> new Row(id, locked, true)).toList();
@@ -124,11 +136,18 @@ class SpringComparisonTest implements UsesReleases {
       assertThat(candidate.rows)
           .as("%s; %s", baseline, candidate)
           .isIn(baseline.rows, program.correctRows());
+      checkOutcome(program, baseline);
     }
-    // The comparison alone would pass a program that is broken in both versions.
-    if (candidate.version.equals(Version.CURRENT)) {
-      assertThat(candidate.failure).doesNotThrowAnyException();
-      assertThat(candidate.rows).isEqualTo(program.correctRows());
+    checkOutcome(program, candidate);
+  }
+
+  /**
+   * The comparison alone would pass if both versions fail, or if the fixture fails on a release.
+   */
+  private static void checkOutcome(Program program, Outcome outcome) {
+    if (!program.failsOn(outcome.version)) {
+      assertThat(outcome.failure).as("%s", outcome).doesNotThrowAnyException();
+      assertThat(outcome.rows).as("%s", outcome).isEqualTo(program.correctRows());
     }
   }
 
