@@ -40,13 +40,43 @@ public final class SimulatedConnections
     RedisOptions options = (RedisOptions) PrivateFields.get(store, "connectionManager", "options");
     List<?> reconnectors = (List<?>) PrivateFields.get(store, "connectionManager", "reconnectors");
     for (int i = 0; i < reconnectors.size(); i++) {
-      Endpoint server = options.endpoints().get(i);
+      // The shards of a Cluster share its servers.
+      int index = i % routes.size();
+      Endpoint server = options.endpoints().get(index);
       PrivateFields.set(
           reconnectors.get(i),
           "source",
-          new SimulatedConnections(options, context, server, routes.get(i)));
+          new SimulatedConnections(options, context, server, routes.get(index)));
       ((Random) PrivateFields.get(reconnectors.get(i), "random")).setSeed(seed + i);
     }
+  }
+
+  /** Keeps the socket open after this shard has left it, as other shards of a Cluster do. */
+  public static void attachAnotherShard(ShardConnection connection) {
+    var idle =
+        new ShardConnection.Listener() {
+          @Override
+          public void onMessage(String channel, String message) {}
+
+          @Override
+          public void onDisconnected(ShardConnection other) {}
+        };
+    var redirects = (SimulatedConnections) PrivateFields.get(connection, "redirectHandler");
+    Objects.requireNonNull(ShardConnection.attach(connection.node(), 1, idle, redirects));
+  }
+
+  /** Acts as if a sentinel had announced a failover of the connection's server. */
+  public static void suspend(ShardConnection connection) {
+    PrivateFields.set(
+        PrivateFields.get(connection.gate(), "switchover"),
+        "suspended",
+        List.of(connection.server()));
+  }
+
+  /** Acts as if the sentinel had aborted that failover. */
+  public static void resume(ShardConnection connection) {
+    PrivateFields.set(PrivateFields.get(connection.gate(), "switchover"), "suspended", List.of());
+    connection.gate().drain();
   }
 
   @Override
@@ -81,13 +111,13 @@ public final class SimulatedConnections
 
   @Override
   public void onMoved(Endpoint target) {
-    throw new UnsupportedOperationException("Cluster is not simulated");
+    // The route decides where the next connection leads.
   }
 
   @Override
   public CompletionStage<NodeConnection> attachToNode(
       Endpoint target, ShardConnection shardConnection) {
     return CompletableFuture.failedFuture(
-        new UnsupportedOperationException("Cluster is not simulated"));
+        new UnsupportedOperationException("Slot migrations are not simulated"));
   }
 }

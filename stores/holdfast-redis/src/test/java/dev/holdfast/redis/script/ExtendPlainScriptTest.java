@@ -3,6 +3,8 @@ package dev.holdfast.redis.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ExtendPlainScriptTest extends ScriptTestBase {
 
@@ -53,5 +55,12 @@ class ExtendPlainScriptTest extends ScriptTestBase {
     assertThat(extend("v1", "7", "1")).isEqualTo("other");
     assertThat(fixture.snapshot()).containsOnlyKeys("n");
     assertThat(fixture.millisLeft("n")).isGreaterThan(90_000L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"hf:5:rival", "hf:9:hf:5:rival"})
+  void lockOfAnotherHoldfastClient_withOrWithoutAMinimumHold_confirmsNothing(String value) {
+    fixture.redis().command("SET", "n", value);
+    assertThat(extend("hf:5:mine", "7", "0")).isEqualTo("other");
   }
 }

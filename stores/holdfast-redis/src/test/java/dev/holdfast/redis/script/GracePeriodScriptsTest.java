@@ -180,4 +180,29 @@ class GracePeriodScriptsTest extends ScriptTestBase {
     assertThat(request("r2", "all")).startsWith("queued 1 ");
     assertThat(fixture.currentHolder()).isEqualTo("r1 s");
   }
+
+  /** The start is known only roughly, and the last renewal is timed by another server's clock. */
+  @Test
+  void processYoungerThanLongestTtl_doesNotTrustARenewalFromAroundItsStart() {
+    history("a 1");
+    client("renewed-20s-ago", 10_000);
+    openOn("b 2", true, 22_500);
+    assertThat(roster()).contains("*");
+  }
+
+  @Test
+  void guaranteedPause_lastsFromThreeSecondsToThreeMoreThanLongestTtl() {
+    long before = fixture.nowMillis();
+    openOn("a 1", false, 0);
+    String[] pause = fixture.hashField(KEYS.sessions(), "@").split(" ", -1);
+    assertThat(Long.parseLong(pause[1])).isGreaterThanOrEqualTo(before + 3_000);
+    assertThat(Long.parseLong(pause[2])).isEqualTo(Long.parseLong(pause[1]) + 30_000);
+  }
+
+  @Test
+  void pause_keepsACounterThatIsAheadOfTheClock() {
+    fixture.sequenceCounter(1L << 52);
+    openOn("a 1", false, 0);
+    assertThat(fixture.hashField(KEYS.sessions(), "#")).isEqualTo("" + (1L << 52));
+  }
 }

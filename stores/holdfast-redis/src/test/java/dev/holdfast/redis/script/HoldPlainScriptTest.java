@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HoldPlainScriptTest extends ScriptTestBase {
 
@@ -79,5 +81,20 @@ class HoldPlainScriptTest extends ScriptTestBase {
     fixture.redis().command("SET", "n", "hf:5:hf:5:rival");
     assertThat(extendWithMinimumHold(0, 9, 0)).isEqualTo("other");
     assertThat(millisLeft("n")).isEqualTo(-1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, 7", "9, 9"})
+  void counter_isRaisedToTheLeasesNumber_butNeverLowered(String before, String after) {
+    fixture.redis().command("SET", "counter", before);
+    extendWithMinimumHold(TTL, 1, HOUR);
+    assertThat(fixture.stringValue("counter")).isEqualTo(after);
+  }
+
+  @Test
+  void leaseThatExpiredDuringItsMinimumHold_isNotRenewed() {
+    extendWithMinimumHold(TTL, 1, HOUR);
+    fixture.redis().command("PEXPIRE", "n", "" + HOUR / 2);
+    assertThat(extendWithMinimumHold(TTL, 1, HOUR)).isEqualTo("none");
   }
 }

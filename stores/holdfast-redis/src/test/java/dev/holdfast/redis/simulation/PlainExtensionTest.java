@@ -17,6 +17,7 @@ import io.lettuce.core.RedisNoScriptException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,15 +30,20 @@ class PlainExtensionTest {
 
   private static final String HOLD = "hold-plain";
 
-  @AutoClose private static final RedisServer SERVER = RedisServer.start();
+  @AutoClose private static RedisServer server;
 
-  @AutoClose private final RawRedis redis = SERVER.raw();
+  @AutoClose private final RawRedis redis = server.raw();
 
   @AutoClose
   private final RedisSimulation sim =
-      new RedisSimulation(1, time -> List.of(new RealServer(SERVER)));
+      new RedisSimulation(1, time -> List.of(new RealServer(server)));
 
   private final SimulatedSession holder = sim.openSession("redis-plain", "timeout=1m", ofHours(1));
+
+  @BeforeAll
+  static void startRedis() {
+    server = RedisServer.start();
+  }
 
   @ParameterizedTest
   @CsvSource({"40, 40", "5, 20"})

@@ -38,6 +38,7 @@ class RedlockVotingTest extends RedlockScenario {
   void nodeThatDoesNotConfirm_doesNotCompleteAQuorum(Failure failure) {
     start(3);
     setForeignKey(0);
+    holder.route(1).stall(ofMillis(1));
     failure.inject(holder.route(1), ACQUIRE);
     assertThat(holder.get(holder.request())).isInstanceOf(RequestAnswer.Queued.class);
   }
@@ -151,8 +152,9 @@ class RedlockVotingTest extends RedlockScenario {
   }
 
   @Test
-  void grant_passesItsTokenToANodeThatIsBehind() {
+  void grant_passesItsTokenToARestartedNode() {
     start(3);
+    restart(2);
     for (int node = 0; node < 2; node++) {
       node(node).setCounter(NAME, AHEAD);
       holder.route(node).stall(ofMillis(1));

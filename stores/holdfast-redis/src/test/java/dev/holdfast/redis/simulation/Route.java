@@ -103,6 +103,10 @@ public final class Route {
     return rewriteInfo.apply(server.info());
   }
 
+  void reportOneReplica() {
+    rewriteInfo = info -> info + "\nslave0:ip=127.0.0.1,port=1,state=online,lag=0";
+  }
+
   /** Intercepts {@code WAIT}, {@code INFO}, or the scripts whose file name starts as given. */
   void intercept(String command, Interceptor interceptor) {
     interceptors.put(command, interceptor);

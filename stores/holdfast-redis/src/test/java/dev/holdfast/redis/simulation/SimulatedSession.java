@@ -52,6 +52,12 @@ final class SimulatedSession {
     this.session = (ExtendableSession) get(store.openSession(0, ttl, log));
   }
 
+  /** A request for any lock, which does not wait. */
+  static Request attempt(String id, String name) {
+    ResourceId lock = new ResourceId(ResourceKind.LOCK, name);
+    return new Request(new RequestId(id), lock, false, false, Optional.empty(), "main", "");
+  }
+
   /** Advances the time until the call ends, and returns its result or throws its failure. */
   <T> T get(CompletionStage<T> call) {
     CompletableFuture<T> result = call.toCompletableFuture();
@@ -129,6 +135,19 @@ final class SimulatedSession {
   Outcome release() {
     log.setKnown();
     return get(session.release(LOCK, id)).outcome();
+  }
+
+  /** Advances the time until the session has next been verified on a new connection. */
+  Event.Attached awaitAttached() {
+    long before = log.count(Event.Attached.class);
+    time.runUntil(() -> log.count(Event.Attached.class) > before, ofMinutes(2));
+    time.runDueTasks();
+    return (Event.Attached)
+        log.events().stream()
+            .filter(Event.Attached.class::isInstance)
+            .skip(before)
+            .findFirst()
+            .orElseThrow();
   }
 
   boolean hasReportedLoss() {
