@@ -34,7 +34,6 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /** The plain call. The Spring Boot starter tests it together with fenced methods. */
-@Tag("slow")
 class FencedDatabaseTest {
 
   private static final Duration WAIT = Duration.ofMinutes(1);

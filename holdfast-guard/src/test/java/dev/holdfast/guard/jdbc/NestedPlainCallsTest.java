@@ -18,13 +18,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The work of a {@link FencedDatabase} call uses that call's locks again. */
-@Tag("slow")
 class NestedPlainCallsTest {
 
   private static final Duration BEYOND_THE_TIMEOUT = Duration.ofHours(1);

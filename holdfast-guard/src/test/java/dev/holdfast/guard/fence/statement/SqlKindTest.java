@@ -172,6 +172,38 @@ class SqlKindTest {
   }
 
   @Test
+  void everyKeywordOfAWrite_countsAsOne() {
+    for (String word :
+        List.of(
+            "INSERT",
+            "UPDATE",
+            "DELETE",
+            "MERGE",
+            "REPLACE",
+            "COPY",
+            "LOAD",
+            "EXECUTE",
+            "WITH a AS (SELECT 1) UPDATE",
+            "EXPLAIN ANALYZE INSERT",
+            "EXPLAIN ANALYZE MERGE")) {
+      assertThat(kindOf(word + " a", PostgresqlDialect.INSTANCE).writes()).as(word).isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "POSTGRESQL, COMMIT END UNHEARD_OF",
+    "SQLITE, COMMIT END",
+    "MARIADB, BEGIN START CALL EXECUTE TRUNCATE LOCK UNLOCK CREATE ALTER DROP RENAME GRANT ANALYZE",
+    "H2, SET CALL TRUNCATE ALTER"
+  })
+  void everyKeywordThatCanCommit_countsAsACommit(String product, String words) {
+    for (String word : words.split(" ", -1)) {
+      assertThat(kindOf(word, dialect(product)).mayCommit(dialect(product))).as(word).isTrue();
+    }
+  }
+
+  @Test
   void longSql_isClassified() {
     String sql =
         "-- note\n".repeat(100_000)
