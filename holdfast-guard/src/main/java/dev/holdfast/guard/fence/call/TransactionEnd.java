@@ -4,6 +4,8 @@ import dev.holdfast.guard.fence.protocol.CheckTiming;
 import dev.holdfast.guard.fence.protocol.DatabaseAddress;
 import dev.holdfast.guard.fence.protocol.TransactionFence;
 import dev.holdfast.guard.fence.protocol.TransactionFence.Verdict;
+import dev.holdfast.sql.SqlTransactions;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +54,12 @@ public final class TransactionEnd {
         // A failure has rejected the call.
         FencedTransaction.quietly(this::handOver);
       }
+    } catch (SQLException | RuntimeException failure) {
+      // Writes that a wrapper may commit were checked ahead.
+      if (transaction.hasPendingWork() && !opener.mode().commitsUnseen()) {
+        FencedTransaction.quietly(this::discardBeneathWrappers);
+      }
+      throw failure;
     } finally {
       transaction.ended();
     }
@@ -67,8 +75,22 @@ public final class TransactionEnd {
         ThreadCalls.runUnfenced(open::abort);
         sawRollback(open);
       }
+    } catch (SQLException | RuntimeException failure) {
+      FencedTransaction.quietly(this::discardBeneathWrappers);
+      throw failure;
     } finally {
       transaction.ended();
+    }
+  }
+
+  /** The proxy forgets the work now, so a later commit or auto-commit would pass unchecked. */
+  private void discardBeneathWrappers() throws SQLException {
+    if (hasOpenTransaction()) {
+      try {
+        connection.target.unwrap(Connection.class).rollback();
+      } catch (SQLException | RuntimeException failure) {
+        SqlTransactions.abort(connection.target);
+      }
     }
   }
 

@@ -1,0 +1,122 @@
+package dev.holdfast.guard.fence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.guard.jdbc.FencedDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/** Unchecked work must not commit if its rollback throws while the session stays alive. */
+class FailedRollbackTest extends FenceFixture {
+
+  private void failEveryRollback() {
+    pool.breakpoint =
+        step -> {
+          if (step.equalsIgnoreCase("rollback")) {
+            throw new SQLException("Injected", "58030");
+          }
+        };
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+  void workThatCannotBeRolledBack_isNotLeftToTheNextBorrower(Setup setup) throws Exception {
+    start(setup);
+    RuntimeException own = new IllegalArgumentException();
+    Connection session = pool.session();
+
+    assertThatThrownBy(
+            () ->
+                plain(
+                    it -> {
+                      deposit(it);
+                      failEveryRollback();
+                      throw own;
+                    }))
+        .isSameAs(own);
+    assertThat(session.isClosed()).isTrue();
+    assertThat(finalBalance()).isZero();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"H2", "POSTGRESQL", "MARIADB"})
+  void rejectedWriteThatCannotBeRolledBack_isNotCommittedByTurningAutoCommitOn(Setup setup)
+      throws Exception {
+    start(setup);
+
+    assertRolledBack(
+        () ->
+            plain(
+                it -> {
+                  deposit(it);
+                  ledger.supersede(lease);
+                  failEveryRollback();
+                  it.setAutoCommit(true);
+                }));
+  }
+
+  @Test
+  void rejectedWriteThatNoRollbackReaches_endsItsSession() throws Exception {
+    start(Setup.POSTGRESQL);
+    // Unwrapping this connection to the interface does not lead to the driver.
+    database = FencedDatabase.of(new SingleConnectionDataSource(pool.getConnection(), true));
+
+    assertRolledBack(
+        () ->
+            plain(
+                it -> {
+                  deposit(it);
+                  ledger.supersede(lease);
+                  failEveryRollback();
+                  it.setAutoCommit(true);
+                }));
+  }
+
+  @Test
+  void writeWhoseRollbackHasFailed_doesNotCommitUnchecked() throws Exception {
+    start(Setup.POSTGRESQL);
+
+    method(
+        it -> {
+          it.setAutoCommit(false);
+          deposit(it);
+          ledger.supersede(lease);
+          failEveryRollback();
+          assertThatThrownBy(it::rollback).isInstanceOf(SQLException.class);
+          // Spring resets the connection like this, also after a failed rollback.
+          it.setAutoCommit(true);
+        });
+
+    assertThat(finalBalance()).isZero();
+  }
+
+  @Test
+  void failedAutoCommitBatch_isNotCommitted_evenIfItsRollbackFails() throws Exception {
+    start(Setup.H2);
+    for (boolean rollbackFails : List.of(false, true)) {
+      method(
+          it -> {
+            pool.breakpoint =
+                step -> {
+                  // A batch has no SQL of its own.
+                  if (rollbackFails && step.isEmpty()) {
+                    failEveryRollback();
+                  }
+                };
+            try (Statement batch = it.createStatement()) {
+              batch.addBatch(Ledger.DEPOSIT);
+              batch.addBatch(Ledger.DEPOSIT + " / 0");
+              assertThatThrownBy(batch::executeBatch).hasMessageContaining("Division by zero");
+            }
+          });
+      assertThat(finalBalance()).isZero();
+    }
+  }
+}
