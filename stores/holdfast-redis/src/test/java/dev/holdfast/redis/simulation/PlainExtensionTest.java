@@ -16,6 +16,7 @@ import dev.holdfast.testing.server.RedisServer;
 import io.lettuce.core.RedisNoScriptException;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -97,6 +98,16 @@ class PlainExtensionTest {
     holder.holdAtLeast(ofHours(2));
     holder.release();
     assertThat(sim.openSession("redis-plain", "timeout=1m", ofHours(1)).tryAcquire()).isFalse();
+    assertKeyLasts(ofHours(2));
+  }
+
+  @Test
+  void revocationOfAnEarlierGrant_sparesTheHolder() {
+    long earlier = holder.acquire() - 1;
+    holder.holdAtLeast(ofHours(2));
+    holder.get(
+        holder.store.revoke(
+            SimulatedSession.LOCK, earlier, OptionalLong.empty(), /* force= */ true));
     assertKeyLasts(ofHours(2));
   }
 

@@ -13,6 +13,9 @@ import dev.holdfast.engine.queue.LeaseExtension;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.redis.simulation.RedisProcess.Lineage;
 import dev.holdfast.redis.simulation.RedisSimulation.Client;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.ResourceId;
+import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import java.time.Duration;
@@ -170,6 +173,47 @@ class ReclaimTest extends NativeScenario {
   }
 
   @Test
+  void extensionThatOneRecoveryRestored_isStoredAgainAfterTheNext() {
+    Lease lease = acquire(start("").leaseTime(ofSeconds(10)));
+    replica = server.copyData();
+    extend(lease, ofMinutes(1));
+    restartEmpty();
+    sim.time.advance(ofSeconds(1));
+    failOver(replica);
+    assertKept(lease);
+  }
+
+  @Test
+  void longestTtl_readersReclaimTogether_andExcludeAWriter() {
+    start(GUARANTEED);
+    Lease first = acquire(holder.locks().readWriteLock("n").readLock());
+    Lease second = acquire(rival.locks().readWriteLock("n").readLock());
+    failOver(replica);
+    sim.time.advance(ofSeconds(5));
+    assertThat(result(RedisSimulation.release(second))).isEqualTo(ReleaseOutcome.RELEASED);
+    assertKept(first);
+  }
+
+  @Test
+  void longestTtl_reclaimsExactlyThePermitsThatAreStillHeld() {
+    start(GUARANTEED);
+    SimulatedSession operator = open(GUARANTEED);
+    ResourceId semaphore = new ResourceId(ResourceKind.SEMAPHORE, "s");
+    operator.get(
+        operator.session.changePermits(
+            new PermitsChange(operator.id, semaphore, PermitsChange.Action.SET, 3)));
+    replica = server.copyData();
+    var permits =
+        Holding.of(holder, result(holder.locks().semaphore("s").acquireAsync(3, WAIT))).lease();
+    result(permits.queue().release(permits, 1));
+    failOver(replica);
+    result(rival.locks().semaphore("s").acquireAsync(1, WAIT));
+    var beyondCapacity = rival.locks().semaphore("s").acquireAsync(1, WAIT);
+    sim.time.advance(ofSeconds(1));
+    assertThat(beyondCapacity).isNotDone();
+  }
+
+  @Test
   void longestTtl_reclaimedLeaseTime_lastsAsLongAsTheLease() {
     Lease lease = acquire(start(GUARANTEED).leaseTime(ofSeconds(20)));
     failOver(replica);
@@ -246,14 +290,26 @@ class ReclaimTest extends NativeScenario {
 
   @Test
   void byDefault_leaseIsNotReclaimedAcrossAnUnfinishedRecovery() {
+    Lease lease = loseToARivalBetweenTwoRestarts();
+    sim.time.advance(ofSeconds(2));
+    assertThat(lease.isHeld()).isFalse();
+  }
+
+  @Test
+  void byDefault_releaseAcrossAnUnfinishedRecovery_isNotReportedAsIntact() {
+    Lease lease = loseToARivalBetweenTwoRestarts();
+    assertThat(result(RedisSimulation.release(lease)))
+        .isEqualTo(ReleaseOutcome.UNKNOWN_AFTER_SERVER_CHANGE);
+  }
+
+  private Lease loseToARivalBetweenTwoRestarts() {
     Lease lease = acquire(start(""));
     route.intercept("open-session", Route.Interceptor.REJECT);
     restartEmpty();
     result(RedisSimulation.release(result(rivalWaits())));
     route.heal();
     restartEmpty();
-    sim.time.advance(ofSeconds(2));
-    assertThat(lease.isHeld()).isFalse();
+    return lease;
   }
 
   @Test

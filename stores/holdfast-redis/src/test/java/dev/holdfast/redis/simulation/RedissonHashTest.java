@@ -129,6 +129,30 @@ class RedissonHashTest {
     assertThat(exists(NAME)).isTrue();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void missingNativeLock_isALoss_evenIfTheHashRemains(boolean renewal) {
+    holder.acquire();
+    redis.command("DEL", NATIVE_KEY);
+    if (renewal) {
+      holder.renew();
+    } else {
+      holder.settle(TTL);
+    }
+    assertThat(holder.hasReportedLoss()).isTrue();
+  }
+
+  @Test
+  void nativeGrantReplacedDuringTheWait_bringsItsOwnToken() {
+    lockAsRedisson();
+    holder.enqueue();
+    redis.command("DEL", NATIVE_KEY, NAME);
+    SimulatedSession other = sim.openSession("redis", "", TTL);
+    long between = other.acquire();
+    other.release();
+    assertThat(holder.acquire()).isGreaterThan(between);
+  }
+
   @Test
   void endedSession_extendsNoHash() {
     holder.acquire();

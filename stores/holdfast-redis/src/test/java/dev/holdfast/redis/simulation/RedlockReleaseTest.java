@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
 import dev.holdfast.spi.RequestAnswer;
+import dev.holdfast.spi.SettleAnswer;
 import io.lettuce.core.RedisNoScriptException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -161,6 +162,15 @@ class RedlockReleaseTest extends RedlockScenario {
     IntStream.of(1, 2).forEach(this::setForeignKey);
     assertThat(holder.release()).isEqualTo(Outcome.NOT_HOLDING);
     assertThat(nodesWithKey()).containsExactly(1, 2);
+  }
+
+  /** The engine sends no release after this answer. */
+  @Test
+  void leaseTimeOfALostLease_deletesTheRemainingKey() {
+    holder.acquire();
+    IntStream.of(1, 2).forEach(node -> node(node).delete(NAME));
+    assertThat(holder.settle(ofSeconds(5))).isEqualTo(SettleAnswer.NOT_HOLDING);
+    assertThat(nodesWithKey()).isEmpty();
   }
 
   @Test

@@ -181,9 +181,24 @@ class ReplicaConfirmationTest extends NativeScenario {
     assertThat(holder.log.grants()).hasSize(1);
   }
 
-  /** A handoff is confirmed by repeating its request, which can re-create a cancelled one. */
   @Test
   void confirmationThatFollowsACancellation_isReleased_untilThatSucceeds() {
+    recreateACancelledRequest();
+    holder.renew();
+    assertThat(rival.tryAcquire()).isTrue();
+    assertThat(holder.log.grants()).isEmpty();
+  }
+
+  @Test
+  void cancelledRequestThatIsSentAgain_isNotReleasedInTheBackground() {
+    recreateACancelledRequest();
+    holder.acquire();
+    holder.renew();
+    assertThat(rival.tryAcquire()).isFalse();
+  }
+
+  /** A handoff is confirmed by repeating its request, which can re-create a cancelled one. */
+  private void recreateACancelledRequest() {
     rival.acquire();
     holder.enqueue();
     route.interceptOnce(
@@ -196,9 +211,6 @@ class ReplicaConfirmationTest extends NativeScenario {
     route.afterNext(RELEASE, () -> route.interceptOnce(RELEASE, Route.Interceptor.REJECT));
     holder.release();
     assertThat(rival.tryAcquire()).isFalse();
-    holder.renew();
-    assertThat(rival.tryAcquire()).isTrue();
-    assertThat(holder.log.grants()).isEmpty();
   }
 
   @Test
