@@ -5,6 +5,7 @@ import java.util.Set;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestDescriptor;
 import org.junit.platform.engine.support.descriptor.ClassSource;
+import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.PostDiscoveryFilter;
 
 /**
@@ -13,15 +14,46 @@ import org.junit.platform.launcher.PostDiscoveryFilter;
  */
 public final class ContractSample implements PostDiscoveryFilter {
 
-  /** Exclusion, loss and tokens, through the API and the SPI; and what a later JDK repeats. */
+  /** The safety rules of each primitive, and what a later JDK repeats. */
   private static final Set<String> CONTRACTS =
       Set.of(
           "MutexContract",
           "LossContract",
           "TokenContract",
+          "RequestContract",
+          "BatchRequestContract",
           "ReleaseContract",
           "SequenceContract",
+          "FloorContract",
+          "SessionContract",
+          "LeaseTimeStartContract",
+          "SharedLockContract",
+          "ShrinkContract",
+          "SemaphoreContract",
+          "SemaphoreCapacityContract",
+          "LatchContract",
           "VirtualThreadsContract");
+
+  /** The tests of those contracts that mostly wait, generate load, or check no safety rule. */
+  private static final Set<String> OMITTED_TESTS =
+      Set.of(
+          "renewedSession_outlivesItsTtl",
+          "unrenewedSession_expiresPermanently",
+          "crashedSession_isRemovedFromTheStoreAfterItsTtl",
+          "concurrentAcquirersAndRaisers_getStrictlyIncreasingTokens",
+          "floor_survivesARestart",
+          "raisesAboveEachGrant_doNotAccumulate",
+          "everyReader_isNotifiedThatAWriterWaits",
+          "queue_showsTheUnitsOfEachRequest",
+          "holdersAndQueue_areShownWithTheirPermits",
+          "cancelledWriter_unblocksTheReadersBehindIt",
+          "deadWriterInTheQueue_doesNotStopTheReadersBehindIt",
+          "cancelledLargeRequest_unblocksSmallOnes",
+          "drain_doesNotOvertakeWaiters",
+          "expiredLeaseTime_freesThePermits",
+          "waiterOfADeadSession_isRemoved",
+          "delete_withManyWaiters_emptiesTheQueue",
+          "leaseTimeLongerThanTheSession_endsWithTheSession");
 
   @Override
   public FilterResult apply(TestDescriptor test) {
@@ -32,7 +64,13 @@ public final class ContractSample implements PostDiscoveryFilter {
       sampled |= type.filter(ContractSample::isSampled).isPresent();
       inSample |= type.map(Class::getSimpleName).filter(CONTRACTS::contains).isPresent();
     }
-    return FilterResult.includedIf(!sampled || inSample || isSelectedByName());
+    return FilterResult.includedIf(
+        !sampled || (inSample && !isOmitted(test)) || isSelectedByName());
+  }
+
+  private static boolean isOmitted(TestDescriptor test) {
+    return test.getSource().orElse(null) instanceof MethodSource method
+        && OMITTED_TESTS.contains(method.getMethodName());
   }
 
   private static boolean isSelectedByName() {
