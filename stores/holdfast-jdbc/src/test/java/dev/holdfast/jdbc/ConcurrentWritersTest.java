@@ -165,7 +165,7 @@ class ConcurrentWritersTest {
   }
 
   /** On InnoDB, a statement reports only how many of its rows it wrote. */
-  @OnEachDatabase
+  @OnEachDialect
   void groupedWrite_ofWhichSomeRowsConflict_completesEachCall(StoreFixture database)
       throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());

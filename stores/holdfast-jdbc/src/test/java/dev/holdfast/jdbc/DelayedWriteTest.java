@@ -18,12 +18,13 @@ import dev.holdfast.testing.CiCases;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 
 /** A write that reaches the server late must not grant a lock that nobody will release. */
 class DelayedWriteTest {
 
-  @OnEachDatabase
+  @OnEachDialect
   void insertThatArrivesAfterItsRelease_writesNothing(StoreFixture database) throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     RawSession session = database.session(network.dataSource());
@@ -34,7 +35,7 @@ class DelayedWriteTest {
     database.session().acquire("job");
   }
 
-  @OnEachDatabase
+  @OnEachDialect
   void updateThatArrivesAfterItsRelease_writesNothing(StoreFixture database) throws Exception {
     StatementInterceptor network = new StatementInterceptor(database.dataSource());
     RawSession session = database.session(network.dataSource());
@@ -60,6 +61,26 @@ class DelayedWriteTest {
 
     assertThat(insert.deliver()).isZero();
     assertThat(database.row("job").exists()).isFalse();
+  }
+
+  @OnEachDialect
+  void insertThatIsAMinuteLate_writesNothing_evenWithoutARowToConflictWith(StoreFixture database)
+      throws Exception {
+    StatementInterceptor network = new StatementInterceptor(database.dataSource());
+    RawSession session = database.session(network.dataSource());
+    String clock = database.isPostgres() ? "clock_timestamp()" : "UTC_TIMESTAMP(6)";
+    HeldWrite insert = network.holdNextWrite();
+    network.rewrite(
+        text ->
+            text.startsWith("INSERT")
+                ? text.replace(clock, clock + " + INTERVAL '1' MINUTE")
+                : text);
+    CompletionStage<RequestAnswer> answer = session.spi().request(tryOnce("job"));
+    insert.awaitArrival();
+    network.rewrite(UnaryOperator.identity());
+
+    assertThat(insert.deliver()).isZero();
+    assertThat(TestSession.await(answer)).isInstanceOf(RequestAnswer.Granted.class);
   }
 
   @OnEachDatabase

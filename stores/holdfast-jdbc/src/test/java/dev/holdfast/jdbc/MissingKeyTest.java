@@ -31,7 +31,7 @@ class MissingKeyTest {
   private static final Condition ALWAYS =
       new Condition(Long.MAX_VALUE, null, false, OptionalLong.empty());
 
-  @OnEachDatabase
+  @OnEachDialect
   void insertsAndUpdates_areRefused_untilTheAdviceWasFollowed(StoreFixture database)
       throws Exception {
     LockClient empty = database.client();
@@ -70,7 +70,7 @@ class MissingKeyTest {
     assertThat(database.client().lock("new").tryLock()).isFalse();
   }
 
-  @OnEachDatabase
+  @OnEachDialect
   void sessionsAndTheFloor_needTheirKey(StoreFixture database) throws Exception {
     LockClient client = database.client();
     dropPrimaryKey(database, database.sessionTable());

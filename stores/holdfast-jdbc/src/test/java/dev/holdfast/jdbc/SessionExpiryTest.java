@@ -16,6 +16,26 @@ import java.util.List;
 /** A session is dead only once its row is absent, whatever a read says about its expiry. */
 class SessionExpiryTest {
 
+  @OnEachDialect
+  void newAndRenewedSessions_lastForTheWholeTtl(StoreFixture database) throws Exception {
+    long ttlMicros = RawSession.TTL.toNanos() / 1000;
+    long beforeOpening = database.clock();
+    RawSession session = database.session();
+    assertThat(expiryOf(database, session) - ttlMicros).isBetween(beforeOpening, database.clock());
+
+    long beforeRenewal = database.clock();
+    assertThat(session.renew()).isEqualTo(RenewAnswer.RENEWED);
+    assertThat(expiryOf(database, session) - ttlMicros).isBetween(beforeRenewal, database.clock());
+  }
+
+  @OnEachDatabase
+  void renewalWithoutTheSessionTable_reportsTheSessionGone(StoreFixture database) throws Exception {
+    RawSession session = database.session();
+    database.update("DROP TABLE " + database.sessionTable());
+
+    assertThat(session.renew()).isEqualTo(RenewAnswer.GONE);
+  }
+
   @OnEachDatabase
   void renewalThatCommitsAfterTheExpiry_keepsTheLock(StoreFixture database) throws Exception {
     RawSession holder = database.session();
@@ -62,7 +82,7 @@ class SessionExpiryTest {
     assertThat(database.row("job").entries()).extracting(Entry::id).containsExactly(successor.id());
   }
 
-  @OnEachDatabase
+  @OnEachDialect
   void expiredSession_cannotBeRenewed_evenBeforeItIsReaped(StoreFixture database) throws Exception {
     RawSession holder = database.session();
     expire(database, holder);
@@ -71,7 +91,7 @@ class SessionExpiryTest {
     assertThat(database.direct().sessions().expired(10)).containsExactly(holder.id());
   }
 
-  @OnEachDatabase
+  @OnEachDialect
   void expiredSession_isGrantedNothingFromItsCachedRow(StoreFixture database) throws Exception {
     RawSession session = database.session();
     session.release(session.acquire("job"));
@@ -89,5 +109,10 @@ class SessionExpiryTest {
       throws SQLException {
     String statement = "UPDATE " + tables.names().session() + " SET expires = ? WHERE id = ?";
     assertThat(tables.sql().update(statement, micros, session.id().getBytes(UTF_8))).isOne();
+  }
+
+  private static long expiryOf(StoreFixture database, RawSession session) throws SQLException {
+    String query = "SELECT expires FROM " + database.sessionTable() + " WHERE id = ?";
+    return Long.parseLong(database.direct().sql().queryString(query, session.id().getBytes(UTF_8)));
   }
 }

@@ -1,14 +1,12 @@
 package dev.holdfast.jdbc;
 
+import static dev.holdfast.jdbc.Proxies.invoke;
+import static dev.holdfast.jdbc.Proxies.proxy;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.tck.fixture.Waits;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -23,6 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +77,7 @@ final class StatementInterceptor {
   private final List<Long> connectionIds = new CopyOnWriteArrayList<>();
   private final Queue<String> statements = new ConcurrentLinkedQueue<>();
   private volatile @Nullable Connection replica;
+  private volatile UnaryOperator<String> rewriter = UnaryOperator.identity();
 
   StatementInterceptor(DataSource target) {
     this.target = target;
@@ -101,6 +101,11 @@ final class StatementInterceptor {
   /** Sends every SELECT to another server from now on; null ends that. */
   void sendReadsTo(@Nullable Connection other) {
     replica = other;
+  }
+
+  /** Edits later statements, so that the server answers as if its state were different. */
+  void rewrite(UnaryOperator<String> edit) {
+    rewriter = edit;
   }
 
   /** The server's ids of the connections so far. A client opens the one for lock calls first. */
@@ -144,7 +149,7 @@ final class StatementInterceptor {
         Connection.class,
         (self, method, arguments) -> {
           if (method.getName().equals("prepareStatement")) {
-            return prepare(connection, (String) arguments[0], inFlight);
+            return prepare(connection, rewriter.apply((String) arguments[0]), inFlight);
           }
           boolean ignored = inFlight.get() && CLOSING.contains(method.getName());
           return ignored ? null : invoke(connection, method, arguments);
@@ -183,20 +188,5 @@ final class StatementInterceptor {
             throw Objects.requireNonNull(failed.getCause());
           }
         });
-  }
-
-  private static <T> T proxy(Class<T> type, InvocationHandler handler) {
-    return type.cast(
-        Proxy.newProxyInstance(
-            StatementInterceptor.class.getClassLoader(), new Class<?>[] {type}, handler));
-  }
-
-  private static @Nullable Object invoke(Object target, Method method, Object[] arguments)
-      throws Throwable {
-    try {
-      return method.invoke(target, arguments);
-    } catch (InvocationTargetException thrown) {
-      throw Objects.requireNonNull(thrown.getCause());
-    }
   }
 }

@@ -65,6 +65,12 @@ final class StoreFixture implements AutoCloseable {
     return Stream.of(selected.split(",", -1)).map(DatabaseProgram::valueOf).map(StoreFixture::new);
   }
 
+  static Stream<StoreFixture> ofEachDialect() {
+    return ofSelectedDatabases().allMatch(StoreFixture::isPostgres)
+        ? Stream.of(DatabaseProgram.POSTGRESQL, DatabaseProgram.MARIADB).map(StoreFixture::new)
+        : ofSelectedDatabases();
+  }
+
   DatabaseProgram program() {
     return program;
   }
@@ -225,10 +231,12 @@ final class StoreFixture implements AutoCloseable {
 
   /** Opens a session that polls, so that it sends no statement of its own while it is idle. */
   RawSession session(DataSource dataSource) {
-    StoreAddress address =
-        new StoreAddress(
-            JdbcOptions.DATA_SOURCE_SCHEME, "", Optional.empty(), "", "", pollingOptions());
-    return closeLater(new RawSession(new JdbcStoreProvider(dataSource), address));
+    return closeLater(new RawSession(new JdbcStoreProvider(dataSource), dataSourceAddress()));
+  }
+
+  StoreAddress dataSourceAddress() {
+    return new StoreAddress(
+        JdbcOptions.DATA_SOURCE_SCHEME, "", Optional.empty(), "", "", pollingOptions());
   }
 
   /** Options for a client with two connections: first for lock calls, then for renewals. */

@@ -53,7 +53,7 @@ class StoredRowTest {
           "x".repeat(1023) + "b",
           "😀".repeat(256));
 
-  @OnEachDatabase
+  @OnEachDialect
   void namesThatACollationOrEscapingCouldConfuse_areDifferentLocks(StoreFixture database)
       throws Exception {
     LockClient holder = database.client();
