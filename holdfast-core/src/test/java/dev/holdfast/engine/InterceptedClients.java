@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
 /** Creates in-memory clients whose responses to lock requests pass through an interceptor. */
-final class InterceptedClients {
+public final class InterceptedClients {
 
   private InterceptedClients() {}
 
@@ -54,6 +54,14 @@ final class InterceptedClients {
                 new StoreContext("a", "host", 42, time, timer));
     var unused = store.connect();
     Callbacks callbacks = new Callbacks(Runnable::run, Runnable::run, time, List.of(listeners));
+    EngineContext context =
+        new EngineContext(intercept(store, interceptor), time, timer, callbacks);
+    return client(context, ttl, /* asyncRelease= */ false, closeActions);
+  }
+
+  /** Creates a client of a connected store. Unlike the builder, this adds no threads. */
+  public static LockClient client(
+      EngineContext context, Duration ttl, boolean asyncRelease, List<Runnable> closeActions) {
     ClientOptions options =
         new ClientOptions(
             Optional.empty(),
@@ -72,11 +80,14 @@ final class InterceptedClients {
             Optional.empty(),
             Optional.empty(),
             Optional.empty());
-    EngineContext context =
-        new EngineContext(intercept(store, interceptor), time, timer, callbacks);
     return new HoldfastClient(
         new ClientComponents(
-            context, options, ReleaseOptions.DEFAULTS, ttl, closeActions, new ClientThreads()));
+            context,
+            options,
+            new ReleaseOptions(asyncRelease, Duration.ZERO),
+            ttl,
+            closeActions,
+            new ClientThreads()));
   }
 
   private static LockStore intercept(

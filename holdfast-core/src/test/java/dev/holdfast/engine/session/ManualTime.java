@@ -11,11 +11,13 @@ import java.util.List;
 /** Clocks and a timer that the test advances manually. Not thread-safe. */
 public final class ManualTime implements TimeSource, Scheduler {
 
+  private static final int TASKS_PER_INSTANT_MAX = 100_000;
+
   private record Task(Runnable action, long dueNanos, long scheduleOrder) {}
 
   private final List<Task> tasks = new ArrayList<>();
   private long nanos = Long.MAX_VALUE - 1_000_000;
-  private long wallMillis = 1_800_000_000_000L;
+  private long wallNanos = 1_800_000_000_000_000_000L;
   private long scheduledCount;
 
   @Override
@@ -25,7 +27,7 @@ public final class ManualTime implements TimeSource, Scheduler {
 
   @Override
   public long wallMillis() {
-    return wallMillis;
+    return wallNanos / 1_000_000;
   }
 
   @Override
@@ -38,6 +40,7 @@ public final class ManualTime implements TimeSource, Scheduler {
   /** Advances the clocks, and runs the tasks that become due, in order. */
   public void advance(Duration duration) {
     long end = nanos + duration.toNanos();
+    int tasksAtThisInstant = 0;
     while (true) {
       Task next =
           tasks.stream()
@@ -50,6 +53,10 @@ public final class ManualTime implements TimeSource, Scheduler {
         moveClocks(end - nanos);
         return;
       }
+      tasksAtThisInstant = next.dueNanos() - nanos > 0 ? 1 : tasksAtThisInstant + 1;
+      if (tasksAtThisInstant > TASKS_PER_INSTANT_MAX) {
+        throw new AssertionError("A task keeps rescheduling itself without a delay");
+      }
       tasks.remove(next);
       moveClocks(Math.max(0, next.dueNanos() - nanos));
       next.action().run();
@@ -57,14 +64,18 @@ public final class ManualTime implements TimeSource, Scheduler {
   }
 
   private void moveClocks(long byNanos) {
-    long before = nanos;
     nanos += byNanos;
-    wallMillis += nanos / 1_000_000 - before / 1_000_000;
+    wallNanos += byNanos;
+  }
+
+  /** Simulates a process pause, in which both clocks advance but no task runs. */
+  public void pause(Duration duration) {
+    moveClocks(duration.toNanos());
   }
 
   /** Simulates a system suspend, in which only the wall clock advances. */
   public void suspend(Duration duration) {
-    wallMillis += duration.toMillis();
+    wallNanos += duration.toNanos();
   }
 
   int timerCount() {
