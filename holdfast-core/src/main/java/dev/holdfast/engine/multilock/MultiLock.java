@@ -122,7 +122,10 @@ public final class MultiLock extends AbstractLock {
         return false;
       }
       acquired = requests;
-      threadOwned = leaseTime.isEmpty() || extend(reentered, leaseTime.get());
+      threadOwned =
+          leaseTime.isEmpty()
+              ? reentered.stream().noneMatch(MultiLock::hasLostHold)
+              : extend(reentered, leaseTime.get());
     } finally {
       if (threadOwned) {
         ownership.onLocked();
@@ -150,6 +153,10 @@ public final class MultiLock extends AbstractLock {
     List<Optional<LeaseExtension>> extensions =
         reentered.stream().map(member -> member.ownership().beginExtension(leaseTime)).toList();
     return extensions.stream().allMatch(it -> it.isPresent() && it.get().await());
+  }
+
+  private static boolean hasLostHold(EngineLock member) {
+    return member.ownership().lease().map(LeaseHandle::hasEnded).orElse(true);
   }
 
   private boolean isAcquired(Result result) {
