@@ -1044,5 +1044,51 @@
         </pluginManagement>
       </build>
     </profile>
+    <profile>
+      <!-- dev/mutate. A module takes part through its profile "mutants". -->
+      <id>mutate</id>
+      <properties>
+        <pit.skip>true</pit.skip>
+        <pit.timeout>8000</pit.timeout>
+        <maven.test.skip>${pit.skip}</maven.test.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>1.30.2</version>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>1.2.3</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>mutate</id>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>mutationCoverage</goal>
+                </goals>
+                <configuration>
+                  <skip>${pit.skip}</skip>
+                  <excludedGroups>slow,full</excludedGroups>
+                  <excludedMethods>toString</excludedMethods>
+                  <avoidCallsTo>java.lang.System$Logger</avoidCallsTo>
+                  <parseSurefireConfig>false</parseSurefireConfig>
+                  <argLine>${test.jvm} -Xmx512m -Ddepth=quick -Dh2.bindAddress=127.0.0.1</argLine>
+                  <!-- A timeout counts as a detection, so allow for the start of a server. -->
+                  <timeoutConstant>${pit.timeout}</timeoutConstant>
+                  <outputFormats>HTML,CSV</outputFormats>
+                  <verbosity>NO_SPINNER</verbosity>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

@@ -47,4 +47,40 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- What dev/mutate changes, and the fast tests that should notice. -->
+      <id>mutants</id>
+      <activation>
+        <property>
+          <name>mutate.holdfast-core</name>
+        </property>
+      </activation>
+      <properties>
+        <pit.skip>false</pit.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <configuration>
+              <targetClasses>
+                <param>dev.holdfast.engine.session.LeaseClock</param>
+                <param>dev.holdfast.engine.session.SessionRenewer</param>
+                <param>dev.holdfast.engine.queue.LeaseExtension</param>
+              </targetClasses>
+              <targetTests>
+                <param>dev.holdfast.engine.safety.LeaseTimeTest</param>
+                <param>dev.holdfast.engine.safety.SessionValidityTest</param>
+                <param>dev.holdfast.engine.session.LeaseClockTest</param>
+                <param>dev.holdfast.engine.session.SessionRenewerTest</param>
+              </targetTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

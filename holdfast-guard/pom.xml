@@ -164,4 +164,48 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- What dev/mutate changes, and the fast tests that should notice. -->
+      <id>mutants</id>
+      <activation>
+        <property>
+          <name>mutate.holdfast-guard</name>
+        </property>
+      </activation>
+      <properties>
+        <pit.skip>false</pit.skip>
+        <pit.timeout>30000</pit.timeout>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <configuration>
+              <targetClasses>
+                <param>dev.holdfast.guard.FencingTokens</param>
+                <param>dev.holdfast.guard.file.FileGuard</param>
+                <param>dev.holdfast.guard.redis.RedisGuard</param>
+                <param>dev.holdfast.guard.jdbc.JdbcGuard</param>
+                <param>dev.holdfast.guard.jdbc.FencedTable</param>
+              </targetClasses>
+              <targetTests>
+                <param>dev.holdfast.guard.FencingTokensTest</param>
+                <param>dev.holdfast.guard.file.FileGuardTest</param>
+                <param>dev.holdfast.guard.file.FileGuardOrderTest</param>
+                <param>dev.holdfast.guard.redis.RedisGuardTest</param>
+                <param>dev.holdfast.guard.jdbc.JdbcGuardTest</param>
+                <param>dev.holdfast.guard.jdbc.FencedTableTest</param>
+                <param>dev.holdfast.guard.jdbc.TokenCheckTest</param>
+                <param>dev.holdfast.guard.jdbc.TokenColumnTest</param>
+                <param>dev.holdfast.guard.jdbc.TransactionReplayTest</param>
+              </targetTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

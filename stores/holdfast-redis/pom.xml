@@ -85,4 +85,43 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- What dev/mutate changes, and the fast tests that should notice. -->
+      <id>mutants</id>
+      <activation>
+        <property>
+          <name>mutate.holdfast-redis</name>
+        </property>
+      </activation>
+      <properties>
+        <pit.skip>false</pit.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <configuration>
+              <targetClasses>
+                <param>dev.holdfast.redis.redlock.QuorumVotes</param>
+                <param>dev.holdfast.redis.redlock.QuorumAcquire</param>
+                <param>dev.holdfast.redis.redlock.QuorumExtend</param>
+                <param>dev.holdfast.redis.redlock.LeaseValidity</param>
+                <param>dev.holdfast.redis.redlock.LeaseKeys</param>
+              </targetClasses>
+              <targetTests>
+                <param>dev.holdfast.redis.redlock.QuorumVotesTest</param>
+                <param>dev.holdfast.redis.simulation.RedlockVotingTest</param>
+                <param>dev.holdfast.redis.simulation.RedlockValidityTest</param>
+                <param>dev.holdfast.redis.simulation.RedlockReleaseTest</param>
+                <param>dev.holdfast.redis.simulation.PlainExtensionTest</param>
+              </targetTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
