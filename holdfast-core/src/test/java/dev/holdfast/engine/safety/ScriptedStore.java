@@ -149,7 +149,7 @@ final class ScriptedStore {
   }
 
   /** Answers every call that has no other script, without reaching the store. */
-  void answerAll(String method, Supplier<Object> result) {
+  <T> void answerAll(String method, Supplier<T> result) {
     allCalls.put(checked(method), call -> result.get());
   }
 

@@ -207,12 +207,16 @@ class SessionValidityTest extends SafetyFixture {
   void suspendBeforeABackdatedRenewal_needsAnotherRenewal() {
     Lease lease = acquire(lock);
     store.answerAll("renewedFrom", () -> time.nanos() - ofSeconds(3).toNanos());
-    time.advance(ofSeconds(9));
+    time.advance(ofSeconds(19));
     time.suspend(ofSeconds(1));
     store.passNext("renew");
     store.failAll("renew");
     time.advance(ofSeconds(1));
     assertThat(lease.isHeld()).isFalse();
+    time.pause(ofMillis(500));
+    store.passNext("renew");
+    time.advance(Duration.ZERO);
+    assertThat(lease.isHeld()).as("this renewal also counts from before the suspend").isFalse();
     time.pause(ofSeconds(3));
     store.passNext("renew");
     time.advance(Duration.ZERO);
@@ -255,5 +259,16 @@ class SessionValidityTest extends SafetyFixture {
     CompletableFuture<Lease> waiter = lock.acquireAsync(WAIT);
     respond.run();
     assertThat(waiter).isNotDone();
+  }
+
+  @Test
+  void failedRenewalOfAShortSession_isRepeatedBeforeItBecomesOverdue() {
+    store.answerAll("ttl", () -> ofMillis(900));
+    store.answerAll("renewalInterval", () -> ofMillis(300));
+    Lease lease = acquire(lock);
+    store.failNext("renew");
+    store.failNext("renew");
+    time.advance(ofMillis(400));
+    assertThat(lease.remaining()).isGreaterThan(ofMillis(800));
   }
 }

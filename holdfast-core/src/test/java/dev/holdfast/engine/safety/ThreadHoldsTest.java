@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** S1 and S3 for locks that a thread owns: reentry, downgrades and upgrades. */
+@SuppressWarnings("LockNotBeforeTry") // The fixture closes the clients.
 class ThreadHoldsTest extends SafetyFixture {
 
   private final DistributedLock read = client.readWriteLock("k").readLock();

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** S1 to S3 during a move: a lease needs both stores, and orders the later tokens of both. */
+@SuppressWarnings("LockNotBeforeTry") // The fixture closes the clients.
 class TwoStoresTest extends SafetyFixture {
 
   enum Side {
