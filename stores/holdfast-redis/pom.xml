@@ -116,6 +116,7 @@
                 <param>dev.holdfast.redis.simulation.RedlockVotingTest</param>
                 <param>dev.holdfast.redis.simulation.RedlockValidityTest</param>
                 <param>dev.holdfast.redis.simulation.RedlockReleaseTest</param>
+                <param>dev.holdfast.redis.simulation.RedlockRenewalTest</param>
                 <param>dev.holdfast.redis.simulation.PlainExtensionTest</param>
               </targetTests>
             </configuration>
