@@ -119,4 +119,61 @@ class FailedRollbackTest extends FenceFixture {
       assertThat(finalBalance()).isZero();
     }
   }
+
+  @ParameterizedTest
+  @EnumSource(names = {"H2", "POSTGRESQL", "MARIADB"})
+  void ownerThatRefusesRollbacks_canCommitTheCheckedWriteOfAMethodThatThrows(Setup setup)
+      throws Exception {
+    start(setup);
+    beginUnseen();
+    try (Connection owners = borrow(pool)) {
+      depositAndThrow(owners);
+      assertThat(ledger.keepsSuccessorOut(lease)).isTrue();
+      pool.commitUnseen();
+    }
+    assertThat(finalBalance()).isOne();
+  }
+
+  @Test
+  void uncheckedWriteOfAMethodThatThrows_isDiscarded() throws Exception {
+    start(Setup.POSTGRESQL);
+    try (Connection connection = borrow(pool)) {
+      connection.setAutoCommit(false);
+      depositAndThrow(connection);
+    }
+    assertThat(finalBalance()).isZero();
+  }
+
+  private void depositAndThrow(Connection staysOpen) {
+    RuntimeException own = new IllegalArgumentException();
+    assertThatThrownBy(
+            () ->
+                call()
+                    .run(
+                        () -> {
+                          deposit(staysOpen);
+                          failEveryRollback();
+                          throw own;
+                        }))
+        .isSameAs(own);
+  }
+
+  @Test
+  void ownerThatRefusesRollbacks_keepsItsSession_ifTheLeaseEndsAfterTheLastCommit()
+      throws Exception {
+    start(Setup.POSTGRESQL);
+    beginUnseen();
+    try (Connection owners = borrow(new SingleConnectionDataSource(pool.getConnection(), true))) {
+      call()
+          .run(
+              () -> {
+                deposit(owners);
+                owners.commit();
+                read(owners);
+                failEveryRollback();
+                lease.close();
+              });
+      assertThat(read(owners)).isOne();
+    }
+  }
 }

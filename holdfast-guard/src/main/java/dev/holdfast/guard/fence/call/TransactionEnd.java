@@ -67,6 +67,10 @@ public final class TransactionEnd {
 
   /** Rolls back work that must not commit, whatever the wrappers do. */
   void abort() throws SQLException {
+    abort(/* mustDiscard= */ true);
+  }
+
+  private void abort(boolean mustDiscard) throws SQLException {
     TransactionFence open = opener.fence();
     try {
       if (open == null) {
@@ -76,11 +80,21 @@ public final class TransactionEnd {
         sawRollback(open);
       }
     } catch (SQLException | RuntimeException failure) {
-      FencedTransaction.quietly(this::discardBeneathWrappers);
+      if (mustDiscard) {
+        FencedTransaction.quietly(this::discardBeneathWrappers);
+      }
       throw failure;
     } finally {
       transaction.ended();
     }
+  }
+
+  /**
+   * Rolls back although no check has failed. A wrapper that owns the transaction may refuse that,
+   * and commit later: its writes were checked ahead.
+   */
+  private void abandon() throws SQLException {
+    abort(/* mustDiscard= */ !opener.mode().commitsUnseen());
   }
 
   /** The proxy forgets the work now, so a later commit or auto-commit would pass unchecked. */
@@ -161,7 +175,7 @@ public final class TransactionEnd {
       transaction.ended();
     } else if (!transaction.kind().mayWrite() && !call.holdsLeases() && opener.isAlone(call)) {
       // A lock that is lost after the call's last commit must not fail the call.
-      FencedTransaction.quietly(this::abort);
+      FencedTransaction.quietly(this::abandon);
     } else {
       call.runOrReject(() -> checks.commit(transaction.kind().mayWrite(), commit));
     }
@@ -203,7 +217,7 @@ public final class TransactionEnd {
       // Such queries ran outside a Spring transaction on a pool with auto-commit off.
       commitImplicitly(connection.target::commit);
     } else {
-      FencedTransaction.quietly(this::abort);
+      FencedTransaction.quietly(this::abandon);
       if (returnedNormally && !opener.fenceIs(TransactionFence::endedUnseen)) {
         throw call.rejectAsUnfenceable(FencedCall.OPEN_TRANSACTION_MESSAGE, null);
       }
