@@ -154,8 +154,8 @@ public final class JdbcGuard {
         && SqlDialect.require(connection).has(Trait.SEATA_CANNOT_UNDO_GUARD)) {
       throw new SQLFeatureNotSupportedException(ParsingWrappers.SEATA_IS_HIDDEN);
     }
-    rows.requireFits(own, token);
     ReplayBarrier barrier = ReplayBarrier.prepare(connection);
+    rows.requireFits(own, token);
     long accepted = rows.raiseToken(own, resource, tokenToRecord);
     barrier.raise();
     return accepted;

@@ -132,6 +132,26 @@ class TransactionReplayTest extends ReplayFixture {
     assertThat(balance()).isZero();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void writeBeforeTheCheck_isNotLeftOpenByAFailedReplay(boolean checkFailsToo) throws Exception {
+    create(Database.MARIADB);
+    createGuardTable();
+    try (Connection connection = begin(true)) {
+      on(connection).update(WRITE);
+      guard.check(connection, "a", 5);
+      endSession(connection);
+      addAs(Guard.WRITER, 6);
+      if (checkFailsToo) {
+        external.execute("RENAME TABLE holdfast_guard TO out_of_reach");
+      }
+      assertThatThrownBy(() -> on(connection).execute("SELECT 1"))
+          .isInstanceOf(DataAccessException.class);
+      connection.setAutoCommit(true);
+    }
+    assertThat(balance()).isEqualTo(100);
+  }
+
   @Test
   void sqlFirewall_acceptsTheCheck_whichIsNotReplayed() throws Exception {
     create(Database.MARIADB);
