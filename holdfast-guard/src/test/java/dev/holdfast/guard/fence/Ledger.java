@@ -108,6 +108,12 @@ final class Ledger implements AutoCloseable {
     assertThat(admin.update(sql, lockKey(lease))).isOne();
   }
 
+  /** After a restore, another request can get the sequence number of a lost grant. */
+  void giveGrantToAnotherRequest(Lease lease) {
+    String sql = "UPDATE holdfast_resource SET state = REPLACE(state, ?, ?) WHERE name = ?";
+    assertThat(admin.update(sql, "\nid=", "\nid=other", lockKey(lease))).isOne();
+  }
+
   void deleteLockRow(Lease lease) {
     assertThat(admin.update("DELETE FROM holdfast_resource WHERE name = ?", lockKey(lease)))
         .isOne();
@@ -117,9 +123,11 @@ final class Ledger implements AutoCloseable {
   boolean keepsSuccessorOut(Lease lease) {
     boolean guarded = setup.store.hasGuardTable();
     String row = guarded ? "holdfast_guard WHERE resource" : "holdfast_resource WHERE name";
+    // Raising a token changes no key, so PostgreSQL's weakest row lock would not delay it.
+    String mode = guarded && setup.product.isPostgresql() ? "NO KEY UPDATE" : "UPDATE";
     return admin
         .queryForList(
-            "SELECT 1 FROM " + row + " = ? FOR UPDATE SKIP LOCKED",
+            "SELECT 1 FROM " + row + " = ? FOR " + mode + " SKIP LOCKED",
             guarded ? guardKey(lease) : lockKey(lease))
         .isEmpty();
   }
