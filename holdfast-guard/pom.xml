@@ -201,6 +201,7 @@
                 <param>dev.holdfast.guard.jdbc.TokenCheckTest</param>
                 <param>dev.holdfast.guard.jdbc.TokenColumnTest</param>
                 <param>dev.holdfast.guard.jdbc.TransactionReplayTest</param>
+                <param>dev.holdfast.guard.jdbc.FirstStatementReplayTest</param>
               </targetTests>
             </configuration>
           </plugin>
