@@ -69,7 +69,8 @@ public final class WritableReplica implements AutoCloseable {
     if (site.cluster.program == DatabaseProgram.MARIADB) {
       replica.execute("CHANGE MASTER TO " + source.replace("SOURCE", "MASTER"));
     } else {
-      replica.execute("SET GLOBAL replica_parallel_workers = 1");
+      // With workers, their coordinator uses more CPU time than the primary.
+      replica.execute("SET GLOBAL replica_parallel_workers = 0");
       replica.execute("CHANGE REPLICATION SOURCE TO " + source);
     }
     replica.execute("START REPLICA");

@@ -23,6 +23,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.apache.ibatis.annotations.Param;
 import org.apache.ibatis.annotations.Select;
@@ -35,8 +37,10 @@ import org.mybatis.spring.transaction.SpringManagedTransactionFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.Banner;
 import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.support.GenericApplicationContext;
@@ -191,6 +195,9 @@ final class Bank extends AbstractBank {
 
   static final String FENCED_TEMPLATE = "holdfast.fencing.template=true";
 
+  private static final List<String> AUTO_CONFIGURATIONS =
+      ImportCandidates.load(AutoConfiguration.class, null).getCandidates();
+
   final ConfigurableApplicationContext context;
   final Calls calls;
   private final Access access;
@@ -203,9 +210,7 @@ final class Bank extends AbstractBank {
     super(setup.url, setup.kind);
     access = setup.access;
     List<String> arguments = new ArrayList<>(setup.arguments);
-    if (access == Access.JPA && !setup.manuallyWired) {
-      arguments.add("--spring.autoconfigure.exclude=");
-    }
+    arguments.add(exclusions(access == Access.JPA && !setup.manuallyWired));
     context =
         new SpringApplicationBuilder(Application.class)
             .web(WebApplicationType.NONE)
@@ -234,6 +239,19 @@ final class Bank extends AbstractBank {
     mapper =
         new SqlSessionTemplate(new SqlSessionFactoryBuilder().build(mybatis))
             .getMapper(Mapper.class);
+  }
+
+  /** Most of the time to start would go to libraries that only other tests use. */
+  private static String exclusions(boolean jpa) {
+    Pattern needed =
+        Pattern.compile(
+            "dev\\.holdfast\\..*|.*\\.(Aop|PropertyPlaceholder|ConfigurationProperties|TaskExecution"
+                + "|DataSource|JdbcTemplate|DataSourceTransactionManager|Transaction"
+                + "|TransactionManagerCustomization%s)AutoConfiguration"
+                    .formatted(jpa ? "|HibernateJpa" : ""));
+    return AUTO_CONFIGURATIONS.stream()
+        .filter(needed.asMatchPredicate().negate())
+        .collect(Collectors.joining(",", "--spring.autoconfigure.exclude=", ""));
   }
 
   private void register(GenericApplicationContext app, Setup setup) {

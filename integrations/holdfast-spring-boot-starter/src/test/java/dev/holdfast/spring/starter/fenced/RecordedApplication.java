@@ -16,10 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.stream.Collectors;
 import javax.sql.DataSource;
-import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
 /** An application with one generated wrapper, whose programs are recorded. */
@@ -87,7 +84,7 @@ final class RecordedApplication implements AutoCloseable {
             .manuallyWired(unproxied)
             // No renewal may tell the client of a loss.
             .with("holdfast.session.ttl=1h", "holdfast.fencing.max-wait=" + maxWait + "ms")
-            .with(exclusions(jpa && !unproxied), "logging.threshold.console=off");
+            .with("logging.threshold.console=off");
     writer.begin("%s %s %s %s".formatted(path, traits, options, query));
     // Several data sources are probed at once, in no fixed order.
     if (traits.has(Trait.POOL_IS_BEAN) || unproxied) {
@@ -110,17 +107,6 @@ final class RecordedApplication implements AutoCloseable {
     LazyConnectionDataSourceProxy lazy = new LazyConnectionDataSourceProxy(source);
     lazy.setReadOnlyDataSource(wrapper.pools.get(Target.REPLICA));
     return lazy;
-  }
-
-  /** Most of the time to start an application goes to what the programs do not use. */
-  private static String exclusions(boolean jpa) {
-    String needed =
-        "dev\\.holdfast\\..*|.*\\.(Aop|PropertyPlaceholder|ConfigurationProperties|DataSource|JdbcTemplate"
-            + "|DataSourceTransactionManager|Transaction|TransactionManagerCustomization%s)AutoConfiguration"
-                .formatted(jpa ? "|HibernateJpa" : "");
-    return ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
-        .filter(it -> !it.matches(needed))
-        .collect(Collectors.joining(",", "spring.autoconfigure.exclude=", ""));
   }
 
   private static boolean hasProbeEnded() {
