@@ -21,6 +21,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -216,6 +217,38 @@ class KeptTransactionTest {
     }
     bank.calls.transactional(id, this::deposit);
     assertThat(bank.committedBalance(id)).isEqualTo(102);
+  }
+
+  /** The row looks the same in both cases, and a read-only transaction cannot wait for its lock. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void severalLockersBeforeAReadOnlyTransaction_failALaterWriteOnce(boolean haveEnded)
+      throws SQLException {
+    startWrapped();
+    bank.calls.transactional(id, this::deposit);
+    try (Connection first = lockGuardRow();
+        Connection second = lockGuardRow()) {
+      on(first).update("UPDATE account SET balance = balance + 100");
+      Runnable endLockers = () -> List.of(first, second).forEach(it -> on(it).execute("COMMIT"));
+      if (haveEnded) {
+        endLockers.run();
+      }
+      Runnable readThenWrite =
+          () -> {
+            AtomicInteger balance = new AtomicInteger();
+            bank.transaction(Propagation.REQUIRED, true, () -> balance.set(bank.balance(id)));
+            endLockers.run();
+            bank.transaction(() -> bank.store(id, balance.get() + 1, () -> {}));
+          };
+
+      assertThatThrownBy(() -> bank.calls.programmatic(id, readThenWrite))
+          .isInstanceOf(LockNotAcquiredException.class)
+          .hasMessageContaining("an earlier holder's commit may have replaced");
+      assertThat(bank.committedBalance(id)).isEqualTo(101);
+
+      bank.calls.programmatic(id, readThenWrite);
+      assertThat(bank.committedBalance(id)).isEqualTo(102);
+    }
   }
 
   @Test
