@@ -1,45 +1,32 @@
 package dev.holdfast.guard.jdbc;
 
-import dev.holdfast.guard.testing.AbstractBank;
-import dev.holdfast.guard.testing.Applications;
-import dev.holdfast.guard.testing.Case;
-import dev.holdfast.guard.testing.Cluster.Target;
+import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.GeneratedEquivalenceContract;
-import dev.holdfast.guard.testing.Site;
-import dev.holdfast.guard.testing.Wrapper;
-import java.util.List;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /** The generated programs that run through {@link FencedDatabase}. */
-class GeneratedEquivalenceTest extends GeneratedEquivalenceContract {
+class GeneratedEquivalenceTest {
 
-  public static final class PlainBanks implements Applications {
-
-    @Override
-    public AbstractBank start(Site site, Wrapper wrapper) {
-      return new PlainBank(
-          site.url(Target.PRIMARY),
-          site.store,
-          site.storeAddress(),
-          unused -> wrapper.initializedDataSource());
-    }
-
-    @Override
-    public AbstractBank startRival(Site site, Target target) {
-      return new PlainBank(site.url(target), site.store, site.storeAddress(), pool -> pool);
-    }
-
-    @Override
-    public boolean runs(Case subject, int program) {
-      return program >= Case.FIRST_OF_DATABASE;
-    }
-
-    @Override
-    public List<String> modules() {
-      return List.of("holdfast-core", "holdfast-guard", "stores/holdfast-jdbc");
+  @Nested
+  class Postgresql extends GeneratedEquivalenceContract {
+    Postgresql() {
+      super(Database.POSTGRESQL, new PlainBanks());
     }
   }
 
-  GeneratedEquivalenceTest() {
-    super(new PlainBanks());
+  @Nested
+  class Mariadb extends GeneratedEquivalenceContract {
+    Mariadb() {
+      super(Database.MARIADB, new PlainBanks());
+    }
+  }
+
+  @Nested
+  @Tag("full")
+  class Mysql extends GeneratedEquivalenceContract {
+    Mysql() {
+      super(Database.MYSQL, new PlainBanks());
+    }
   }
 }

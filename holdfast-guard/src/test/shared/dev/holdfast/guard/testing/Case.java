@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A generated wrapper with its programs. All of it depends only on the seed and the path, so that
@@ -18,16 +19,15 @@ public record Case(Database database, Store store, int index) {
 
   static final long SEED = Depth.seed();
   public static final String ONLY = System.getProperty("generated.case", "");
-  static final int WRAPPERS =
-      Traits.FAMILIES * Integer.getInteger("generated.scale", Depth.isFull() ? 2 : 1);
+  static final Size SIZE = Size.current();
+  private static final int WRAPPERS =
+      Traits.FAMILIES * Integer.getInteger("generated.scale", SIZE.wrappersPerFamily);
 
   /** The calls of programs from this number on declare a transaction. */
   static final int FIRST_TRANSACTIONAL = 50;
 
   /** Programs from this number on run through {@code FencedDatabase}, and not the annotation. */
   public static final int FIRST_OF_DATABASE = 100;
-
-  private static final int PROGRAMS = Depth.isFull() ? 20 : 6;
 
   public static Case of(String path) {
     String[] parts = path.split("/", -1);
@@ -40,28 +40,50 @@ public record Case(Database database, Store store, int index) {
     List<Case> cases = new ArrayList<>();
     for (Store store : List.of(Store.MEMORY, Store.SQL)) {
       for (int index :
-          replayedOr(2, IntStream.concat(IntStream.range(0, WRAPPERS), direct(database)))) {
+          replayedOr(2, IntStream.concat(withoutGrant(database), withGrant(database)))) {
         cases.add(new Case(database, store, index));
       }
     }
-    cases.removeIf(it -> ONLY.isEmpty() ? it.isLeftToFullDepth() : !it.isReplayed());
+    cases.removeIf(it -> ONLY.isEmpty() ? it.isLeftToSearch() : !it.isReplayed());
     return cases;
+  }
+
+  /** Except in a search, wrappers with the grant replace MySQL's first one of each family. */
+  private static IntStream withoutGrant(Database database) {
+    if (database == Database.MYSQL && SIZE == Size.CI) {
+      return IntStream.empty();
+    }
+    int first = database == Database.MYSQL && SIZE == Size.FULL ? Traits.FAMILIES : 0;
+    return IntStream.concat(IntStream.range(first, WRAPPERS), direct(database));
   }
 
   /** A bare pool, a tenant's router, wrapper and provider, and a pool with a test query. */
   private static IntStream direct(Database database) {
-    IntStream families = Depth.isFull() ? IntStream.of(0, 3, 8, 9, 10) : IntStream.of(0);
+    IntStream families = SIZE == Size.CI ? IntStream.of(0) : IntStream.of(0, 3, 8, 9, 10);
     return database.isPostgresql()
         ? IntStream.empty()
         : families.map(it -> Traits.FIRST_DIRECT + it);
   }
 
-  /** To save time, only the scope of dynamic-datasource and the replica meet both stores. */
-  private boolean isLeftToFullDepth() {
+  /** CI has the routers to a replica and to a tenant, and a direct pool for each store. */
+  private static IntStream withGrant(Database database) {
+    if (database != Database.MYSQL) {
+      return IntStream.empty();
+    }
+    IntStream spied = SIZE == Size.CI ? IntStream.of(2, 3) : IntStream.range(0, Traits.FAMILIES);
+    IntStream direct = IntStream.of(Traits.FIRST_DIRECT, Traits.FIRST_DIRECT + Traits.FAMILIES);
+    return IntStream.concat(spied, direct).map(it -> Traits.FIRST_GRANTED + it);
+  }
+
+  /**
+   * Wrappers alternate between the stores, so the two of a family meet both. The first scope of
+   * dynamic-datasource and the first router to a replica always do.
+   */
+  private boolean isLeftToSearch() {
     int turn = index + (database == Database.MARIADB ? 1 : 0);
-    return !Depth.isFull()
+    return SIZE != Size.SEARCH
         && index != 1
-        && index != 2
+        && index % Traits.FIRST_GRANTED != 2
         && store == (turn % 2 == 0 ? Store.MEMORY : Store.SQL);
   }
 
@@ -77,9 +99,14 @@ public record Case(Database database, Store store, int index) {
     return Traits.draw(index, database, random(path()));
   }
 
-  /** To save time, only one program of a case also runs through the template below full depth. */
+  /** Whether the program also runs through the template. In CI, only one of a case does. */
   boolean comparesAlternatives(int program) {
-    return Depth.isFull() || program == sample();
+    return SIZE != Size.CI || program == sample();
+  }
+
+  /** The template shares the annotation's interceptor, so a sample of lost locks is enough. */
+  boolean losesLockInAlternatives(int program) {
+    return SIZE == Size.SEARCH || program == sample();
   }
 
   private int sample() {
@@ -87,14 +114,14 @@ public record Case(Database database, Store store, int index) {
   }
 
   List<Integer> programs() {
-    IntStream transactional =
-        IntStream.range(FIRST_TRANSACTIONAL, FIRST_TRANSACTIONAL + PROGRAMS / 4)
-            .filter(this::comparesAlternatives);
-    return replayedOr(
-        3,
-        IntStream.concat(
-            IntStream.concat(IntStream.range(0, PROGRAMS), transactional),
-            IntStream.range(FIRST_OF_DATABASE, FIRST_OF_DATABASE + PROGRAMS / 2)));
+    Stream<IntStream> kinds =
+        Stream.of(
+            IntStream.range(0, SIZE.programs),
+            SIZE == Size.CI ? IntStream.empty() : KnownBreak.examplesIn(this),
+            IntStream.range(FIRST_TRANSACTIONAL, FIRST_TRANSACTIONAL + SIZE.programs / 4)
+                .filter(this::comparesAlternatives),
+            IntStream.range(FIRST_OF_DATABASE, FIRST_OF_DATABASE + SIZE.programs / 2));
+    return replayedOr(3, kinds.flatMapToInt(it -> it).distinct().sorted());
   }
 
   private static List<Integer> replayedOr(int level, IntStream all) {

@@ -1,7 +1,12 @@
 package dev.holdfast.guard.testing;
 
+import static java.util.stream.Collectors.joining;
+
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import java.net.URI;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,6 +25,16 @@ public final class Cluster implements AutoCloseable {
 
   public final DatabaseProgram program;
   private final Map<Target, DatabaseServer> servers = new ConcurrentHashMap<>();
+  private final Map<Target, String> urls = new ConcurrentHashMap<>();
+
+  /**
+   * Uses the servers of another JVM's cluster, given its {@link #address}, and never stops them.
+   */
+  Cluster(String address) {
+    Iterator<String> parts = List.of(address.split(" ", -1)).iterator();
+    program = DatabaseProgram.valueOf(parts.next());
+    Stream.of(Target.values()).forEach(it -> urls.put(it, parts.next()));
+  }
 
   public Cluster(DatabaseProgram program) {
     this.program = program;
@@ -60,7 +75,25 @@ public final class Cluster implements AutoCloseable {
                 "--sync-binlog=0",
                 "--relay-log=relay",
                 "--log-slave-updates=OFF"));
-    Database.jdbc(servers.get(target).jdbcUrl()).execute("CREATE USER app");
+    urls.put(target, servers.get(target).jdbcUrl());
+    Database.jdbc(urls.get(target)).execute("CREATE USER app");
+  }
+
+  String address() {
+    return Stream.of(Target.values())
+        .map(urls::get)
+        .collect(joining(" ", program.name() + " ", ""));
+  }
+
+  /** Affects only later connections, and only MySQL. */
+  void setReplicationClient(boolean granted) {
+    if (program == DatabaseProgram.MYSQL) {
+      String sql =
+          granted
+              ? "GRANT REPLICATION CLIENT ON *.* TO app"
+              : "REVOKE REPLICATION CLIENT ON *.* FROM app";
+      urls.values().forEach(url -> Database.jdbc(url).execute(sql));
+    }
   }
 
   public boolean isPostgresql() {
@@ -68,7 +101,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   public int port(Target target) {
-    return servers.get(target).port();
+    return URI.create(urls.get(target).substring("jdbc:".length())).getPort();
   }
 
   public void restart(Target target) {
@@ -77,7 +110,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   void createDatabase(Target target, String name) {
-    JdbcTemplate admin = Database.jdbc(servers.get(target).jdbcUrl());
+    JdbcTemplate admin = Database.jdbc(urls.get(target));
     if (isPostgresql()) {
       admin.execute("CREATE DATABASE " + name + " OWNER app");
     } else {
@@ -87,9 +120,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   public String adminUrl(Target target, String database) {
-    return servers
-        .get(target)
-        .jdbcUrl()
+    return urls.get(target)
         .replaceFirst("/\\w+\\?", "/" + database + "?")
         .replace("&createDatabaseIfNotExist=true", "");
   }

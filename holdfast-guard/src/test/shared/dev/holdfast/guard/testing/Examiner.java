@@ -37,7 +37,25 @@ final class Examiner implements AutoCloseable {
       Verdict verdict,
       Limit limit,
       boolean usedReplica,
-      boolean deposited) {}
+      boolean deposited) {
+
+    String path() {
+      return program.substring(0, program.indexOf(' '));
+    }
+
+    /** Whether the call failed although it held its lock. */
+    boolean failed() {
+      return verdict == Verdict.REFUSED || verdict == Verdict.LIMITED;
+    }
+  }
+
+  /** A fenced run has broken a rule. Any other failure may be that of a server or fixture. */
+  static final class Violation extends AssertionError {
+    Violation(AssertionError report) {
+      super(report.getMessage(), report.getCause());
+      List.of(report.getSuppressed()).forEach(this::addSuppressed);
+    }
+  }
 
   private record Api(
       Invoker unfenced,
@@ -60,9 +78,7 @@ final class Examiner implements AutoCloseable {
     this.subject = subject;
     traits = subject.traits();
     needsFirstWrite =
-        traits.database() == Database.MYSQL
-            && traits.has(Trait.POOL_RUNS_TEST_QUERY)
-            && traits.setsTenant();
+        traits.hidesReplication() && traits.has(Trait.POOL_RUNS_TEST_QUERY) && traits.setsTenant();
     Wrapper wrapper = new Wrapper(traits, site::url);
     AbstractBank bank = applications.start(site, wrapper);
     rig = new Rig(site, replica, wrapper, bank, applications);
@@ -140,7 +156,7 @@ final class Examiner implements AutoCloseable {
   }
 
   /**
-   * MySQL's user lacks REPLICATION CLIENT, so only a write makes the primary known. Until then, a
+   * If MySQL's user lacks REPLICATION CLIENT, only a write makes the primary known. Until then, a
    * call can read from the old snapshot of a wrapper's transaction, but must not write the result.
    */
   private void runFirstWrite(String path, boolean judged) throws SQLException {
@@ -186,6 +202,9 @@ final class Examiner implements AutoCloseable {
               Limits.explain(traits, trial),
               trial.reachedReplica(),
               trial.acknowledged));
+      if (loss != null && !subject.losesLockInAlternatives(number)) {
+        continue;
+      }
       for (Map.Entry<String, Invoker> alternative : alternatives.entrySet()) {
         List<String> more = new ArrayList<>(facts);
         more.addAll(List.of("annotation: " + trial, "through " + alternative.getKey()));
@@ -209,7 +228,9 @@ final class Examiner implements AutoCloseable {
       }
       // A call can end before the step at which it was to lose the lock.
       return trial.successor == null ? oracle.judgeHeld(trial) : oracle.judgeLost(trial, loss);
-    } catch (RuntimeException | AssertionError e) {
+    } catch (AssertionError e) {
+      throw new Violation(failure(e, facts, trial));
+    } catch (RuntimeException e) {
       throw failure(e, facts, trial);
     }
   }

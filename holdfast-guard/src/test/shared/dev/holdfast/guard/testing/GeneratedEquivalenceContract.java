@@ -3,18 +3,20 @@ package dev.holdfast.guard.testing;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.testing.Examiner.Result;
 import dev.holdfast.guard.testing.Oracle.Verdict;
+import dev.holdfast.testing.server.DatabaseProgram;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
@@ -30,42 +32,42 @@ import org.junit.jupiter.api.TestFactory;
  * <p>{@code -Dseed=7 -Dgenerated.case=MYSQL/SQL/2/4} replays program 4 of wrapper 2. A shorter path
  * replays all that is below it, which matters if a failure depends on what Holdfast learned from
  * earlier calls. {@code -Dgenerated.options='&a=1&b=2'} replaces the drawn driver options, and
- * {@code -Dgenerated.scale=3} runs three wrappers of each family.
+ * {@code -Dgenerated.scale=3} runs three wrappers of each family. {@code -Dgenerated.size=CI} sets
+ * the {@link Size} of a full run.
  */
 @Tag("slow")
 public abstract class GeneratedEquivalenceContract {
 
+  /**
+   * Expected failures, by seed and path. Several transactions have locked the guard row together,
+   * and a kept read-only transaction cannot tell that they have ended. {@code KeptTransactionTest}
+   * shows why its call must not write then.
+   */
+  private static final Set<String> NEEDLESS_REFUSALS = Set.of("7 POSTGRESQL/MEMORY/7/0");
+
+  private final Database database;
   private final Applications applications;
-  private final Sites sites;
   private final List<Result> results = new ArrayList<>();
+  private Cluster cluster;
+  private Sites sites;
 
-  protected GeneratedEquivalenceContract(Applications applications) {
+  protected GeneratedEquivalenceContract(Database database, Applications applications) {
+    this.database = database;
     this.applications = applications;
-    sites = new Sites(applications);
-  }
-
-  @TestFactory
-  List<DynamicTest> postgresql() {
-    return tests(Database.POSTGRESQL);
-  }
-
-  @TestFactory
-  List<DynamicTest> mariadb() {
-    return tests(Database.MARIADB);
-  }
-
-  @TestFactory
-  @Tag("full")
-  List<DynamicTest> mysql() {
-    return tests(Database.MYSQL.assumeAvailable());
   }
 
   @AfterEach
   void stop() {
-    sites.close();
+    try (Cluster unused = cluster) {
+      if (sites != null) {
+        sites.close();
+      }
+    }
   }
 
-  private List<DynamicTest> tests(Database database) {
+  @TestFactory
+  List<DynamicTest> programs() {
+    database.assumeAvailable();
     List<DynamicTest> tests = new ArrayList<>();
     for (Case subject : Case.on(database)) {
       if (applications.programs(subject).isEmpty()) {
@@ -94,11 +96,21 @@ public abstract class GeneratedEquivalenceContract {
   }
 
   private void check(Case subject) throws SQLException {
+    if (cluster == null) {
+      cluster = new Cluster(DatabaseProgram.valueOf(database.name()));
+      sites = new Sites(cluster, applications);
+    }
     long start = System.nanoTime();
     int earlier = results.size();
     try (Examiner examiner = sites.open(subject)) {
       for (int program : applications.programs(subject)) {
-        results.addAll(examiner.examine(program, true));
+        if (NEEDLESS_REFUSALS.contains(Case.SEED + " " + subject.path() + "/" + program)) {
+          assertThatThrownBy(() -> examiner.examine(program, true))
+              .hasMessageStartingWith("refused on an ordinary pool")
+              .hasCauseInstanceOf(LockNotAcquiredException.class);
+        } else {
+          results.addAll(examiner.examine(program, true));
+        }
       }
     } catch (SQLException | RuntimeException | AssertionError e) {
       sites.discard();
@@ -116,35 +128,18 @@ public abstract class GeneratedEquivalenceContract {
     }
   }
 
-  /**
-   * A program that gives another result than unfenced has already failed its case, so only the
-   * cases with a refusal or one of the {@link Limits} need the earlier release.
-   */
-  private void assertNothingNewFails(EarlierRelease release) throws IOException {
-    List<Result> failed =
-        results.stream()
-            .filter(it -> it.verdict() == Verdict.REFUSED || it.verdict() == Verdict.LIMITED)
-            .distinct()
-            .toList();
-    if (failed.isEmpty()) {
+  private void assertNothingNewFails(EarlierRelease earlier) throws IOException {
+    ReleaseComparison comparison = new ReleaseComparison(earlier.release(), results);
+    List<Case> cases = comparison.cases();
+    if (cases.isEmpty()) {
       return;
     }
-    sites.close();
-    List<String> correct =
-        release.correctPrograms(
-            applications, failed.stream().map(it -> Case.of(it.program())).distinct().toList());
-    List<Result> broken = failed.stream().filter(it -> correct.contains(it.program())).toList();
-    System.out.printf(
-        "Failing: %s; of these, correct on %s: %s%n", byLimit(failed), release, byLimit(broken));
-    assertThat(broken.stream().filter(it -> !release.isKnownBreak(it)))
-        .as("correct on %s, and failing now; %s", release, Case.replay("PATH"))
-        .isEmpty();
-  }
-
-  private static Map<String, Long> byLimit(List<Result> failed) {
-    return failed.stream()
-        .collect(
-            groupingBy(it -> Objects.toString(it.limit(), "REFUSED"), TreeMap::new, counting()));
+    sites.discard();
+    List<String> correct = earlier.correctPrograms(cluster, applications, cases);
+    if (Case.ONLY.isEmpty()) {
+      comparison.assertNotVacuous(correct);
+    }
+    comparison.assertOnlyKnownBreaks(correct);
   }
 
   private void assertNotVacuous() {
@@ -153,7 +148,7 @@ public abstract class GeneratedEquivalenceContract {
         .contains(Verdict.EQUAL, Verdict.LOST_AND_ROLLED_BACK, Verdict.LOST_AND_PARTIAL);
     assertThat(results.stream().filter(Result::deposited).count())
         .as("deposits of successors, seed %d", Case.SEED)
-        .isGreaterThan(Case.WRAPPERS);
+        .isGreaterThan(Case.on(database).size());
     // Only the programs of the annotation borrow a second connection.
     if (results.stream().anyMatch(it -> it.number() < Case.FIRST_OF_DATABASE)) {
       assertThat(results.stream().filter(Result::usedReplica).count())

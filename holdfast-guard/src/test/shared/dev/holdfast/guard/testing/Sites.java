@@ -1,25 +1,27 @@
 package dev.holdfast.guard.testing;
 
-import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.guard.testing.Traits.Trait;
 
-/** Keeps a cluster and a replicated site for consecutive cases on one kind of database. */
+/** Keeps a replicated site for consecutive cases with the same store and privileges. */
 final class Sites implements AutoCloseable {
 
+  private final Cluster cluster;
   private final Applications applications;
-  private Cluster cluster;
   private Site site;
   private WritableReplica replica;
+  private boolean granted;
 
-  Sites(Applications applications) {
+  Sites(Cluster cluster, Applications applications) {
+    this.cluster = cluster;
     this.applications = applications;
   }
 
   Examiner open(Case subject) {
-    if (cluster == null) {
-      cluster = new Cluster(DatabaseProgram.valueOf(subject.database().name()));
-    }
-    if (site == null || site.store != subject.store()) {
+    boolean needsGrant = subject.traits().has(Trait.REPLICATION_CLIENT);
+    if (site == null || site.store != subject.store() || granted != needsGrant) {
       discard();
+      granted = needsGrant;
+      cluster.setReplicationClient(granted);
       site = new Site(cluster, subject.store());
       replica = new WritableReplica(site);
     }
@@ -37,9 +39,6 @@ final class Sites implements AutoCloseable {
 
   @Override
   public void close() {
-    try (Cluster unused = cluster) {
-      cluster = null;
-      discard();
-    }
+    discard();
   }
 }

@@ -67,7 +67,9 @@ public record Traits(Set<Trait> all, @Nullable Database database, String options
     /** Programs may send several statements in one string. */
     SCRIPTS,
     /** The pools hold the driver's own connections. No spy can then lose the lock within a step. */
-    DIRECT
+    DIRECT,
+    /** MySQL's user has this privilege, as the README prescribes. */
+    REPLICATION_CLIENT
   }
 
   /** How that library behaves under {@code @DSTransactional}. */
@@ -79,6 +81,9 @@ public record Traits(Set<Trait> all, @Nullable Database database, String options
 
   /** Indexes from this one on draw {@link Trait#DIRECT} wrappers. */
   static final int FIRST_DIRECT = 100 * FAMILIES;
+
+  /** The offset of the wrappers with {@link Trait#REPLICATION_CLIENT}, direct or not. */
+  static final int FIRST_GRANTED = 50 * FAMILIES;
 
   public Traits(Set<Trait> all) {
     this(all, null, "");
@@ -123,6 +128,10 @@ public record Traits(Set<Trait> all, @Nullable Database database, String options
       all.add(Trait.DIRECT);
       addIf(all, Trait.POOL_IS_BEAN, !new Traits(all).isBarePool());
     }
+    addIf(
+        all,
+        Trait.REPLICATION_CLIENT,
+        database == Database.MYSQL && index % FIRST_DIRECT >= FIRST_GRANTED);
     Map<String, String> options = DriverOptions.draw(database, random);
     if (!all.contains(Trait.REJECTS_CHECKED)
         && !all.contains(Trait.REJECTS_UNCHECKED)
@@ -171,6 +180,11 @@ public record Traits(Set<Trait> all, @Nullable Database database, String options
 
   public boolean has(Trait trait) {
     return all.contains(trait);
+  }
+
+  /** Whether the servers do not tell the application's user if they are replicas. */
+  boolean hidesReplication() {
+    return database == Database.MYSQL && !has(Trait.REPLICATION_CLIENT);
   }
 
   boolean setsTenant() {

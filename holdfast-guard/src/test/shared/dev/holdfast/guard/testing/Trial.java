@@ -185,7 +185,7 @@ final class Trial {
     }
     // A call that cannot commit its token first waits only for the commits of earlier holders.
     boolean recordsLate =
-        traits.database() == Database.MYSQL
+        traits.hidesReplication()
             || program.caller() != Program.Caller.PLAIN
             || (traits.database().isPostgresql() && traits.setsTenant());
     if (oldSnapshot || (lags && recordsLate)) {
