@@ -278,6 +278,7 @@
         <configuration>
           <systemPropertyVariables>
             <h2.bindAddress>127.0.0.1</h2.bindAddress>
+            <generated.size>CI</generated.size>
           </systemPropertyVariables>
         </configuration>
         <executions>
@@ -305,6 +306,38 @@
         <surefire.includes>
           **/boot3/*Test, ActuatorTest, CounterTest, OpenInViewTest, RedissonBeanTest
         </surefire.includes>
+      </properties>
+    </profile>
+    <profile>
+      <!-- What depends on the version of Spring or Hibernate; the contracts on one database. -->
+      <id>full</id>
+      <activation>
+        <property>
+          <name>depth</name>
+          <value>full</value>
+        </property>
+      </activation>
+      <properties>
+        <test>
+          **/boot3/*Test, **/starter/*Test, **/calls/*Test, **/jpa/*Test, !PausedJobsTest,
+          CallersTransactionTest$Postgresql*, EquivalenceTest$PostgresqlJpa,
+          FencingTest$Postgresql*, SqlStoreTest$Postgresql, GeneratedEquivalencePostgresqlTest,
+          DataSourceBeansTest, DataSourcesTest, FencingStartupTest, LateWorkTest, MigrationsTest,
+          ReportedOutcomeTest, RoutingTest, SqlOperationTest, SqlStartupTest, TenantProviderTest
+        </test>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Every test. This must follow the profile that it overrides. -->
+      <id>search</id>
+      <activation>
+        <property>
+          <name>search</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <test/>
       </properties>
     </profile>
   </profiles>

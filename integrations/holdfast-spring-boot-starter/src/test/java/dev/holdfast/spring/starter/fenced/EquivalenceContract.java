@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
@@ -298,7 +299,7 @@ abstract class EquivalenceContract {
   List<DynamicTest> template_hasTheAnnotationsOutcomes() {
     List<DynamicTest> tests = new ArrayList<>();
     for (boolean openInViewEnabled : openInView().toList()) {
-      for (String mode : Depth.isFull() ? METHODS.keySet() : List.of("REQUIRED")) {
+      for (String mode : modesOfTheTemplate()) {
         tests.add(
             dynamicTest(
                 title(openInViewEnabled, mode),
@@ -306,6 +307,15 @@ abstract class EquivalenceContract {
       }
     }
     return tests;
+  }
+
+  /** Only the transaction manager applies a mode, so a full run has them all once per manager. */
+  private Set<String> modesOfTheTemplate() {
+    boolean basic =
+        (database == Database.H2 || database == Database.POSTGRESQL)
+            && store == Store.MEMORY
+            && !manuallyWired;
+    return Depth.isSearch() || (Depth.isFull() && basic) ? METHODS.keySet() : Set.of("REQUIRED");
   }
 
   private void compareFronts(boolean openInViewEnabled, Method method) {

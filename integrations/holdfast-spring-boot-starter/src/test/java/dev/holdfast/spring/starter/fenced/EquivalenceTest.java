@@ -16,7 +16,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class H2Jpa extends EquivalenceContract {
     H2Jpa() {
       super(Database.H2, Access.JPA, false);
@@ -24,7 +24,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class PostgresqlJdbc extends EquivalenceContract {
     PostgresqlJdbc() {
       super(Database.POSTGRESQL, Access.JDBC, false);
@@ -40,7 +40,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class PostgresqlMybatis extends EquivalenceContract {
     PostgresqlMybatis() {
       super(Database.POSTGRESQL, Access.MYBATIS, false);
@@ -48,7 +48,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class PostgresqlMybatisWithoutBeans extends EquivalenceContract {
     PostgresqlMybatisWithoutBeans() {
       super(Database.POSTGRESQL, Access.MYBATIS, true);
@@ -72,7 +72,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class MariadbJdbc extends EquivalenceContract {
     MariadbJdbc() {
       super(Database.MARIADB, Access.JDBC, false);
@@ -88,7 +88,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class MariadbJpa extends EquivalenceContract {
     MariadbJpa() {
       super(Database.MARIADB, Access.JPA, false);
@@ -96,7 +96,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class MysqlJdbc extends EquivalenceContract {
     MysqlJdbc() {
       super(Database.MYSQL, Access.JDBC, false);
@@ -104,7 +104,7 @@ class EquivalenceTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class MysqlMybatis extends EquivalenceContract {
     MysqlMybatis() {
       super(Database.MYSQL, Access.MYBATIS, false);

@@ -15,7 +15,7 @@ class FencingTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class H2JpaWithoutBeans extends FencingContract {
     H2JpaWithoutBeans() {
       super(Database.H2, Access.JPA, true);
@@ -31,7 +31,7 @@ class FencingTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class PostgresqlJdbc extends FencingContract {
     PostgresqlJdbc() {
       super(Database.POSTGRESQL, Access.JDBC, false);
@@ -55,7 +55,7 @@ class FencingTest {
   }
 
   @Nested
-  @Tag("full")
+  @SearchOnly
   class MariadbJpa extends FencingContract {
     MariadbJpa() {
       super(Database.MARIADB, Access.JPA, false);

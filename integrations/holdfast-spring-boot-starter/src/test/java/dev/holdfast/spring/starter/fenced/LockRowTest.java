@@ -17,6 +17,7 @@ import dev.holdfast.jdbc.JdbcLocks;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -223,6 +224,7 @@ class LockRowTest {
 
   @ParameterizedTest
   @EnumSource(names = {"MARIADB", "MYSQL"})
+  @CiCases("MARIADB")
   void guardTableThatTheUserMayNotSee_isNeverBypassed(Database database) {
     DatabaseProgram program = DatabaseProgram.valueOf(database.assumeAvailable().name());
     try (DatabaseServer server = DatabaseServer.startWithLogins(program)) {

@@ -18,7 +18,7 @@ class SqlStoreFencingTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class PostgresqlJpaWithGuardTable extends FencingContract {
     PostgresqlJpaWithGuardTable() {
       super(Database.POSTGRESQL, Access.JPA, false, Store.SQL_WITH_GUARD_TABLE);
@@ -34,7 +34,7 @@ class SqlStoreFencingTest {
   }
 
   @Nested
-  @Tag("slow")
+  @Tag("full")
   class MariadbJpa extends FencingContract {
     MariadbJpa() {
       super(Database.MARIADB, Access.JPA, false, Store.SQL);

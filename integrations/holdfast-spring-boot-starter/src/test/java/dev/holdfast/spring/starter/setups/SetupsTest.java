@@ -13,6 +13,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -25,7 +26,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Runs every {@link Scenario} on every supported pool, wrapper, router and access library. The
  * verdict comes from the row that a plain connection sees: the balance must be the sum of the
- * deposits that returned. CI runs two scenarios on most setups.
+ * deposits that returned. CI runs two scenarios on most setups, with one store each. A full run has
+ * all scenarios there, and two with the other store. A search has every combination.
  *
  * <p>The system property {@code setups} selects cases by a regular expression, such as {@code
  * -Dsetups='mariadb/druid.*PAUSED_COMMIT'}.
@@ -46,26 +48,43 @@ class SetupsTest {
   /** Consecutive cases of one setup share a deployment, unless one of them fails. */
   private Deployment deployment;
 
-  /** Each row differs from JDBC on HikariCP in one dimension. */
-  private static Set<Setup> table() {
+  /** Each row differs from JDBC on HikariCP in one dimension. The stores take turns. */
+  private static Set<Setup> table(Store first, Store second) {
     Set<Setup> table = new LinkedHashSet<>();
-    for (Store store : Store.values()) {
-      Setup postgresql = Setup.on(Topology.POSTGRESQL, store);
-      for (Pool pool : Pool.values()) {
-        table.add(postgresql.with(pool));
-        table.add(Setup.on(Topology.MARIADB, store).with(pool));
-      }
-      for (Wrapper wrapper : Wrapper.values()) {
-        table.add(postgresql.with(wrapper).expecting(expected(wrapper)));
-      }
-      for (Topology topology : Topology.values()) {
-        table.add(Setup.on(topology, store));
-      }
-      for (Access access : Access.values()) {
-        table.add(postgresql.with(access));
-      }
-    }
+    inTurns(Pool.values(), first, second, (pool, store) -> table.add(postgresql(store).with(pool)));
+    inTurns(
+        Pool.values(),
+        second,
+        first,
+        (pool, store) -> table.add(Setup.on(Topology.MARIADB, store).with(pool)));
+    inTurns(
+        Wrapper.values(),
+        first,
+        second,
+        (wrapper, store) ->
+            table.add(postgresql(store).with(wrapper).expecting(expected(wrapper))));
+    inTurns(
+        Topology.values(),
+        first,
+        second,
+        (topology, store) -> table.add(Setup.on(topology, store)));
+    inTurns(
+        Access.values(),
+        first,
+        second,
+        (access, store) -> table.add(postgresql(store).with(access)));
+    QUICK.forEach(table::remove);
     return table;
+  }
+
+  private static <T> void inTurns(T[] values, Store first, Store second, BiConsumer<T, Store> row) {
+    for (int i = 0; i < values.length; i++) {
+      row.accept(values[i], i % 2 == 0 ? first : second);
+    }
+  }
+
+  private static Setup postgresql(Store store) {
+    return Setup.on(Topology.POSTGRESQL, store);
   }
 
   private static Expected expected(Wrapper wrapper) {
@@ -82,11 +101,15 @@ class SetupsTest {
   }
 
   static List<Arguments> otherCases() {
-    return cases(
-        table().stream().filter(setup -> !QUICK.contains(setup)),
-        Depth.current() == Depth.CI
-            ? EnumSet.of(Scenario.STALE_WRITE, Scenario.PAUSED_COMMIT)
-            : EnumSet.allOf(Scenario.class));
+    Set<Scenario> all = EnumSet.allOf(Scenario.class);
+    Set<Scenario> two = EnumSet.of(Scenario.STALE_WRITE, Scenario.PAUSED_COMMIT);
+    List<Arguments> cases =
+        cases(table(Store.SQL, Store.REDIS).stream(), Depth.isFull() ? all : two);
+    if (Depth.isFull()) {
+      boolean everything = Depth.isSearch() || System.getProperty("setups") != null;
+      cases.addAll(cases(table(Store.REDIS, Store.SQL).stream(), everything ? all : two));
+    }
+    return cases;
   }
 
   private static List<Arguments> cases(Stream<Setup> setups, Set<Scenario> scenarios) {
