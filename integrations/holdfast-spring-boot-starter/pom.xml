@@ -351,7 +351,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- GeneratedEquivalenceTest compiles an earlier release against this Hibernate. -->
+        <!-- The generated tests compile an earlier release against this Hibernate. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
