@@ -3,13 +3,11 @@ package dev.holdfast.spring.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
 import org.springframework.integration.support.locks.DistributedLock;
 
 /** Tests that the TTLs of Spring Integration 7 reach the old registry. */
-@Tag("slow")
 class OldLockTtlTest {
 
   private static final Duration DEFAULT_TTL = JdbcLockRegistry.DEFAULT_TTL;

@@ -33,7 +33,6 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
  */
 // The tests lock and unlock without try/finally, and Spring Integration 6.5 has only raw types.
 @SuppressWarnings({"LockNotBeforeTry", "rawtypes"})
-@Tag("slow")
 @Timeout(120)
 class RollingDeployTest {
 
@@ -133,11 +132,13 @@ class RollingDeployTest {
 
   @ParameterizedTest
   @CsvSource({"OLD, BOTH", "BOTH, BOTH", "BOTH, NEW"})
+  @Tag("slow")
   void consecutiveVersions_neverOverlap(Version one, Version other) throws Exception {
     assertThat(RunLog.countOverlaps(DATABASE.jdbcUrl(), instance(one), instance(other))).isZero();
   }
 
   @Test
+  @Tag("slow")
   void skippingTheVersionWithBothLocks_letsRunsOverlap() throws Exception {
     assertThat(
             RunLog.countOverlaps(DATABASE.jdbcUrl(), instance(Version.OLD), instance(Version.NEW)))
@@ -172,6 +173,7 @@ class RollingDeployTest {
   }
 
   @Test
+  @Tag("slow")
   void timeout_coversBothLocks() throws Exception {
     Duration wait = Duration.ofSeconds(3);
     BusyLock old = new BusyLock();
@@ -193,6 +195,7 @@ class RollingDeployTest {
   }
 
   @Test
+  @Tag("slow")
   void waiterForTheOldLock_periodicallyReleasesHoldfast() throws Exception {
     Lock oldHolder = heldBy(Version.OLD);
     FutureTask<Boolean> waiter = new FutureTask<>(lock::lock, true);
@@ -216,6 +219,19 @@ class RollingDeployTest {
     oldHolder.unlock();
 
     assertThatThrownBy(waiter::get).hasCauseInstanceOf(CannotAcquireLockException.class);
+    assertThat(DATABASE.hasOldLock(key)).isFalse();
+  }
+
+  @Test
+  void leaseLostJustBeforeTheOldLockIsGranted_leavesNeitherLocked() {
+    LockRegistry old = DATABASE.oldRegistry();
+    LockRegistry slow =
+        lockKey -> {
+          client.close();
+          return old.obtain(lockKey);
+        };
+
+    assertThat(holdfast.alsoLocking(slow).obtain(key).tryLock()).isFalse();
     assertThat(DATABASE.hasOldLock(key)).isFalse();
   }
 
@@ -322,6 +338,18 @@ class RollingDeployTest {
     FutureTask<Boolean> other = new FutureTask<>(() -> local.obtain(key).tryLock());
     start(other);
     assertThat(other.get()).isTrue();
+  }
+
+  @Test
+  void oldRegistryWithoutRenewal_reportsItsLostLock() {
+    LockRegistry old = DATABASE.oldRegistry();
+    HoldfastLockRegistry registry =
+        holdfast.alsoLocking((LockRegistry) unusedKey -> old.obtain(key));
+    registry.obtain(key).lock();
+    DATABASE.expireOldLock(key);
+    heldBy(Version.OLD);
+
+    assertThatThrownBy(() -> registry.renewLock(key)).isInstanceOf(IllegalStateException.class);
   }
 
   @Test

@@ -69,6 +69,17 @@ class TimedLockTest {
   }
 
   @Test
+  void reentryThatNeedsNoExtension_stillNoticesALostLock() throws Exception {
+    DistributedLock lock;
+    try (LockClient client = LockClient.connect("memory:")) {
+      lock = (DistributedLock) new HoldfastLockRegistry(client, "test").obtain("a");
+      assertThat(lock.tryLock(LONG, Duration.ofHours(1))).isTrue();
+    }
+
+    assertThatThrownBy(() -> lock.tryLock(LONG, SHORT)).hasMessageContaining("has lost the lock");
+  }
+
+  @Test
   void negativeWait_meansNoWait() throws Exception {
     try (LockClient client = LockClient.connect("memory:")) {
       DistributedLock lock = (DistributedLock) new HoldfastLockRegistry(client, "test").obtain("a");
