@@ -173,10 +173,10 @@ public final class FencedTable {
       Connection connection, Object key, long token, String sql, List<@Nullable Object> parameters)
       throws SQLException {
     FencingTokens.requireToken(token);
-    tokenColumn.requireFits(connection, token);
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       ReplayBarrier barrier =
           connection.getAutoCommit() ? () -> {} : ReplayBarrier.prepare(connection);
+      tokenColumn.requireFits(connection, token);
       int rows = execute(connection, sql, parameters);
       barrier.raise();
       if (rows > 1) {

@@ -133,17 +133,18 @@ class TransactionReplayTest extends ReplayFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void writeBeforeTheCheck_isNotLeftOpenByAFailedReplay(boolean checkFailsToo) throws Exception {
+  @CsvSource({"WRITER, true", "WRITER, false", "COLUMN_CHECK, true", "COLUMN_UPDATE, true"})
+  void writeBeforeTheCheck_isNotLeftOpenByAFailedReplay(Guard kind, boolean checkFailsToo)
+      throws Exception {
     create(Database.MARIADB);
     createGuardTable();
     try (Connection connection = begin(true)) {
       on(connection).update(WRITE);
-      guard.check(connection, "a", 5);
+      check(kind, connection, 5);
       endSession(connection);
-      addAs(Guard.WRITER, 6);
+      addAs(kind, 6);
       if (checkFailsToo) {
-        external.execute("RENAME TABLE holdfast_guard TO out_of_reach");
+        external.execute("RENAME TABLE holdfast_guard TO old_guard, report TO old_report");
       }
       assertThatThrownBy(() -> on(connection).execute("SELECT 1"))
           .isInstanceOf(DataAccessException.class);
