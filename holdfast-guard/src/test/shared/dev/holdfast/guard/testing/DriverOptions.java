@@ -1,5 +1,6 @@
 package dev.holdfast.guard.testing;
 
+import dev.holdfast.testing.Depth;
 import java.sql.DriverManager;
 import java.sql.DriverPropertyInfo;
 import java.sql.SQLException;
@@ -55,6 +56,10 @@ final class DriverOptions {
                 drawn.put(name, values.get(own.nextInt(values.size())));
               }
             });
+    if (!Depth.isSearch()) {
+      // Nagle's algorithm only delays packets, and makes a case several times slower.
+      drawn.remove("tcpNoDelay");
+    }
     return drawn;
   }
 
