@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.guard.fence.call.FencedTransaction;
 import dev.holdfast.guard.jdbc.CommitUnknownException;
 import dev.holdfast.guard.jdbc.FencedDatabase;
@@ -13,6 +14,7 @@ import dev.holdfast.guard.jdbc.PartlyCommittedException;
 import dev.holdfast.guard.jdbc.RolledBackException;
 import dev.holdfast.guard.testing.Database;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -318,5 +320,31 @@ class FailurePathsTest extends FenceFixture {
       assertThat(lock.isLocked()).isFalse();
       assertThat(pool.loans()).isZero();
     }
+  }
+
+  @Test
+  void commitInABatch_isCheckedAgain_whenTheBatchIsRetried() throws Exception {
+    start(Setup.H2);
+    SQLException error = error("58030", 0);
+
+    assertThatThrownBy(
+            () ->
+                plain(
+                    it -> {
+                      try (Statement statement = it.createStatement()) {
+                        statement.addBatch(Ledger.DEPOSIT);
+                        statement.addBatch("COMMIT");
+                        // A batch is a step without SQL. It fails above the driver, which keeps it.
+                        failOnce("", error);
+                        assertThatThrownBy(statement::executeBatch).isSameAs(error);
+                        it.rollback();
+                        read(it);
+                        ledger.supersede(lease);
+                        statement.executeBatch();
+                      }
+                    }))
+        .hasRootCauseInstanceOf(StaleTokenException.class);
+
+    assertThat(finalBalance()).isZero();
   }
 }

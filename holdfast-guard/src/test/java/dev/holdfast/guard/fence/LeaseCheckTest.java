@@ -9,6 +9,8 @@ import dev.holdfast.guard.jdbc.FencedDatabase;
 import dev.holdfast.guard.jdbc.PartlyCommittedException;
 import dev.holdfast.guard.jdbc.RolledBackException;
 import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -358,5 +360,34 @@ class LeaseCheckTest extends FenceFixture {
                     }))
         .hasCauseInstanceOf(LockLostException.class);
     assertThat(finalBalance()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void staleHolder_neitherInsertsNorDeletesThroughAResultSet(boolean deletes) throws Exception {
+    startAlone(Setup.POSTGRESQL);
+
+    assertRolledBack(
+        () ->
+            method(
+                it -> {
+                  try (Statement statement =
+                          it.createStatement(
+                              ResultSet.TYPE_FORWARD_ONLY, ResultSet.CONCUR_UPDATABLE);
+                      ResultSet row = statement.executeQuery("SELECT * FROM account")) {
+                    row.next();
+                    ledger.supersede(lease);
+                    if (deletes) {
+                      row.deleteRow();
+                    } else {
+                      row.moveToInsertRow();
+                      row.updateInt("id", 2);
+                      row.insertRow();
+                    }
+                  }
+                }));
+
+    assertThat(ledger.admin.queryForList("SELECT id FROM account", Integer.class))
+        .containsExactly(1);
   }
 }

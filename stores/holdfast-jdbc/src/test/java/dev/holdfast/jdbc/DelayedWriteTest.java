@@ -18,6 +18,7 @@ import dev.holdfast.testing.CiCases;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 
@@ -125,6 +126,27 @@ class DelayedWriteTest {
         .singleElement()
         .matches(entry -> entry.id().equals(waiting.id()) && entry.granted());
     assertThat(database.tables().sessions()).doesNotContain(session.id());
+  }
+
+  @OnEachDialect
+  void insertThatArrivesAfterAReleaseThatNeededTwoWrites_writesNothing(StoreFixture database)
+      throws Exception {
+    StatementInterceptor network = new StatementInterceptor(database.dataSource());
+    RawSession session = database.session(network.dataSource());
+    String clock = database.isPostgres() ? "clock_timestamp()" : "UTC_TIMESTAMP(6)";
+    AtomicInteger inserts = new AtomicInteger();
+    // The write that should shut the delayed one out misses its own time limit.
+    network.rewrite(
+        text ->
+            text.startsWith("INSERT") && inserts.incrementAndGet() == 2
+                ? text.replace(clock, clock + " + INTERVAL '1' MINUTE")
+                : text);
+
+    HeldWrite insert = timeOutAnAcquireAndReleaseIt(network, session);
+
+    assertThat(insert.deliver()).isZero();
+    assertThat(inserts).hasValueGreaterThan(2);
+    database.session().acquire("job");
   }
 
   private static HeldWrite timeOutAnAcquireAndReleaseIt(

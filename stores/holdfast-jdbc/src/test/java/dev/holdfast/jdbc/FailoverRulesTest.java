@@ -7,11 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.jdbc.StatementInterceptor.HeldWrite;
 import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.spi.ExtendableSession;
+import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.sql.SQLException;
@@ -19,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -119,6 +123,52 @@ class FailoverRulesTest {
     session.release(held);
     database.restore(backup);
     session.acquire("job");
+  }
+
+  @OnEachDatabase
+  void lostRelease_isRepeatedOnAnotherServer_evenIfTheFirstScanFails(StoreFixture database)
+      throws Exception {
+    StatementInterceptor network = new StatementInterceptor(database.dataSource());
+    RawSession session = database.session(network.dataSource());
+    Request kept = session.acquire("kept");
+    Request released = session.acquire("job");
+    Row backup = database.row("job");
+    session.release(released);
+    database.restore(backup);
+    AtomicInteger scans = new AtomicInteger();
+    // Fails the scan, also when it is repeated on a new connection, and changes the server's
+    // identity.
+    network.rewrite(
+        text ->
+            text.contains("POSITION(? IN state)") && scans.incrementAndGet() <= 2
+                ? "INVALID " + text
+                : text.replace("SELECT CONCAT_WS(' ',", "SELECT CONCAT_WS(' ', 'promoted',"));
+
+    session.renewHolding(kept);
+
+    database.awaitEntries("job", 0);
+    assertThat(scans).hasValueGreaterThan(2);
+    assertThat(session.release(kept)).isEqualTo(ReleaseAnswer.Outcome.RELEASED);
+  }
+
+  @Test
+  void tableThatADumpHasYetToFill_grantsNothing() throws Exception {
+    try (StoreFixture database = new StoreFixture(DatabaseProgram.MARIADB)) {
+      StatementInterceptor network = new StatementInterceptor(database.dataSource());
+      RawSession session = database.session(network.dataSource());
+      session.acquire("other");
+      database.session().acquire("job");
+      String table = database.resourceTable();
+      database.update("CREATE TABLE %1$s_new LIKE %1$s".formatted(table));
+      database.update("RENAME TABLE %1$s TO %1$s_dump, %1$s_new TO %1$s".formatted(table));
+      String fill = "INSERT IGNORE INTO %1$s SELECT * FROM %1$s_dump".formatted(table);
+
+      HeldWrite insert = network.holdNextWrite();
+      var answer = session.spi().request(tryOnce("job"));
+      insert.deliverAndThen(() -> database.tables().run(it -> it.sql().update(fill)));
+
+      assertThat(await(answer)).isEqualTo(new RequestAnswer.Refused());
+    }
   }
 
   private static Entry holder(StoreFixture database) throws SQLException {

@@ -1,6 +1,7 @@
 package dev.holdfast.jdbc;
 
 import static dev.holdfast.jdbc.RawSession.tryOnce;
+import static dev.holdfast.tck.fixture.TestSession.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,6 +13,7 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** A session is dead only once its row is absent, whatever a read says about its expiry. */
 class SessionExpiryTest {
@@ -99,6 +101,27 @@ class SessionExpiryTest {
 
     assertThat(session.send(tryOnce("job"))).isEqualTo(new RequestAnswer.Gone());
     assertThat(database.row("job").entries()).isEmpty();
+  }
+
+  @OnEachDatabase
+  void overlappingRenewalsOfAnExpiredSession_bothReportItGone(StoreFixture database)
+      throws Exception {
+    StatementInterceptor network = new StatementInterceptor(database.dataSource());
+    RawSession session = database.session(network.dataSource());
+    expire(database, session);
+    CompletableFuture<Boolean> bothStarted = new CompletableFuture<>();
+    network.rewrite(
+        text -> {
+          await(bothStarted);
+          return text;
+        });
+
+    var first = session.spi().renew();
+    var second = session.spi().renew();
+    bothStarted.complete(true);
+
+    assertThat(await(first)).isEqualTo(RenewAnswer.GONE);
+    assertThat(await(second)).isEqualTo(RenewAnswer.GONE);
   }
 
   private static void expire(StoreFixture database, RawSession session) throws SQLException {

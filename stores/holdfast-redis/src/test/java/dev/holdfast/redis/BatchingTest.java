@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.tck.fixture.SessionLog;
+import dev.holdfast.testing.proxy.AfterDrop;
+import dev.holdfast.testing.proxy.MessageMatcher;
+import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
@@ -157,6 +161,23 @@ class BatchingTest {
         }
         assertGranted(replies);
       }
+    }
+  }
+
+  @Test
+  void disconnectBeforeTheReply_failsEveryCallOfTheBatch_andRetriesFindTheirGrants()
+      throws Exception {
+    try (TcpProxy proxy = TcpProxy.to(server.host(), server.port());
+        Peer client = Peer.connect("redis://127.0.0.1:" + proxy.port() + Peer.LONG_TIMEOUT, "b")) {
+      proxy.dropReply(MessageMatcher.containing("{hf:0}:l:n9"), AfterDrop.CUT);
+
+      for (var reply : client.callOnNetworkThread(raw, () -> acquire(client, 10))) {
+        assertThatThrownBy(() -> Peer.get(reply)).isInstanceOf(StoreUnavailableException.class);
+      }
+
+      assertThat((List<?>) raw.command("KEYS", "{hf:0}:l:*")).hasSize(10);
+      client.awaitEvents(SessionLog.Event.Attached.class, 1);
+      assertGranted(acquire(client, 10));
     }
   }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.reactivestreams.Publisher;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
@@ -79,8 +79,8 @@ class CancelledR2dbcWriteTest extends LockFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"cancel", "error", "complete"})
-  void abandonedStatement_keepsItsLockAndTheEnclosingOne(String ending) {
+  @CsvSource({"cancel, false", "error, false", "complete, false", "cancel, true", "error, true"})
+  void abandonedStatement_keepsItsLockAndTheEnclosingOne(String ending, boolean cached) {
     Service service = context.getBean(Service.class);
     List<Lease> leases = new CopyOnWriteArrayList<>();
     Sinks.Empty<Void> timeout = Sinks.empty();
@@ -92,8 +92,10 @@ class CancelledR2dbcWriteTest extends LockFixture {
                     .flatMap(Result::getRowsUpdated)
                     .then(),
             Connection::close);
+    // A cancellation does not pass through cache(), so the connection never learns of it.
+    Mono<Void> write = cached ? statement.cache() : statement;
     Mono<Void> work =
-        service.run("a", leases, service.run("b", leases, timeout.asMono().or(statement)));
+        service.run("a", leases, service.run("b", leases, timeout.asMono().or(write)));
 
     try (var blocker = new SingleConnectionDataSource(server.jdbcUrl(), true)) {
       JdbcTemplate sql = new JdbcTemplate(blocker);
