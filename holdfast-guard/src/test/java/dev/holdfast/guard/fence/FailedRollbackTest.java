@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /** Unchecked work must not commit if its rollback throws while the session stays alive. */
@@ -175,5 +176,27 @@ class FailedRollbackTest extends FenceFixture {
               });
       assertThat(read(owners)).isOne();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void uncheckedExceptionOfARollback_leavesNothingToCommit(boolean afterRejection)
+      throws Exception {
+    start(Setup.POSTGRESQL);
+    Connection opaque =
+        closeLater(borrow(new SingleConnectionDataSource(pool.getConnection(), true)));
+    opaque.setAutoCommit(false);
+    call().join(opaque, () -> deposit(opaque));
+    ledger.supersede(lease);
+    pool.breakpoint =
+        step -> {
+          if (step.equalsIgnoreCase("rollback")) {
+            throw new IllegalStateException("Injected");
+          }
+        };
+
+    assertThatThrownBy(afterRejection ? opaque::commit : opaque::rollback)
+        .isInstanceOf(RuntimeException.class);
+    assertThat(finalBalance()).isZero();
   }
 }

@@ -347,4 +347,25 @@ class FailurePathsTest extends FenceFixture {
 
     assertThat(finalBalance()).isZero();
   }
+
+  @Test
+  void uncheckedExceptionOfACommit_leavesItsOutcomeUnknown() throws Exception {
+    start(Setup.H2);
+
+    assertThatThrownBy(
+            () ->
+                plain(
+                    it -> {
+                      deposit(it);
+                      pool.breakpoint =
+                          step -> {
+                            if (step.equals("commit")) {
+                              pool.session().commit();
+                              throw new IllegalStateException("Injected");
+                            }
+                          };
+                    }))
+        .isInstanceOf(CommitUnknownException.class);
+    assertThat(finalBalance()).isOne();
+  }
 }

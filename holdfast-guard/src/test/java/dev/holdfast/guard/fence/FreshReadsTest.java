@@ -285,4 +285,33 @@ class FreshReadsTest extends FenceFixture {
 
     assertRefused("cannot write the guard table", () -> plain(FenceFixture::read));
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {SETTING, "UPDATE account SET id = 1"})
+  void openTransaction_doesNotReadPastACommittingPredecessor_whicheverStepFails(String earlier)
+      throws Exception {
+    start(Setup.POSTGRESQL);
+    method(FenceFixture::read);
+    // Only a write can find the predecessor's uncommitted guard row.
+    lease = newLock().writeLock().acquire();
+    maxWait = Duration.ofMillis(10);
+    Connection predecessor = closeLater(DriverManager.getConnection(ledger.url));
+    predecessor.setAutoCommit(false);
+    JdbcGuard.create().check(predecessor, lease.name(), 1);
+
+    AtomicInteger stepsLeft = new AtomicInteger(-1);
+    for (int index = 0; stepsLeft.get() < 0; index++) {
+      beginUnseen(earlier);
+      stepsLeft.set(index);
+      pool.breakpoint =
+          step -> {
+            assertThat(step).isNotEqualTo(Ledger.BALANCE);
+            if (stepsLeft.getAndDecrement() == 0) {
+              throw new SQLException("Injected", "58030");
+            }
+          };
+      assertThatThrownBy(() -> method(FenceFixture::read)).isInstanceOf(Exception.class);
+      pool.commitLeftovers();
+    }
+  }
 }

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -303,5 +304,26 @@ class ReplicaReadsTest extends FenceFixture {
     clock.duringPause = lease::close;
     assertThatThrownBy(() -> callThatKnowsThePrimary().run(this::readReplica))
         .isInstanceOf(RolledBackException.class);
+  }
+
+  @Test
+  void laggingReplica_isNotRead_whicheverStepFails() throws Exception {
+    startLagging(/* readOnly= */ true, /* exclusive= */ true);
+    maxWait = Duration.ofMillis(2);
+
+    AtomicInteger stepsLeft = new AtomicInteger(-1);
+    for (int index = 0; stepsLeft.get() < 0; index++) {
+      stepsLeft.set(index);
+      replicaPool.breakpoint =
+          step -> {
+            assertThat(step).isNotEqualTo(Ledger.BALANCE);
+            if (stepsLeft.getAndDecrement() == 0) {
+              throw new SQLException("Injected", "58030");
+            }
+          };
+      assertThatThrownBy(() -> callThatKnowsThePrimary().run(this::readReplica))
+          .isInstanceOf(Exception.class);
+      replicaPool.commitLeftovers();
+    }
   }
 }

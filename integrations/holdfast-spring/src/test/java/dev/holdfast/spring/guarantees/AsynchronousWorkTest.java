@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
+import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.reactive.DisconnectFilter;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -254,5 +256,44 @@ class AsynchronousWorkTest extends LockFixture {
     assertThat(isLocked("a")).isTrue();
     write.complete("done");
     until(cancelled::get);
+  }
+
+  @Test
+  void futureThatIsMissingFailedOrCancelled_releasesTheLock() {
+    FutureTask<String> failed = new FutureTask<>(LockFixture::failWork, "");
+    failed.run();
+    FutureTask<String> cancelled = new FutureTask<>(() -> "");
+    cancelled.cancel(false);
+
+    for (Future<String> result : Arrays.asList(null, failed, cancelled)) {
+      assertThat(service.plainFuture(result)).isSameAs(result);
+      assertThat(isLocked("a")).isFalse();
+    }
+  }
+
+  @Test
+  void jobCancelledBeforeItRan_givesUpItsMinimumHold_evenIfItsReleaseIsUnconfirmed()
+      throws Exception {
+    Lease granted = client.lock("a").atLeast(Duration.ofHours(1)).acquire(TIMEOUT);
+    grantOnCancel(interceptions.wrap(Lease.class, granted));
+    interceptions.loseNextReply(
+        "close", new ReleaseUnknownException("no answer", "a", store, null));
+
+    service.job("a", Mono.never()).subscribe().dispose();
+
+    until(() -> !isLocked("a"));
+  }
+
+  @Test
+  void endlessWorkOfADisconnectedClient_givesUpItsLockAfterTheTimeout() {
+    WebFilter filter = new DisconnectFilter(Duration.ofMillis(1));
+    CompletableFuture<String> endless = new CompletableFuture<>();
+    Mono<Void> handler = service.mono(() -> Mono.fromFuture(endless)).then();
+    Disposable request = filter.filter(null, exchange -> handler).subscribe();
+    until(() -> endless.getNumberOfDependents() > 0);
+
+    request.dispose();
+
+    until(() -> endless.isCancelled() && !isLocked("a"));
   }
 }

@@ -207,4 +207,18 @@ class CachedRowsTest extends DatabaseFixture {
 
     assertThat(committed()).isEqualTo(11);
   }
+
+  @Test
+  void retryAfterAConflict_flushesItsWrite() {
+    transaction(
+            () -> account().balance++,
+            this::otherHolderDeposits,
+            () -> assertConflict(this::acquireForTransaction),
+            entities::clear,
+            this::acquireForTransaction,
+            this::deposit)
+        .run();
+
+    assertThat(committed()).isEqualTo(11);
+  }
 }

@@ -3,7 +3,9 @@ package dev.holdfast.spring.guarantees;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.ReleaseSettings;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import io.r2dbc.spi.Connection;
@@ -11,15 +13,23 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Result;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.reactivestreams.Publisher;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.util.ClassUtils;
@@ -42,14 +52,16 @@ class CancelledR2dbcWriteTest extends LockFixture {
   /** Unlike the driver's own factory, this class can be proxied. */
   static class Connections implements ConnectionFactory {
     private final ConnectionFactory driver;
+    private final Interceptions interceptions;
 
-    Connections(ConnectionFactory driver) {
+    Connections(ConnectionFactory driver, Interceptions interceptions) {
       this.driver = driver;
+      this.interceptions = interceptions;
     }
 
     @Override
     public Publisher<? extends Connection> create() {
-      return driver.create();
+      return Mono.from(driver.create()).map(it -> interceptions.wrap(Connection.class, it));
     }
 
     @Override
@@ -59,6 +71,7 @@ class CancelledR2dbcWriteTest extends LockFixture {
   }
 
   private DatabaseServer server;
+  private Connections connections;
 
   static boolean hasDriver() {
     return ClassUtils.isPresent("io.r2dbc.postgresql.PostgresqlConnectionFactory", null);
@@ -68,8 +81,8 @@ class CancelledR2dbcWriteTest extends LockFixture {
   void startApplication() {
     server = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
     String url = "r2dbc:postgresql://holdfast@127.0.0.1:" + server.port() + "/postgres";
-    context.registerBean(
-        ConnectionFactory.class, () -> new Connections(ConnectionFactories.get(url)));
+    connections = new Connections(ConnectionFactories.get(url), interceptions);
+    context.registerBean(ConnectionFactory.class, () -> connections);
     start(client, Service.class);
   }
 
@@ -110,6 +123,77 @@ class CancelledR2dbcWriteTest extends LockFixture {
       }
 
       assertThat(leases).hasSize(2).allMatch(Lease::isHeld);
+    }
+  }
+
+  /** Cancels a call whose batch waits in the server, and keeps it waiting during the check. */
+  private void cancelBatch(
+      BeanFactory beans, Function<Connection, Publisher<Void>> cleanup, Consumer<Lease> check) {
+    List<Lease> leases = new CopyOnWriteArrayList<>();
+    Mono<Void> batch =
+        Mono.usingWhen(
+            beans.getBean(ConnectionFactory.class).create(),
+            it ->
+                Flux.from(it.createBatch().add("SELECT pg_advisory_xact_lock(1)").execute())
+                    .flatMap(Result::getRowsUpdated)
+                    .then(),
+            cleanup);
+    try (var blocker = new SingleConnectionDataSource(server.jdbcUrl(), true)) {
+      JdbcTemplate sql = new JdbcTemplate(blocker);
+      sql.execute("SELECT pg_advisory_lock(1)");
+      Disposable call = beans.getBean(Service.class).run("a", leases, batch).subscribe();
+      until(() -> !sql.queryForList("SELECT 1 FROM pg_locks WHERE NOT granted").isEmpty());
+      call.dispose();
+      check.accept(leases.get(0));
+    }
+  }
+
+  @Test
+  void abandonedBatch_keepsItsLock() {
+    cancelBatch(context, Connection::close, lease -> assertThat(lease.isHeld()).isTrue());
+  }
+
+  @Test
+  void connectionThatStaysOpen_keepsTheLockOnlyUntilItsStatementEnds() {
+    CompletableFuture<Connection> validated = new CompletableFuture<>();
+    interceptions.onNext(
+        "validate",
+        call -> {
+          validated.complete((Connection) call.getThis());
+          return call.proceed();
+        });
+
+    cancelBatch(
+        context,
+        it -> Mono.empty(),
+        lease -> {
+          until(() -> validated.isDone() || !lease.isHeld());
+          assertThat(lease.isHeld()).isTrue();
+        });
+
+    until(() -> !isLocked("a"));
+    Mono.from(validated.join().close()).block(TIMEOUT);
+  }
+
+  @Test
+  void brokenConnection_doesNotKeepTheLock() {
+    interceptions.onNext("validate", call -> Mono.error(new IOException("connection reset")));
+
+    cancelBatch(context, Connection::close, lease -> until(() -> !isLocked("a")));
+  }
+
+  @Test
+  void statementThatOutlastsTheTimeout_doesNotKeepTheLock() {
+    try (var impatient = new AnnotationConfigApplicationContext()) {
+      impatient.registerBean(LockClient.class, () -> LockClient.connect(store));
+      impatient.registerBean(ConnectionFactory.class, () -> connections);
+      impatient.registerBean(
+          ReleaseSettings.class,
+          () -> new ReleaseSettings(Locked.Release.AFTER_METHOD, Duration.ofMillis(1)));
+      impatient.register(Locking.class, Service.class);
+      impatient.refresh();
+
+      cancelBatch(impatient, Connection::close, lease -> until(() -> !isLocked("a")));
     }
   }
 }

@@ -62,6 +62,17 @@ class FencedCallTest {
               () -> context.getBean(JdbcTemplate.class).update("UPDATE account SET balance = 1")));
     }
 
+    @Test
+    void connectionForANamedUser_isFenced() throws Exception {
+      overtake("a");
+      try (Connection connection =
+          context.getBean(JdbcTemplate.class).getDataSource().getConnection("", "")) {
+        var own = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
+
+        assertRolledBack(fenced(() -> own.update("UPDATE account SET balance = 1")));
+      }
+    }
+
     /** Lazy loading reads in this way. */
     @Test
     void staleToken_doesNotReadThroughTheCallersSuspendedTransaction() {

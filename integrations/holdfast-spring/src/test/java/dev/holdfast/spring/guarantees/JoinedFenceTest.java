@@ -124,4 +124,25 @@ class JoinedFenceTest extends DatabaseFixture {
             transaction(afterCommit(() -> service.join("a", LockFixture::mustNotRun)))::run)
         .isInstanceOf(LockedDeclarationException.class);
   }
+
+  @Test
+  void lockFromBeforeAnInnerTransaction_isStillRequiredAfterIt() {
+    assertRolledBack(
+        () -> {
+          Lease first = service.join("a", this::deposit);
+          transaction(() -> service.join("b", this::read)).run();
+          service.join("c", () -> {});
+          lose(first);
+        });
+  }
+
+  @Test
+  void transactionWhoseConnectionFailsWhileItIsJoined_doesNotRunTheMethod() {
+    Runnable caller =
+        transaction(
+            () -> interceptions.failNext("isWrapperFor", new SQLException("no answer")),
+            () -> service.join("a", LockFixture::mustNotRun));
+
+    assertThatThrownBy(caller::run).hasRootCauseMessage("no answer");
+  }
 }

@@ -8,6 +8,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeAll;
@@ -177,5 +178,21 @@ class TransactionEndTest extends DatabaseFixture {
     assertThatThrownBy(transaction(afterCompletion(callback), LockFixture::failWork)::run)
         .hasMessage("work failed");
     assertThat(locked).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"commit", "rollback"})
+  void unansweredEndOfATransaction_releasesItsLocks_andThoseOfItsCallbacks(String end) {
+    Runnable caller =
+        transaction(
+            () -> service.kept(this::deposit),
+            afterCompletion(
+                () -> lock("b").release(Locked.Release.AFTER_TRANSACTION).run(() -> {})),
+            () -> interceptions.loseNextReply(end, new SQLException("no answer")),
+            end.equals("rollback") ? LockFixture::failWork : () -> {});
+
+    assertThatThrownBy(caller::run).hasRootCauseMessage("no answer");
+    assertThat(isLocked("a")).isFalse();
+    assertThat(isLocked("b")).isFalse();
   }
 }
