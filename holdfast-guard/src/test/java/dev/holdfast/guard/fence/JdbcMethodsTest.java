@@ -1,5 +1,7 @@
 package dev.holdfast.guard.fence;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.ByteArrayInputStream;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -56,6 +58,44 @@ class JdbcMethodsTest extends FenceFixture {
                   ledger.supersede(lease);
                   rows.getStatement().getConnection().commit();
                 }));
+  }
+
+  @Test
+  void changeOfIsolation_isChecked_becauseH2Commits() throws Exception {
+    start(Setup.H2);
+
+    assertRolledBack(
+        () ->
+            plain(
+                it -> {
+                  deposit(it);
+                  ledger.supersede(lease);
+                  it.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+                }));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {Connection.TRANSACTION_READ_COMMITTED, Connection.TRANSACTION_SERIALIZABLE})
+  void changeOfIsolation_underAHeldLock_keepsEveryWrite(int level) throws Exception {
+    start(Setup.H2);
+
+    plain(
+        it -> {
+          deposit(it);
+          it.setTransactionIsolation(level);
+          deposit(it);
+        });
+    method(
+        it -> {
+          it.setAutoCommit(false);
+          deposit(it);
+          it.setTransactionIsolation(level);
+          it.commit();
+          it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+          it.setAutoCommit(true);
+        });
+
+    assertThat(ledger.balance()).isEqualTo(3);
   }
 
   @Test

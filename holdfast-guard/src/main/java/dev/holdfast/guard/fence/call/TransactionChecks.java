@@ -8,6 +8,7 @@ import dev.holdfast.guard.fence.protocol.TransactionFence;
 import dev.holdfast.guard.fence.protocol.TransactionFence.Verdict;
 import dev.holdfast.guard.fence.statement.SqlKind;
 import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.sql.Trait;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -158,6 +159,16 @@ public final class TransactionChecks {
       transaction.assume(SqlKind.FUNCTION_CALL);
       opener.requireFence().afterPossibleCommit();
     }
+  }
+
+  /** Sets the isolation level. H2's driver first commits the open transaction. */
+  public @Nullable Object setIsolation(Execution method) throws SQLException {
+    boolean mayCommitWrites =
+        opener.fence() != null
+            && transaction.hasPendingWork()
+            && transaction.kind().mayWrite()
+            && connection.dialect().has(Trait.SETTINGS_COMMIT);
+    return mayCommitWrites ? executeCommitting(method) : method.run();
   }
 
   private boolean needsCheck() {

@@ -201,6 +201,9 @@ public final class FencedConnection implements InvocationHandler {
         tracked.setReadOnly(flag);
         return null;
       }
+      case "setTransactionIsolation" -> {
+        return tracked.transaction().checks.setIsolation(() -> invokeTarget(target, method, args));
+      }
       case "isReadOnly" -> tracked.loan.sendPostponed();
       // Druid's connection has these.
       case "getConnection", "getConnectionHolder" -> tracked.loan.end();
