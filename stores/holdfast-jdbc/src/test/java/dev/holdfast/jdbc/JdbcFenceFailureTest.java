@@ -8,6 +8,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
@@ -26,10 +27,14 @@ class JdbcFenceFailureTest {
   private String orders;
 
   private JdbcFence beginAndWrite(StoreFixture database) throws Exception {
+    return beginAndWrite(database, database.beginTransaction().sql().connection());
+  }
+
+  private JdbcFence beginAndWrite(StoreFixture database, Connection transaction) throws Exception {
     orders = database.tables().names().prefix() + "_orders";
     database.update("CREATE TABLE " + orders + " (id INT PRIMARY KEY)");
     lease = database.client("ttl=10m").lock("job").acquire();
-    connection = database.beginTransaction().sql().connection();
+    connection = transaction;
     Connection wrapped =
         Proxies.proxy(
             Connection.class,
@@ -145,6 +150,39 @@ class JdbcFenceFailureTest {
       failCalls("Statement", "08S01");
 
       fence.close();
+
+      assertWriteIsDiscarded(database);
+    }
+  }
+
+  @OnEachDatabase
+  void commitAfterAFailedCheck_doesNotReportSuccess(StoreFixture database) throws Exception {
+    JdbcFence fence = beginAndWrite(database);
+    SQLException failure = failCalls(database.resourceTable(), "HY000");
+    assertThatThrownBy(fence::check).isSameAs(failure);
+    wrapper = call -> true;
+
+    assertThatThrownBy(fence::commit).isInstanceOf(IllegalStateException.class);
+
+    assertWriteIsDiscarded(database);
+  }
+
+  @Test
+  void driverThatReplaysTransactions_cannotCommitACheckedOneOnANewConnection() throws Exception {
+    try (StoreFixture database = new StoreFixture(DatabaseProgram.MARIADB)) {
+      connection =
+          database.closeLater(
+              DriverManager.getConnection(
+                  database.server().jdbcUrl().replace("mariadb:", "mariadb:sequential:")
+                      + "&transactionReplay=true"));
+      long id = Long.parseLong(new Sql(connection).queryString("SELECT CONNECTION_ID()"));
+      connection.setAutoCommit(false);
+      beginAndWrite(database, connection).check();
+      database.terminate(id);
+
+      // The replay would repeat the write, but ignore the result of the check.
+      assertThatThrownBy(() -> new Sql(connection).queryString("SELECT 1"))
+          .hasMessageContaining("cannot be replayed");
 
       assertWriteIsDiscarded(database);
     }

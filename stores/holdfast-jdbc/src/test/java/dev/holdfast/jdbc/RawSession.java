@@ -1,5 +1,6 @@
 package dev.holdfast.jdbc;
 
+import static dev.holdfast.jdbc.RawSession.tryOnce;
 import static dev.holdfast.tck.fixture.TestSession.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,11 +19,13 @@ import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.spi.TimeSource;
 import dev.holdfast.tck.fixture.SessionLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A store with one session, used without a lock client, so nothing is renewed, retried or released
@@ -37,11 +40,12 @@ final class RawSession implements AutoCloseable {
 
   private final TimerThread timer = new TimerThread("holdfast-test-timer");
   private final SessionLog log = new SessionLog();
+  private final AtomicLong skippedNanos = new AtomicLong();
   private final LockStore store;
   private final StoreSession session;
 
   RawSession(LockStoreProvider provider, StoreAddress address) {
-    store = provider.create(address, new StoreContext("raw", "host", 1, new SystemTime(), timer));
+    store = provider.create(address, new StoreContext("raw", "host", 1, skippableTime(), timer));
     await(store.connect());
     session = await(store.openSession(0, TTL, log));
     // Opening a session starts a sweep, which would reap a session that a test expires. Calls run
@@ -49,6 +53,26 @@ final class RawSession implements AutoCloseable {
     for (int i = 0; i <= SWEEP_STEPS; i++) {
       await(store.inspect(lock("unused")));
     }
+  }
+
+  private TimeSource skippableTime() {
+    TimeSource system = new SystemTime();
+    return new TimeSource() {
+      @Override
+      public long nanos() {
+        return system.nanos() + skippedNanos.get();
+      }
+
+      @Override
+      public long wallMillis() {
+        return system.wallMillis();
+      }
+    };
+  }
+
+  /** Advances the client's clock beyond the timeout of the calls in progress. */
+  void skipPastTheTimeout() {
+    skippedNanos.addAndGet(Duration.ofMinutes(1).toNanos());
   }
 
   static ResourceId lock(String name) {

@@ -4,6 +4,7 @@ import static dev.holdfast.jdbc.Proxies.invoke;
 import static dev.holdfast.jdbc.Proxies.proxy;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import dev.holdfast.jdbc.StatementInterceptor.HeldWrite;
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.tck.fixture.Waits;
@@ -106,6 +107,18 @@ final class StatementInterceptor {
   /** Edits later statements, so that the server answers as if its state were different. */
   void rewrite(UnaryOperator<String> edit) {
     rewriter = edit;
+  }
+
+  /** Runs the action once, on the client's thread, before the next statement with this text. */
+  void beforeNext(String part, Runnable action) {
+    AtomicBoolean pending = new AtomicBoolean(true);
+    rewrite(
+        text -> {
+          if (text.contains(part) && pending.getAndSet(false)) {
+            action.run();
+          }
+          return text;
+        });
   }
 
   /** The server's ids of the connections so far. A client opens the one for lock calls first. */
