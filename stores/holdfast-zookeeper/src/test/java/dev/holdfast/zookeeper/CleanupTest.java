@@ -99,6 +99,11 @@ class CleanupTest extends ServerFixture {
     server.tree().getNode(latch + "/state").stat.setMtime(0);
     Sweeper.sweep(calls, NodePaths.bucket("k")).get();
     assertThat(children(latch)).isEmpty();
+
+    client().countDownLatch("k").trySetCount(1);
+    server.tree().getNode(latch + "/state").stat.setMtime(0);
+    Sweeper.sweep(calls, NodePaths.bucket("k")).get();
+    assertThat(children(latch)).as("an open round of any age").contains("state");
   }
 
   @Test

@@ -2,8 +2,14 @@ package dev.holdfast.zookeeper;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
+import dev.holdfast.engine.time.TimerThread;
+import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.TimeSource;
+import dev.holdfast.tck.Stores;
+import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.zookeeper.layout.NodePaths;
@@ -45,6 +51,17 @@ public abstract class ServerFixture {
   protected final <T extends AutoCloseable> T closeAfterTest(T resource) {
     opened.push(resource);
     return resource;
+  }
+
+  /** A store without a lock client, so nothing is renewed, retried or released by itself. */
+  protected final LockStore store(TimeSource time) {
+    TimerThread timer = closeAfterTest(new TimerThread("holdfast-test-timer"));
+    LockStore store =
+        Stores.create(
+            address(server.getClientPort()) + "?connectTimeout=1m&timeout=30s",
+            new StoreContext("test", "host", 1, time, timer));
+    this.<AutoCloseable>closeAfterTest(() -> TestSession.await(store.close()));
+    return store;
   }
 
   protected final LockClient client() {

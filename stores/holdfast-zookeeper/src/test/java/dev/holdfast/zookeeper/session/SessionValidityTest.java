@@ -3,7 +3,6 @@ package dev.holdfast.zookeeper.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.engine.time.SystemTime;
-import dev.holdfast.engine.time.TimerThread;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.RenewAnswer;
@@ -13,11 +12,9 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.SessionListener.Known;
-import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.ordered.QueueEntry;
-import dev.holdfast.tck.Stores;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.tck.fixture.TestSession;
@@ -30,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher.Event.EventType;
@@ -48,12 +46,10 @@ class SessionValidityTest extends ServerFixture {
   private final SessionLog log = new SessionLog();
 
   private ZooKeeperSession openHolding() {
-    TimerThread timer = closeAfterTest(new TimerThread("holdfast-test-timer"));
-    LockStore store =
-        Stores.create(
-            address(server.getClientPort()) + "?connectTimeout=1m&timeout=30s",
-            new StoreContext("test", "host", 1, time, timer));
-    this.<AutoCloseable>closeAfterTest(() -> TestSession.await(store.close()));
+    return openHolding(store(time));
+  }
+
+  private ZooKeeperSession openHolding(LockStore store) {
     StoreSession session = TestSession.await(store.openSession(0, TTL, log));
     assertThat(session.request(new Request(HELD, LOCK, false, false, Optional.empty(), "", "")))
         .succeedsWithin(WAIT)
@@ -158,6 +154,41 @@ class SessionValidityTest extends ServerFixture {
     // As after a lost response, the session has to search for its node.
     session.forget(HELD);
     assertStartsWithSync(() -> session.release(LOCK, HELD));
+  }
+
+  @Test
+  void closedStore_leavesALeaseInUseToExpire() {
+    LockStore store = store(time);
+    openHolding(store);
+
+    TestSession.await(store.close());
+
+    assertThat(children(path("k"))).hasSize(1);
+  }
+
+  @Test
+  void sessionThatIsNotRenewedForItsTtl_isClosed_despiteTheClientsPings() {
+    AtomicLong skippedNanos = new AtomicLong();
+    TimeSource skipping =
+        new TimeSource() {
+          @Override
+          public long nanos() {
+            return time.nanos() + skippedNanos.get();
+          }
+
+          @Override
+          public long wallMillis() {
+            return time.wallMillis();
+          }
+        };
+    ZooKeeperSession session = openHolding(store(skipping));
+
+    skippedNanos.set(TTL.toNanos());
+    // Runs the check that the timer would run now.
+    session.start();
+
+    awaitChildren(path("k"), 0);
+    await(() -> log.count(Event.Gone.class) == 1);
   }
 
   private void assertStartsWithSync(Supplier<CompletionStage<?>> operation) {
