@@ -12,6 +12,9 @@ import dev.holdfast.etcd.connection.CallInterceptor.Call;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.connection.EtcdErrors;
 import dev.holdfast.etcd.connection.EtcdOptions;
+import dev.holdfast.spi.PermitsAnswer;
+import dev.holdfast.spi.PermitsChange;
+import dev.holdfast.spi.PermitsChange.Action;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
@@ -31,6 +34,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -54,7 +58,11 @@ abstract class InterceptedSession {
 
   @BeforeAll
   final void startServer() {
-    server = EtcdServer.start();
+    server = newServer();
+  }
+
+  EtcdServer newServer() {
+    return EtcdServer.start();
   }
 
   @AfterAll
@@ -118,6 +126,10 @@ abstract class InterceptedSession {
 
   /** Answers as an etcd does that has reached its quota. */
   final void refusePuts() {
+    refusePuts(Call::forward);
+  }
+
+  void refusePuts(Consumer<Call> otherCalls) {
     network.handleWith(
         call -> {
           if (call.isPut()) {
@@ -125,8 +137,23 @@ abstract class InterceptedSession {
                 Status.RESOURCE_EXHAUSTED.withDescription(
                     "etcdserver: mvcc: database space exceeded"));
           } else {
-            call.forward();
+            otherCalls.accept(call);
           }
         });
+  }
+
+  ResourceId semaphore() {
+    return new ResourceId(ResourceKind.SEMAPHORE, lock.name());
+  }
+
+  CompletionStage<PermitsAnswer> changePermits(Action action, int count) {
+    return session.changePermits(new PermitsChange(newId(), semaphore(), action, count));
+  }
+
+  /** Forwards a call, and holds the next write. */
+  Call advance(Call call) {
+    CompletableFuture<Call> next = network.holdNext(Call::isWrite);
+    call.forward();
+    return await(next);
   }
 }

@@ -2,10 +2,16 @@ package dev.holdfast.etcd.session;
 
 import static dev.holdfast.tck.fixture.TestSession.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.etcd.connection.CallInterceptor.Call;
 import dev.holdfast.etcd.layout.LatchKeys;
+import dev.holdfast.etcd.wire.Compare;
+import dev.holdfast.etcd.wire.Op;
+import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.LatchRequest;
+import dev.holdfast.spi.PermitsChange.Action;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
@@ -15,6 +21,7 @@ import dev.holdfast.tck.fixture.TestLatch;
 import dev.holdfast.testing.server.RawEtcd.StoredKey;
 import io.grpc.Status;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -123,5 +130,73 @@ class LateWriteTest extends InterceptedSession {
     await(session.release(lock, held));
 
     assertThat(entries()).isEmpty();
+  }
+
+  @Test
+  void releaseDuringAnotherCallsFailingFence_isNotConfirmed() {
+    Request request = newRequest();
+    failWrite(() -> session.request(request));
+    CompletableFuture<Call> fence = network.holdNext(Call::isWrite);
+    var unused = session.request(newRequest());
+    await(fence);
+
+    var release = session.release(lock, request.id());
+    await(fence).fail(Status.UNAVAILABLE);
+
+    assertThatThrownBy(() -> await(release)).isInstanceOf(StoreUnavailableException.class);
+  }
+
+  @Test
+  void firstAttempt_isFencedOff_beforeTheRetryThatAClusterAllows() {
+    String key = session.keyOf(lock, newId());
+    String sessionKey = cluster.keys().session(session.lease());
+    CompletableFuture<Call> first = network.holdNext(Call::isWrite);
+    var written =
+        session
+            .entries()
+            .epoch()
+            .write(
+                epoch -> Rpcs.onlyIf(Compare.modifiedAt(sessionKey, epoch), Op.put(key, "entry")),
+                2,
+                session.entries().deadline());
+    await(first).fail(Status.UNAVAILABLE);
+    assertThat(await(written).succeeded()).isTrue();
+    server.raw().delete(key);
+
+    await(first).apply();
+
+    assertThat(entries()).isEmpty();
+  }
+
+  @Test
+  void releaseAtTheQuota_doesNotAffectTheNextHolderOfTheSameKey() {
+    RequestId held = acquire();
+    failWrite(() -> session.request(newRequest()));
+    CompletableFuture<Call> deletion = new CompletableFuture<>();
+    refusePuts(
+        call -> {
+          if (call.isWrite()) {
+            deletion.complete(call);
+          }
+          call.forward();
+        });
+    await(session.release(lock, held));
+    network.handleWith(Call::forward);
+    acquire();
+
+    await(deletion).apply();
+
+    assertThat(entries()).hasSize(1);
+  }
+
+  @Test
+  void changeOfPermits_doesNotRecreateADeletedSemaphore() {
+    await(changePermits(Action.SET, 1));
+    Call late = failWrite(() -> changePermits(Action.ADD, 1));
+    await(changePermits(Action.DELETE, 0));
+
+    late.apply();
+
+    assertThat(server.raw().keys(cluster.keys().rangeOf(semaphore()).first())).isEmpty();
   }
 }

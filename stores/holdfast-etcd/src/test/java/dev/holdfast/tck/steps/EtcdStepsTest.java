@@ -1,12 +1,19 @@
 package dev.holdfast.tck.steps;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -43,6 +50,27 @@ class EtcdStepsTest {
           });
     }
 
+    @Test
+    @Order(Integer.MAX_VALUE) // The floor cannot be lowered again.
+    void waiterThatFailsToLearnOfARaise_getsNoLowerToken() {
+      forEachFailure(
+          step -> {
+            Request held = rival.hold(tryLock());
+            Request waiter = client.enqueue(waitForLock());
+            long floor = rival.raise(TestSession.await(rival.store.highestSequence()) + 1_000_000);
+
+            step.disturb(
+                () -> {
+                  rival.release(held);
+                  awaitNotification(waiter);
+                  return waiter;
+                });
+
+            assertThat(client.acquire(waiter)).isGreaterThan(floor);
+            client.release(waiter);
+          });
+    }
+
     private void awaitNotification(Request waiter) {
       // If its token cannot be assigned, the waiter is told to resend its request.
       Event resend = new Event.Refused(waiter.id());
@@ -69,6 +97,52 @@ class EtcdStepsTest {
     @Test
     void minimumHold_survivesFailuresOfItsWriteAndOfTheRelease() {
       checkMinimumHold();
+    }
+
+    @Test
+    void repeatedRelease_doesNotAffectARequestThatCameInBetween() {
+      forEachFailure(
+          step -> {
+            Request first = tryLock();
+            long sequence = client.acquire(first);
+            step.disturb(
+                () -> StepClient.attempt(client.session.release(first.resource(), first.id())));
+
+            assertThat(client.acquire(tryLock())).isGreaterThan(sequence);
+            client.release(first);
+
+            assertLockIsHeld();
+          });
+    }
+
+    @Test
+    void failedChangeOfAMinimumHold_keepsAHold() {
+      forEachFailure(
+          step -> {
+            Request held = client.hold(tryLock());
+            TestSession.await(holdForAnHour(held));
+
+            step.disturb(() -> StepClient.attempt(holdForAnHour(held)));
+            client.release(held);
+
+            assertLockIsHeld();
+          });
+    }
+
+    @Test
+    void minimumHoldBehindAWaiter_isNotReportedAsStored() {
+      forEachFailure(
+          step -> {
+            Request held = client.hold(tryLock());
+            rival.enqueue(waitForLock());
+
+            assertThat(step.disturb(() -> StepClient.answerOf(() -> holdForAnHour(held))))
+                .isEqualTo(HoldAnswer.UNSUPPORTED);
+          });
+    }
+
+    private CompletionStage<HoldAnswer> holdForAnHour(Request held) {
+      return client.session.holdAtLeast(held.resource(), held.id(), Duration.ofHours(1));
     }
   }
 }
