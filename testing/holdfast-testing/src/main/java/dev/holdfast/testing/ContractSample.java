@@ -23,6 +23,7 @@ public final class ContractSample implements PostDiscoveryFilter {
           "RequestContract",
           "BatchRequestContract",
           "ReleaseContract",
+          "RevokeContract",
           "SequenceContract",
           "FloorContract",
           "SessionContract",
