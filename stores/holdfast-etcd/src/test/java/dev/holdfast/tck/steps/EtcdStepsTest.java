@@ -72,7 +72,7 @@ class EtcdStepsTest {
     }
 
     private void awaitNotification(Request waiter) {
-      // If its token cannot be assigned, the waiter is told to resend its request.
+      // If its token cannot be assigned, the waiter is notified to resend its request.
       Event resend = new Event.Refused(waiter.id());
       Waits.await("a notification")
           .until(
