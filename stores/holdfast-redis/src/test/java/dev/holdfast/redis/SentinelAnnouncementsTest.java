@@ -37,7 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A client follows what real sentinels announce, even while the former primary still answers. */
 class SentinelAnnouncementsTest {
 
-  private static final Duration WAIT = ofSeconds(30);
+  /** After a stall of 2 s, a sentinel suspends its failover for 30 s (TILT mode). */
+  private static final Duration WAIT = ofMinutes(1);
 
   private static RedisSentinel group;
   @AutoClose private static RedisServer former;
@@ -94,6 +95,8 @@ class SentinelAnnouncementsTest {
     RedisServer sentinel = group.sentinels().get(0);
     List<RedisServer> replicas = group.replicas();
     String oldPort = primaryPort(sentinel);
+    // Otherwise the sentinel aborts unless it sees the promotion within 2 s.
+    command(sentinel, "SENTINEL", "SET", RedisSentinel.MASTER, "failover-timeout", "300000");
     // The sentinel can neither promote a replica nor finish its failover.
     for (RedisServer replica : replicas) {
       command(replica, "ACL", "SETUSER", "default", "-slaveof");
