@@ -61,22 +61,27 @@ class SessionValidityTest extends InterceptedSession {
     LeaseRenewer expired = new LeaseRenewer(cluster, Rpcs.newLeaseId());
     LeaseRenewer alive = new LeaseRenewer(cluster, session.lease());
     long start = now();
-    timeOutRenewal(expired).forward();
-    Call late = timeOutRenewal(alive);
+    // Both are sent first, because a timeout replaces the connection in the background.
+    HeldRenewal first = holdRenewal(expired, Duration.ofMillis(400));
+    HeldRenewal late = holdRenewal(alive, Duration.ofMillis(800));
+    assertThatThrownBy(() -> await(first.result())).isInstanceOf(CallFailedException.class);
+    first.call().forward();
+    assertThatThrownBy(() -> await(late.result())).isInstanceOf(CallFailedException.class);
     long timedOut = now();
 
-    late.forward();
+    late.call().forward();
 
     Waits.await("the late response").until(() -> alive.renewedFrom(now()) >= start);
     assertThat(alive.renewedFrom(now())).isLessThan(timedOut);
     assertThat(expired.renewedFrom(now())).isLessThan(start);
   }
 
-  private Call timeOutRenewal(LeaseRenewer renewer) {
+  private record HeldRenewal(Call call, CompletableFuture<Boolean> result) {}
+
+  private HeldRenewal holdRenewal(LeaseRenewer renewer, Duration timeout) {
     CompletableFuture<Call> call = network.holdNext(Call::isKeepAlive);
-    assertThatThrownBy(() -> await(renewer.renew(Duration.ofMillis(400))))
-        .isInstanceOf(CallFailedException.class);
-    return await(call);
+    CompletableFuture<Boolean> result = renewer.renew(timeout);
+    return new HeldRenewal(await(call), result);
   }
 
   @Test
