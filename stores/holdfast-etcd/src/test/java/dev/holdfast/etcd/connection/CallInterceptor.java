@@ -120,6 +120,10 @@ public final class CallInterceptor implements AutoCloseable {
       return methodOf(caller).equals(Rpcs.KEEP_ALIVE);
     }
 
+    public boolean isPing() {
+      return methodOf(caller).equals(Rpcs.status().method());
+    }
+
     public boolean isWrite() {
       return operations().anyMatch(op -> !op.hasRequestRange());
     }

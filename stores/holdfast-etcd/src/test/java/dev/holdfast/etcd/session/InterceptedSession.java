@@ -12,6 +12,7 @@ import dev.holdfast.etcd.connection.CallInterceptor.Call;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.connection.EtcdErrors;
 import dev.holdfast.etcd.connection.EtcdOptions;
+import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.PermitsAnswer;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.PermitsChange.Action;
@@ -119,9 +120,12 @@ abstract class InterceptedSession {
   final Call failWrite(Status status, Supplier<CompletionStage<?>> operation) {
     CompletableFuture<Call> write = network.holdNext(Call::isWrite);
     CompletionStage<?> result = operation.get();
-    await(write).fail(status);
+    Call held = await(write);
+    // After a timeout on a silent connection, the client would replace it and fail later calls.
+    await(cluster.rpcClient().callWithTimeout(Rpcs.status(), TTL));
+    held.fail(status);
     assertThatThrownBy(() -> await(result)).isInstanceOf(StoreUnavailableException.class);
-    return await(write);
+    return held;
   }
 
   /** Answers as an etcd does that has reached its quota. */

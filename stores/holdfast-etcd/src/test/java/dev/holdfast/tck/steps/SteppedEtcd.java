@@ -15,6 +15,8 @@ final class SteppedEtcd implements SteppedServer {
   private final EtcdServer server = EtcdServer.start();
   private final CallInterceptor network;
   private final String options;
+  // Only the relay's thread uses it.
+  private boolean timedOut;
 
   SteppedEtcd(String layout) throws IOException {
     network = new CallInterceptor(server);
@@ -30,9 +32,13 @@ final class SteppedEtcd implements SteppedServer {
   public LockStore interceptedStore(StoreContext context, Supplier<StepFault> faults) {
     network.handleWith(
         call -> {
-          switch (faults.get()) {
+          // A timeout makes the client ping a new connection. An answer could fail other calls.
+          switch (timedOut && call.isPing() ? StepFault.LOST_REQUEST : faults.get()) {
             case NONE -> call.forward();
-            case TIMEOUT -> call.fail(Status.DEADLINE_EXCEEDED);
+            case TIMEOUT -> {
+              timedOut = true;
+              call.fail(Status.DEADLINE_EXCEEDED);
+            }
             case LOST_REQUEST -> call.fail(Status.UNAVAILABLE);
             case LOST_RESPONSE -> {
               call.apply();
