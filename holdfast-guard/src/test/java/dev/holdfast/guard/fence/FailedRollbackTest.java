@@ -3,6 +3,7 @@ package dev.holdfast.guard.fence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.guard.jdbc.FencedDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -143,6 +144,43 @@ class FailedRollbackTest extends FenceFixture {
       depositAndThrow(connection);
     }
     assertThat(finalBalance()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void pooledWrite_isDiscarded_unlessItsTransactionMayBelongToJta(boolean lentWithAutoCommit)
+      throws Exception {
+    start(Setup.POSTGRESQL);
+    Connection connection = borrow(behindWellKnownPool(lentWithAutoCommit));
+    connection.setAutoCommit(false);
+
+    depositAndThrow(connection);
+
+    assertThat(finalBalance()).isEqualTo(lentWithAutoCommit ? 0 : 1);
+  }
+
+  @Test
+  void pooledWriteOfAPlainCall_doesNotCommitAfterItsRollbackHasFailed() throws Exception {
+    start(Setup.POSTGRESQL);
+    database = FencedDatabase.of(behindWellKnownPool(true));
+
+    assertThatThrownBy(
+            () ->
+                plain(
+                    it -> {
+                      deposit(it);
+                      failEveryRollback();
+                      it.rollback();
+                    }))
+        .hasStackTraceContaining("Injected");
+    assertThat(finalBalance()).isZero();
+  }
+
+  private HikariDataSource behindWellKnownPool(boolean autoCommit) throws SQLException {
+    HikariDataSource hikari = wellKnownPool();
+    hikari.setDataSource(new SingleConnectionDataSource(pool.getConnection(), false));
+    hikari.setAutoCommit(autoCommit);
+    return hikari;
   }
 
   private void depositAndThrow(Connection staysOpen) {

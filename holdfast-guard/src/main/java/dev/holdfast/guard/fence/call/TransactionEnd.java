@@ -55,8 +55,7 @@ public final class TransactionEnd {
         FencedTransaction.quietly(this::handOver);
       }
     } catch (SQLException | RuntimeException failure) {
-      // Writes that a wrapper may commit were checked ahead.
-      if (transaction.hasPendingWork() && !opener.mode().commitsUnseen()) {
+      if (transaction.hasPendingWork() && !mayHaveAnotherOwner()) {
         FencedTransaction.quietly(this::discardBeneathWrappers);
       }
       throw failure;
@@ -89,12 +88,18 @@ public final class TransactionEnd {
     }
   }
 
-  /**
-   * Rolls back although no check has failed. A wrapper that owns the transaction may refuse that,
-   * and commit later: its writes were checked ahead.
-   */
+  /** Rolls back although no check has failed. */
   private void abandon() throws SQLException {
-    abort(/* mustDiscard= */ !opener.mode().commitsUnseen());
+    abort(/* mustDiscard= */ !mayHaveAnotherOwner());
+  }
+
+  /**
+   * Whether a wrapper or a JTA manager may refuse a rollback, and commit later. It would report
+   * success for discarded work. Under JTA, a pool lends its connection with auto-commit off.
+   */
+  private boolean mayHaveAnotherOwner() {
+    return opener.mode().commitsUnseen()
+        || (connection.isPooled() && !connection.sawBegin() && !connection.autoCommit.isEmulated());
   }
 
   /** The proxy forgets the work now, so a later commit or auto-commit would pass unchecked. */
