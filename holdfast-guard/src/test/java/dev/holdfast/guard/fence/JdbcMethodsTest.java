@@ -1,13 +1,18 @@
 package dev.holdfast.guard.fence;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.holdfast.guard.jdbc.RolledBackException;
 import java.io.ByteArrayInputStream;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.sql.Types;
+import java.util.concurrent.atomic.AtomicReference;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.jdbc.JdbcResultSet;
 import org.junit.jupiter.api.Test;
@@ -151,6 +156,41 @@ class JdbcMethodsTest extends FenceFixture {
                     default -> update.setObject(1, content, Types.BLOB);
                   }
                 }));
+  }
+
+  @Test
+  void driversWriteAfterACommit_isCheckedBeforeTheIsolationLevelChanges() throws Exception {
+    start(Setup.H2);
+
+    assertThatThrownBy(
+            () ->
+                transactionalMethod(
+                    it -> {
+                      Connection driver = it.unwrap(JdbcConnection.class);
+                      it.commit();
+                      deposit(driver);
+                      ledger.supersede(lease);
+                      it.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+                    }))
+        .hasCauseInstanceOf(RolledBackException.class);
+    assertThat(finalBalance()).isZero();
+  }
+
+  @Test
+  void resetOfIsolationAfterALoss_throwsWhatCleanupCodeCatches() throws Exception {
+    start(Setup.H2);
+    AtomicReference<Throwable> thrown = new AtomicReference<>();
+
+    assertRolledBack(
+        () ->
+            transactionalMethod(
+                it -> {
+                  int level = it.getTransactionIsolation();
+                  deposit(it);
+                  lease.close();
+                  thrown.set(catchThrowable(() -> it.setTransactionIsolation(level)));
+                }));
+    assertThat(thrown.get()).isInstanceOf(SQLException.class);
   }
 
   /** H2 commits when the level is set. */

@@ -202,6 +202,20 @@ public final class TrackedConnection {
     }
   }
 
+  public @Nullable Object setIsolation(Execution method) throws SQLException {
+    FencedCall call = currentCall();
+    try {
+      unseenWrites.beforeIsolationChange();
+      return transaction.checks.setIsolation(method);
+    } catch (RuntimeException rejected) {
+      if (call == null || call.holdsLeases()) {
+        throw rejected;
+      }
+      // As in commit(), this may be cleanup code.
+      throw new SQLException(rejected.getMessage(), rejected);
+    }
+  }
+
   public void setReadOnly(boolean flag) throws SQLException {
     if (flag && !readOnly && loan.canPostpone()) {
       readOnly = true;

@@ -162,7 +162,7 @@ public final class TransactionChecks {
   }
 
   /** Sets the isolation level. H2's driver first commits the open transaction. */
-  public @Nullable Object setIsolation(Execution method) throws SQLException {
+  @Nullable Object setIsolation(Execution method) throws SQLException {
     boolean mayCommitWrites =
         opener.fence() != null
             && transaction.hasPendingWork()

@@ -91,6 +91,12 @@ public final class UnseenWrites {
     }
   }
 
+  void beforeIsolationChange() throws SQLException {
+    if (unwrapped && connection.dialect().has(Trait.SETTINGS_COMMIT)) {
+      coverDriverObjects();
+    }
+  }
+
   /** Called before the application commits, which also commits the writes of other borrowers. */
   void beforeCommit() throws SQLException {
     coverDriverObjects();

@@ -202,7 +202,7 @@ public final class FencedConnection implements InvocationHandler {
         return null;
       }
       case "setTransactionIsolation" -> {
-        return tracked.transaction().checks.setIsolation(() -> invokeTarget(target, method, args));
+        return tracked.setIsolation(() -> invokeTarget(target, method, args));
       }
       case "isReadOnly" -> tracked.loan.sendPostponed();
       // Druid's connection has these.
