@@ -3,6 +3,7 @@ package dev.holdfast.spring.guarantees;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
+import jakarta.persistence.PostLoad;
 import jakarta.persistence.PreUpdate;
 import jakarta.persistence.Transient;
 import java.util.HashSet;
@@ -16,6 +17,12 @@ class Account {
   int credit;
   @ElementCollection Set<String> tags = new HashSet<>();
   @Transient Runnable onFlush = () -> {};
+  @Transient Runnable onLoad = () -> {};
+
+  @PostLoad
+  void afterLoad() {
+    onLoad.run();
+  }
 
   @PreUpdate
   void beforeUpdate() {

@@ -146,6 +146,22 @@ class CachedRowsTest extends DatabaseFixture {
         .hasRootCauseMessage("no answer");
   }
 
+  @Test
+  void entityWhoseMergeFailsHalfway_isNeverFlushed() {
+    inView(
+        () -> {
+          Account account = account();
+          account.onLoad = steps(() -> account.balance = -1, LockFixture::failWork);
+        },
+        this::otherHolderDeposits,
+        () ->
+            assertThatThrownBy(() -> lock("a").run(LockFixture::mustNotRun))
+                .hasStackTraceContaining("work failed"),
+        transaction(entities::flush));
+
+    assertThat(committed()).isEqualTo(10);
+  }
+
   /** After the first call, a context of this size is reread only where it is used. */
   private void inLargeView(Consumer<Account> work) {
     outside.update("INSERT INTO account SELECT x, 0, 0 FROM SYSTEM_RANGE(2, 110)");
