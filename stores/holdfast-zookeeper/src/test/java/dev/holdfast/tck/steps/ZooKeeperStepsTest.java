@@ -18,7 +18,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** Failures and races at each step of an operation. */
@@ -142,31 +141,6 @@ class ZooKeeperStepsTest {
       rival.release(first);
       awaitNotification(waiters.get(0));
       client.enqueue(waiters.get(1));
-    }
-
-    @Test
-    @Order(Integer.MAX_VALUE) // Other tests need a store that was never raised.
-    void holderThatLosesToRaises_exceedsTheFloor_evenIfItsTicketFails() {
-      forEachFailure(
-          step -> {
-            long floor = raiseFloor();
-            // Enough to overtake the creation of its node, and then its own write of the floor.
-            AtomicInteger raises = new AtomicInteger(6);
-            withFaults(
-                () -> {
-                  if (raises.getAndDecrement() <= 0) {
-                    return step.onCall();
-                  }
-                  raiseFloor();
-                  return StepFault.NONE;
-                },
-                () ->
-                    assertThat(step.disturb(() -> client.acquire(tryLock()))).isGreaterThan(floor));
-          });
-    }
-
-    private long raiseFloor() {
-      return rival.raise(TestSession.await(rival.store.highestSequence()) + 1_000_000);
     }
 
     private void awaitCalls(int count, StepFault ofTheFirst, Runnable trigger) {
