@@ -907,12 +907,24 @@
       <properties>
         <excludedGroups/>
         <surefire.excludesFile>${checks}/excluded-from-full.txt</surefire.excludesFile>
-        <seeds>300</seeds>
+        <seeds>60</seeds>
         <databases>POSTGRESQL,MARIADB,MYSQL</databases>
         <other-line.sources.phase>generate-test-sources</other-line.sources.phase>
         <other-line.compile.phase>test-compile</other-line.compile.phase>
         <other-line.phase>test</other-line.phase>
         <matrix.phase>test</matrix.phase>
+      </properties>
+    </profile>
+    <profile>
+      <id>search</id>
+      <activation>
+        <property>
+          <name>search</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <seeds>300</seeds>
       </properties>
     </profile>
     <profile>
