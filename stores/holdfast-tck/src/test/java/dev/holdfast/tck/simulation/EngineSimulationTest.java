@@ -11,6 +11,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
@@ -32,6 +33,9 @@ class EngineSimulationTest {
 
   private static final int SEEDS = Integer.getInteger("seeds", 300);
   private static final int OVERLOAD_SEED_INTERVAL = 15;
+
+  /** How far to search for the events that a test needs, and that few seeds may lack. */
+  private static final int SEARCHED_SEEDS = 30;
 
   private final Logger logger = Logger.getLogger("dev.holdfast");
   private final List<LogRecord> errors = Collections.synchronizedList(new ArrayList<>());
@@ -121,7 +125,13 @@ class EngineSimulationTest {
     int validLeases = 0;
     Map<Options, Integer> reusedGrants = new EnumMap<>(Options.class);
     Map<Options, Integer> probes = new EnumMap<>(Options.class);
-    for (long seed = 1; seed <= seeds; seed++) {
+    Predicate<Options> lacksEvents =
+        options ->
+            (options.caches() && reusedGrants.getOrDefault(options, 0) == 0)
+                || (options != Options.NONE && probes.getOrDefault(options, 0) == 0);
+    for (long seed = 1;
+        seed <= seeds || (seed <= SEARCHED_SEEDS && probes.keySet().stream().anyMatch(lacksEvents));
+        seed++) {
       InvariantChecker checker = runSeed(seed, useEntryServer, false);
       validLeases += checker.validLeases();
       reusedGrants.merge(Options.of(seed), checker.reusedGrants(), Integer::sum);
