@@ -2,6 +2,7 @@ package dev.holdfast.redis.connection;
 
 import dev.holdfast.redis.driver.Dialer;
 import dev.holdfast.redis.driver.LettuceDriver;
+import dev.holdfast.redis.driver.NettyThreadLocals;
 import dev.holdfast.redis.driver.QuietClient;
 import dev.holdfast.redis.driver.ResolvedUri;
 import dev.holdfast.redis.driver.TextCodec;
@@ -31,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Opens node connections: connects, authenticates, verifies that the server can hold locks, and
@@ -159,7 +161,9 @@ final class NodeConnector {
         .refresh(uri)
         .thenCompose(
             refreshed ->
-                resp2Client.connectAsync(TextCodec.INSTANCE, refreshed).toCompletableFuture())
+                NettyThreadLocals.removeAfter(
+                        () -> resp2Client.connectAsync(TextCodec.INSTANCE, refreshed))
+                    .toCompletableFuture())
         .thenCompose(
             connection -> {
               ReplicaWaitConnection waitConnection =
@@ -242,20 +246,22 @@ final class NodeConnector {
   }
 
   private CompletableFuture<Void> shutdownResources() {
-    return toFuture(resources.shutdown(0, SHUTDOWN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
-        .thenCompose(terminated -> toFuture(driver.shutdownEventLoops(SHUTDOWN_TIMEOUT_MILLIS)));
+    return toFuture(() -> resources.shutdown(0, SHUTDOWN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
+        .thenCompose(
+            terminated -> toFuture(() -> driver.shutdownEventLoops(SHUTDOWN_TIMEOUT_MILLIS)));
   }
 
-  private static CompletableFuture<Void> toFuture(Future<?> shutdown) {
+  private static CompletableFuture<Void> toFuture(Supplier<Future<?>> shutdown) {
     CompletableFuture<Void> terminated = new CompletableFuture<>();
     Future<?> unused =
-        shutdown.addListener(
-            result -> {
-              if (!result.isSuccess()) {
-                LOGGER.log(Level.DEBUG, "Shutting down failed", result.cause());
-              }
-              terminated.complete(null);
-            });
+        NettyThreadLocals.removeAfter(shutdown)
+            .addListener(
+                result -> {
+                  if (!result.isSuccess()) {
+                    LOGGER.log(Level.DEBUG, "Shutting down failed", result.cause());
+                  }
+                  terminated.complete(null);
+                });
     return terminated;
   }
 

@@ -7,6 +7,7 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.store.support.ClientThreads;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.Transports;
+import io.netty.channel.EventLoopGroup;
 import io.netty.resolver.AddressResolver;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -42,6 +43,11 @@ final class HostLookup {
       new ConcurrentHashMap<>();
   private final ExecutorService threads;
 
+  // Allocated once, on first use. Lettuce counts allocations and its shutdown releases only one, so
+  // a second would keep the network threads running.
+  private final Map<Class<? extends EventLoopGroup>, EventLoopGroup> loops =
+      new ConcurrentHashMap<>();
+
   HostLookup(ClientResources resources, Scheduler scheduler) {
     this.resources = resources;
     this.scheduler = scheduler;
@@ -56,14 +62,10 @@ final class HostLookup {
     if (NetUtil.isValidIpV4Address(server.host()) || NetUtil.isValidIpV6Address(server.host())) {
       return CompletableFuture.completedFuture(List.of(name));
     }
-    AddressResolver<?> resolver =
-        resources
-            .addressResolverGroup()
-            .getResolver(
-                resources
-                    .eventLoopGroupProvider()
-                    .allocate(Transports.eventLoopGroupClass())
-                    .next());
+    EventLoopGroup group =
+        loops.computeIfAbsent(
+            Transports.eventLoopGroupClass(), resources.eventLoopGroupProvider()::allocate);
+    AddressResolver<?> resolver = resources.addressResolverGroup().getResolver(group.next());
     CompletableFuture<List<InetSocketAddress>> found =
         latestLookups
             .compute(

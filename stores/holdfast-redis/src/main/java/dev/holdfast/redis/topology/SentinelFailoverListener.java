@@ -1,6 +1,7 @@
 package dev.holdfast.redis.topology;
 
 import dev.holdfast.redis.driver.LettuceDriver;
+import dev.holdfast.redis.driver.NettyThreadLocals;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
@@ -136,9 +137,7 @@ final class SentinelFailoverListener {
       return;
     }
     var unused =
-        connection
-            .async()
-            .subscribe(SWITCH_CHANNEL)
+        NettyThreadLocals.removeAfter(() -> connection.async().subscribe(SWITCH_CHANNEL))
             .toCompletableFuture()
             .thenCompose(subscribed -> subscribeToStarts(connection))
             .whenComplete(
@@ -154,9 +153,7 @@ final class SentinelFailoverListener {
   /** This is a separate command, because an ACL may allow only the other channel. */
   private CompletableFuture<Void> subscribeToStarts(
       StatefulRedisPubSubConnection<String, String> connection) {
-    return connection
-        .async()
-        .subscribe(START_CHANNEL)
+    return NettyThreadLocals.removeAfter(() -> connection.async().subscribe(START_CHANNEL))
         .toCompletableFuture()
         .exceptionallyCompose(
             failure -> {
