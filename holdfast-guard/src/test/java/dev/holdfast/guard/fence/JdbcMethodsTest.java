@@ -193,6 +193,23 @@ class JdbcMethodsTest extends FenceFixture {
     assertThat(thrown.get()).isInstanceOf(SQLException.class);
   }
 
+  @Test
+  void resetOfIsolationAfterALoss_passesIfAFunctionHasWrittenNothing() throws Exception {
+    start(Setup.H2);
+
+    method(
+        it -> {
+          it.setAutoCommit(false);
+          deposit(it);
+          it.commit();
+          execute(it, "SELECT SQRT(balance) FROM account");
+          lease.close();
+          it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+        });
+
+    assertThat(finalBalance()).isOne();
+  }
+
   /** H2 commits when the level is set. */
   @Test
   void driversWriteWithAutoCommit_isCheckedBeforeTheIsolationLevelChanges() throws Exception {

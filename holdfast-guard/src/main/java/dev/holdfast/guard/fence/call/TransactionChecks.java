@@ -167,7 +167,8 @@ public final class TransactionChecks {
         opener.fence() != null
             && transaction.hasPendingWork()
             && transaction.kind().mayWrite()
-            && connection.dialect().has(Trait.SETTINGS_COMMIT);
+            && connection.dialect().has(Trait.SETTINGS_COMMIT)
+            && (transaction.kind().writes() || transaction.askForWrites().orElse(true));
     return mayCommitWrites ? executeCommitting(method) : method.run();
   }
 
