@@ -103,22 +103,23 @@ class FailedRollbackTest extends FenceFixture {
   void failedAutoCommitBatch_isNotCommitted_evenIfItsRollbackFails() throws Exception {
     start(Setup.H2);
     for (boolean rollbackFails : List.of(false, true)) {
-      method(
-          it -> {
-            pool.breakpoint =
-                step -> {
-                  // A batch has no SQL of its own.
-                  if (rollbackFails && step.isEmpty()) {
-                    failEveryRollback();
-                  }
-                };
-            try (Statement batch = it.createStatement()) {
-              batch.addBatch(Ledger.DEPOSIT);
-              batch.addBatch(Ledger.DEPOSIT + " / 0");
-              assertThatThrownBy(batch::executeBatch).hasMessageContaining("Division by zero");
-            }
-          });
+      method(it -> failBatch(it, rollbackFails));
       assertThat(finalBalance()).isZero();
+    }
+  }
+
+  private void failBatch(Connection connection, boolean rollbackFails) throws SQLException {
+    pool.breakpoint =
+        step -> {
+          // A batch has no SQL of its own.
+          if (rollbackFails && step.isEmpty()) {
+            failEveryRollback();
+          }
+        };
+    try (Statement batch = connection.createStatement()) {
+      batch.addBatch(Ledger.DEPOSIT);
+      batch.addBatch(Ledger.DEPOSIT + " / 0");
+      assertThatThrownBy(batch::executeBatch).hasMessageContaining("Division by");
     }
   }
 
@@ -160,9 +161,21 @@ class FailedRollbackTest extends FenceFixture {
   }
 
   @Test
-  void pooledWriteOfAPlainCall_doesNotCommitAfterItsRollbackHasFailed() throws Exception {
+  void pooledAutoCommitBatch_doesNotCommitAfterItsRollbackHasFailed() throws Exception {
+    start(Setup.MARIADB);
+    Connection connection = borrow(behindWellKnownPool(true));
+
+    call().run(() -> failBatch(connection, /* rollbackFails= */ true));
+
+    assertThat(finalBalance()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void pooledWriteOfAPlainCall_doesNotCommitAfterItsRollbackHasFailed(boolean lentWithAutoCommit)
+      throws Exception {
     start(Setup.POSTGRESQL);
-    database = FencedDatabase.of(behindWellKnownPool(true));
+    database = FencedDatabase.of(behindWellKnownPool(lentWithAutoCommit));
 
     assertThatThrownBy(
             () ->
@@ -170,9 +183,10 @@ class FailedRollbackTest extends FenceFixture {
                     it -> {
                       deposit(it);
                       failEveryRollback();
-                      it.rollback();
+                      assertThatThrownBy(it::rollback).hasStackTraceContaining("Injected");
+                      it.setAutoCommit(true);
                     }))
-        .hasStackTraceContaining("Injected");
+        .isInstanceOf(SQLException.class);
     assertThat(finalBalance()).isZero();
   }
 

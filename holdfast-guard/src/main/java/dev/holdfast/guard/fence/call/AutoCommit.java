@@ -50,6 +50,11 @@ public final class AutoCommit {
     return reset != null;
   }
 
+  /** Whether the emulation has turned it off. That lasts during and after a failed rollback. */
+  boolean isSuspended() {
+    return emulatingCall != null;
+  }
+
   /** Whether the application takes auto-commit to be on. */
   public boolean isOn() throws SQLException {
     if (isEmulated() || connection.getAutoCommit()) {

@@ -98,8 +98,9 @@ public final class TransactionEnd {
    * success for discarded work. Under JTA, a pool lends its connection with auto-commit off.
    */
   private boolean mayHaveAnotherOwner() {
-    return opener.mode().commitsUnseen()
-        || (connection.isPooled() && !connection.sawBegin() && !connection.autoCommit.isEmulated());
+    boolean beganHere =
+        connection.sawBegin() || connection.isBorrowed() || connection.autoCommit.isSuspended();
+    return opener.mode().commitsUnseen() || (connection.isPooled() && !beganHere);
   }
 
   /** The proxy forgets the work now, so a later commit or auto-commit would pass unchecked. */
