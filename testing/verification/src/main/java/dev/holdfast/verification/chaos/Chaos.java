@@ -293,7 +293,7 @@ public final class Chaos implements Callable<Integer> {
     return values[labels.indexOf(text)];
   }
 
-  private static void delete(Path folder) throws IOException {
+  static void delete(Path folder) throws IOException {
     List<Path> files;
     try (Stream<Path> list = Files.list(folder)) {
       files = list.toList();

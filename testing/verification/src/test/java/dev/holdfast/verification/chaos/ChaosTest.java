@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -25,8 +26,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.CleanupMode;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A short version of {@code dev/chaos}. It also verifies that the checks detect each planted
@@ -39,9 +38,6 @@ class ChaosTest {
   /** A single Redis has the run that saves round trips. */
   private static final Set<ChaosStore> CI_STORES =
       Set.of(ChaosStore.SENTINEL, ChaosStore.ETCD, ChaosStore.ZOOKEEPER, ChaosStore.POSTGRESQL);
-
-  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-  Path folder;
 
   /**
    * The runs' threads idle between requests and mostly wait for timeouts, so several runs fit on
@@ -56,11 +52,10 @@ class ChaosTest {
 
   /** Starts a run; the returned test awaits and checks its report. */
   private DynamicTest start(String name, ChaosOptions options, Consumer<ChaosReport> check) {
+    // JUnit would delete a @TempDir even if a dynamic test has failed.
+    Path logs = Path.of("target", "chaos", UUID.randomUUID().toString()).toAbsolutePath();
     Future<ChaosReport> run =
-        runs.submit(
-            () ->
-                new ChaosRun(options, Files.createDirectory(folder.resolve(name)), line -> {})
-                    .run());
+        runs.submit(() -> new ChaosRun(options, Files.createDirectories(logs), line -> {}).run());
     return DynamicTest.dynamicTest(
         name + ", seed " + options.seed(),
         () -> {
@@ -68,9 +63,11 @@ class ChaosTest {
               .contains(options.store())) {
             RedisVersion.DISTRIBUTION.assumeAvailable();
           }
+          System.out.println("Logging to " + logs);
           ChaosReport report = run.get(15, TimeUnit.MINUTES);
           report.lines().forEach(System.out::println);
           check.accept(report);
+          Chaos.delete(logs);
         });
   }
 
