@@ -52,7 +52,7 @@ enum FaultKind {
   DROP_REPLY_AND_HANG(2),
   /** A push is dropped. The connection continues, and is closed shortly afterwards. */
   DROP_PUSH(5),
-  /** A process has a round trip of 300 ms, and must still complete leases. */
+  /** A process has a round trip of up to 300 ms, and must still complete leases. */
   SLOW_CLIENT(2),
   /** A server is paused briefly; in a cluster, usually the leader. */
   SERVER_PAUSE(2),

@@ -277,6 +277,7 @@ final class FaultScheduler {
       case LONG_PAUSE ->
           fault.applyFor(ttl.plus(params.duration().multipliedBy(2)), slot::pause, slot::resume);
       case SHORT_PAUSE -> fault.applyFor(params.duration(), slot::pause, slot::resume);
+      case SLOW_CLIENT -> servers.addFaultSteps(params, fault);
       default -> {
         if (kind.isServerFault()) {
           servers.addFaultSteps(params, fault);

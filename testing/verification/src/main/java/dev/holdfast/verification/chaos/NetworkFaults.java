@@ -13,7 +13,6 @@ import java.util.function.Consumer;
 final class NetworkFaults {
 
   private static final int TARGET_REQUEST_INDEX_MAX = 8;
-  private static final Duration SLOW_CLIENT_DELAY = Duration.ofMillis(150);
   private static final Duration TRAP_TIMEOUT = Duration.ofSeconds(2);
 
   private NetworkFaults() {}
@@ -47,12 +46,6 @@ final class NetworkFaults {
         }
         fault.delay(upToTwoTtls);
       }
-      case SLOW_CLIENT -> {
-        for (Direction direction : Direction.values()) {
-          network.forEach(proxy -> proxy.delay(direction, SLOW_CLIENT_DELAY));
-        }
-        fault.delay(upToTtl).awaitProgress(params.slot());
-      }
       case REFUSE -> {
         network.forEach(TcpProxy::refuse);
         network.forEach(TcpProxy::cut);
@@ -60,6 +53,18 @@ final class NetworkFaults {
       }
       default -> startOnProxy(params.pick(network.inUse()), params, fault);
     }
+  }
+
+  /** Slows a worker's network for up to a TTL, and then until it has completed a lease. */
+  static void slowDown(FaultParameters params, FaultSequence fault, Duration roundTrip) {
+    ProxyNetwork network = params.slot().network();
+    for (Direction direction : Direction.values()) {
+      network.forEach(proxy -> proxy.delay(direction, roundTrip.dividedBy(2)));
+    }
+    fault
+        .delay(params.duration().multipliedBy(2))
+        .awaitProgress(params.slot())
+        .cleanup(() -> network.forEach(TcpProxy::restore));
   }
 
   /** Adds a step that disconnects a worker until the end of the fault. */

@@ -82,8 +82,17 @@ final class SqlServers implements StoreServers {
                   () -> setReadOnly("on"),
                   () -> setReadOnly("off"))
               .awaitProgress(params.slot());
+      case SLOW_CLIENT -> NetworkFaults.slowDown(params, fault, slowRoundTrip());
       default -> throw params.unsupported();
     }
+  }
+
+  /**
+   * A reconnect must fit into the workers' {@code connectTimeout} of 2 s, also on a busy machine.
+   * At 300 ms, MariaDB's leaves almost no time to spare.
+   */
+  private Duration slowRoundTrip() {
+    return Duration.ofMillis(database.isPostgres() ? 300 : 240);
   }
 
   private void openSnapshot() {

@@ -22,7 +22,7 @@ interface StoreServers extends AutoCloseable {
   /** The faults that apply in addition to {@link FaultKind#common}. */
   Set<FaultKind> faults();
 
-  /** Adds the steps of a server fault. It is called only while {@link #isHealthy}. */
+  /** Adds the steps of a slow client, or of a server fault while {@link #isHealthy}. */
   void addFaultSteps(FaultParameters params, FaultSequence fault);
 
   /** Adds the steps that precede those of a {@link FaultKind#LOSSY_FAILOVER}. */
