@@ -4,23 +4,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.holdfast.Lease;
 import dev.holdfast.guard.jdbc.RolledBackException;
+import dev.holdfast.spi.StoreLease;
 import java.io.ByteArrayInputStream;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.sql.Types;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.jdbc.JdbcResultSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The less common JDBC methods do not let a stale holder past the check. */
 class JdbcMethodsTest extends FenceFixture {
+
+  private static final String LOCK_ROWS = "SELECT balance FROM account FOR UPDATE";
+
   @ParameterizedTest
   @ValueSource(strings = {"prepareCall", "executeLargeUpdate", "generated keys"})
   void write_isChecked(String form) throws Exception {
@@ -158,8 +167,10 @@ class JdbcMethodsTest extends FenceFixture {
                 }));
   }
 
-  @Test
-  void driversWriteAfterACommit_isCheckedBeforeTheIsolationLevelChanges() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void driversWriteAfterACommit_isCheckedBeforeTheIsolationLevelChanges(boolean locksRows)
+      throws Exception {
     start(Setup.H2);
 
     assertThatThrownBy(
@@ -168,6 +179,9 @@ class JdbcMethodsTest extends FenceFixture {
                     it -> {
                       Connection driver = it.unwrap(JdbcConnection.class);
                       it.commit();
+                      if (locksRows) {
+                        execute(it, LOCK_ROWS);
+                      }
                       deposit(driver);
                       ledger.supersede(lease);
                       it.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
@@ -193,8 +207,9 @@ class JdbcMethodsTest extends FenceFixture {
     assertThat(thrown.get()).isInstanceOf(SQLException.class);
   }
 
-  @Test
-  void resetOfIsolationAfterALoss_passesIfAFunctionHasWrittenNothing() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"SELECT SQRT(balance) FROM account", LOCK_ROWS})
+  void resetOfIsolationAfterALoss_passesIfAQueryHasWrittenNothing(String query) throws Exception {
     start(Setup.H2);
 
     method(
@@ -202,12 +217,88 @@ class JdbcMethodsTest extends FenceFixture {
           it.setAutoCommit(false);
           deposit(it);
           it.commit();
-          execute(it, "SELECT SQRT(balance) FROM account");
+          execute(it, query);
           lease.close();
           it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+          if (query.equals(LOCK_ROWS)) {
+            it.rollback();
+          }
         });
 
     assertThat(finalBalance()).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SELECT add_one(), true",
+    "SELECT n FROM adding, true",
+    "SELECT n FROM adding, false"
+  })
+  void querysWriteAfterALoss_isNotCommittedByAnIsolationChange(String query, boolean locksRows)
+      throws Exception {
+    start(Setup.H2);
+    String alias = "CREATE ALIAS IF NOT EXISTS add_one FOR '%s.addOne'";
+    shared(Setup.H2).admin.execute(alias.formatted(Functions.class.getName()));
+    shared(Setup.H2).admin.execute("CREATE VIEW IF NOT EXISTS adding AS SELECT add_one() n");
+
+    assertRolledBack(
+        () ->
+            method(
+                it -> {
+                  it.setAutoCommit(false);
+                  execute(it, query);
+                  if (locksRows) {
+                    execute(it, LOCK_ROWS);
+                  }
+                  lease.close();
+                  int level = Connection.TRANSACTION_READ_COMMITTED;
+                  Throwable refusal = catchThrowable(() -> it.setTransactionIsolation(level));
+                  assertThat(refusal == null).isEqualTo(locksRows);
+                  it.setAutoCommit(true);
+                }));
+  }
+
+  @Test
+  void transactionDiscardedByAnIsolationChange_cannotCommitOnceTheLeaseIsConfirmed()
+      throws Exception {
+    start(Setup.H2);
+    Lease real = lease;
+    AtomicBoolean held = new AtomicBoolean(true);
+    InvocationHandler suspendable =
+        (proxy, called, args) ->
+            called.getName().equals("isHeld") ? held.get() : called.invoke(real, args);
+    lease =
+        (Lease)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Lease.class, StoreLease.class},
+                suspendable);
+
+    assertThatThrownBy(
+            () ->
+                method(
+                    it -> {
+                      it.setAutoCommit(false);
+                      execute(it, LOCK_ROWS);
+                      held.set(false);
+                      it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+                      held.set(true);
+                      deposit(it);
+                      it.commit();
+                    }))
+        .hasStackTraceContaining("while the lock was in doubt");
+    assertThat(finalBalance()).isZero();
+  }
+
+  /** Public, so that H2 can call it. */
+  public static final class Functions {
+    private Functions() {}
+
+    public static int addOne(Connection connection) throws SQLException {
+      try (Statement statement = connection.createStatement()) {
+        return statement.executeUpdate(Ledger.DEPOSIT);
+      }
+    }
   }
 
   /** H2 commits when the level is set. */

@@ -31,6 +31,9 @@ public final class TransactionChecks {
   /** Whether a write was checked beforehand, and may since have been committed unseen. */
   private boolean checkedAhead;
 
+  /** Whether earlier statements were rolled back without the application's knowledge. */
+  private boolean replacesDiscarded;
+
   TransactionChecks(FencedTransaction transaction) {
     this.transaction = transaction;
     this.connection = transaction.connection;
@@ -163,12 +166,26 @@ public final class TransactionChecks {
 
   /** Sets the isolation level. H2's driver first commits the open transaction. */
   @Nullable Object setIsolation(Execution method) throws SQLException {
+    if ((opener.fence() == null && !replacesDiscarded)
+        || !transaction.hasPendingWork()
+        || !connection.dialect().has(Trait.SETTINGS_COMMIT)) {
+      return method.run();
+    }
+    SqlKind kind = transaction.kind();
+    FencedCall call = Objects.requireNonNull(transaction.owner());
+    if (kind == SqlKind.LOCKING_READ && !call.holdsLeases() && opener.isAlone(call)) {
+      // H2 reports row locks as writes. Cleanup code may still roll back, so only a commit fails.
+      transaction.end.abort();
+      connection.transaction().replaceRejected(transaction);
+      connection.transaction().assume(kind);
+      connection.transaction().checks.replacesDiscarded = true;
+      return method.run();
+    }
     boolean mayCommitWrites =
-        opener.fence() != null
-            && transaction.hasPendingWork()
-            && transaction.kind().mayWrite()
-            && connection.dialect().has(Trait.SETTINGS_COMMIT)
-            && (transaction.kind().writes() || transaction.askForWrites().orElse(true));
+        kind.writes()
+            || replacesDiscarded
+            || ((kind.mayWrite() || opener.isAlone(call))
+                && transaction.askForWrites().orElse(kind.mayWrite()));
     return mayCommitWrites ? executeCommitting(method) : method.run();
   }
 
@@ -184,6 +201,11 @@ public final class TransactionChecks {
   private void check(FencedCall call, CheckTiming timing) throws SQLException {
     try {
       call.requireLeases();
+      if (replacesDiscarded) {
+        // After a system suspend, a lease can become valid again.
+        throw new SQLException(
+            "The transaction was rolled back while the lock was in doubt", "40000");
+      }
       if (needsCheck()) {
         // A call that has joined may have run no statement yet.
         TransactionFence fence = opener.prove(call, SqlKind.NONE);
