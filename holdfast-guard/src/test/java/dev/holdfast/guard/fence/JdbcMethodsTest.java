@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.holdfast.Lease;
+import dev.holdfast.guard.jdbc.PartlyCommittedException;
 import dev.holdfast.guard.jdbc.RolledBackException;
 import dev.holdfast.spi.StoreLease;
 import java.io.ByteArrayInputStream;
@@ -237,9 +238,7 @@ class JdbcMethodsTest extends FenceFixture {
   void querysWriteAfterALoss_isNotCommittedByAnIsolationChange(String query, boolean locksRows)
       throws Exception {
     start(Setup.H2);
-    String alias = "CREATE ALIAS IF NOT EXISTS add_one FOR '%s.addOne'";
-    shared(Setup.H2).admin.execute(alias.formatted(Functions.class.getName()));
-    shared(Setup.H2).admin.execute("CREATE VIEW IF NOT EXISTS adding AS SELECT add_one() n");
+    createWritingView();
 
     assertRolledBack(
         () ->
@@ -288,6 +287,51 @@ class JdbcMethodsTest extends FenceFixture {
                     }))
         .hasStackTraceContaining("while the lock was in doubt");
     assertThat(finalBalance()).isZero();
+  }
+
+  @Test
+  void viewsWriteThatAnIsolationChangeHasCommitted_isReported() throws Exception {
+    start(Setup.H2);
+    createWritingView();
+
+    assertThatThrownBy(
+            () ->
+                method(
+                    it -> {
+                      it.setAutoCommit(false);
+                      execute(it, "SELECT n FROM adding");
+                      it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+                      lease.close();
+                      it.commit();
+                    }))
+        .isInstanceOf(PartlyCommittedException.class);
+    assertThat(finalBalance()).isOne();
+  }
+
+  @Test
+  void resetOfIsolationAfterALoss_passesIfOnlyTheFenceHasWritten() throws Exception {
+    start(Setup.H2);
+
+    method(
+        it -> {
+          it.setAutoCommit(false);
+          deposit(it);
+          it.commit();
+          read(it);
+          it.setSchema(it.getSchema());
+          read(it);
+          lease.close();
+          it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+          it.rollback();
+        });
+
+    assertThat(finalBalance()).isOne();
+  }
+
+  private static void createWritingView() {
+    String alias = "CREATE ALIAS IF NOT EXISTS add_one FOR '%s.addOne'";
+    shared(Setup.H2).admin.execute(alias.formatted(Functions.class.getName()));
+    shared(Setup.H2).admin.execute("CREATE VIEW IF NOT EXISTS adding AS SELECT add_one() n");
   }
 
   /** Public, so that H2 can call it. */

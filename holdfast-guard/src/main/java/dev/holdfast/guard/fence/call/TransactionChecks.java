@@ -175,17 +175,24 @@ public final class TransactionChecks {
     FencedCall call = Objects.requireNonNull(transaction.owner());
     if (kind == SqlKind.LOCKING_READ && !call.holdsLeases() && opener.isAlone(call)) {
       // H2 reports row locks as writes. Cleanup code may still roll back, so only a commit fails.
-      transaction.end.abort();
+      call.runOrReject(transaction.end::abort);
       connection.transaction().replaceRejected(transaction);
       connection.transaction().assume(kind);
       connection.transaction().checks.replacesDiscarded = true;
       return method.run();
     }
+    if (!kind.mayWrite()) {
+      // A view can write. The server cannot tell that from the writes of others, or of the fence.
+      if (!opener.isAlone(call)
+          || opener.fenceIs(TransactionFence::locksGuardRows)
+          || !transaction.askForWrites().orElse(false)) {
+        return method.run();
+      }
+      transaction.assume(SqlKind.FUNCTION_CALL);
+      return executeCommitting(method);
+    }
     boolean mayCommitWrites =
-        kind.writes()
-            || replacesDiscarded
-            || ((kind.mayWrite() || opener.isAlone(call))
-                && transaction.askForWrites().orElse(kind.mayWrite()));
+        kind.writes() || replacesDiscarded || transaction.askForWrites().orElse(true);
     return mayCommitWrites ? executeCommitting(method) : method.run();
   }
 
