@@ -11,14 +11,11 @@ import dev.holdfast.spring.intercept.LockAcquirer;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.intercept.LockedInterceptor;
 import dev.holdfast.spring.jpa.PersistenceContexts;
-import dev.holdfast.spring.startup.BypassReporter;
+import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.startup.EarlyProxyPostProcessor;
 import dev.holdfast.spring.startup.LockedChecks;
 import dev.holdfast.spring.startup.RetryOrder;
-import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.Switches;
-import dev.holdfast.spring.support.Warning;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -44,7 +41,7 @@ public class LockedConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static LockedMethods holdfastLockedMethods(ConfigurableListableBeanFactory factory) {
-    Warning.forgetAll();
+    Reporter.forgetAll();
     PersistenceContexts.observeIf(() -> LockedChecks.declaresLocked(factory));
     return new LockedMethods(factory, Coroutines::areSupported);
   }
@@ -62,7 +59,7 @@ public class LockedConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static EarlyReleases holdfastEarlyReleases(ConfigurableListableBeanFactory factory) {
-    return new EarlyReleases(StrictMode.of(factory));
+    return new EarlyReleases(Reporter.of(factory));
   }
 
   @Bean
@@ -107,23 +104,15 @@ public class LockedConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static LockedChecks holdfastLockedChecks(
-      ConfigurableListableBeanFactory factory,
-      LockedMethods methods,
-      ObjectProvider<LockedSettings> settings) {
-    return new LockedChecks(factory, methods, bypassReporter(factory, settings));
+      ConfigurableListableBeanFactory factory, LockedMethods methods) {
+    return new LockedChecks(factory, methods);
   }
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static EarlyProxyPostProcessor holdfastEarlyProxyPostProcessor(
-      ConfigurableApplicationContext context, ObjectProvider<LockedSettings> settings) {
-    return new EarlyProxyPostProcessor(context, bypassReporter(context, settings));
-  }
-
-  private static BypassReporter bypassReporter(
-      BeanFactory beans, ObjectProvider<LockedSettings> settings) {
-    return new BypassReporter(
-        () -> settings.getIfAvailable(LockedSettings::defaults).warn(), StrictMode.of(beans));
+      ConfigurableApplicationContext context) {
+    return new EarlyProxyPostProcessor(context);
   }
 
   @Bean

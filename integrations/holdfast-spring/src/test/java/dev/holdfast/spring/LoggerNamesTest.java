@@ -26,7 +26,7 @@ class LoggerNamesTest {
       Pattern.compile("getLogger\\(\\s*(\\w+)\\.class\\.getName\\(\\)");
   private static final Pattern LITERAL =
       Pattern.compile("getLogger\\(\\s*\"dev\\.holdfast\\.spring\\.([\\w.]+)\"");
-  private static final Pattern WARNING = Pattern.compile("(?m)^  [A-Z_]+\\(\\s*\"([\\w.]+)\",");
+  private static final Pattern WARNING = Pattern.compile("new Rule\\(\"([\\w.]+)\",");
 
   @Test
   void loggers_keepTheirNames() throws IOException {

@@ -1,7 +1,7 @@
 package dev.holdfast.spring.boot;
 
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -60,8 +60,6 @@ class RedisClientAutoConfiguration {
   static final String BOOT_4 =
       "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration";
 
-  private static final Logger LOGGER =
-      System.getLogger(RedisClientAutoConfiguration.class.getName());
   private static final String CLIENT_TYPE = "spring.data.redis.client-type";
 
   /** Matches types that need Lettuce: its own, and the reactive ones, which Jedis lacks. */
@@ -96,16 +94,12 @@ class RedisClientAutoConfiguration {
             .getPropertySources()
             .addLast(new MapPropertySource("holdfastRedisClient", Map.of(CLIENT_TYPE, "jedis")));
       }
-      LOGGER.log(
-          Level.WARNING,
-          "Jedis and Lettuce are both on the class path, and Holdfast cannot tell whether Lettuce"
-              + " is there only for its locks. Spring Data Redis will use "
-              + lettuce
-                  .map(reason -> "Lettuce, because " + reason)
-                  .orElse("Jedis, because nothing in the application refers to Lettuce")
-              + ". Set "
-              + CLIENT_TYPE
-              + " to jedis or lettuce to choose, which also removes this warning.");
+      Reporter.LOG_ONLY.report(
+          Warning.REDIS_CLIENT_GUESSED,
+          CLIENT_TYPE,
+          lettuce
+              .map(reason -> "Lettuce, because " + reason)
+              .orElse("Jedis, because nothing in the application refers to Lettuce"));
     }
 
     private boolean bootCreatesTheFactory() {

@@ -1,7 +1,7 @@
 package dev.holdfast.spring.declaration;
 
-import dev.holdfast.spring.support.StrictMode;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.Future;
@@ -96,9 +96,9 @@ public final class DeferredWork {
         || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
   }
 
-  static void warnIfPossiblyLazy(Class<?> type, String methodName, StrictMode strict) {
+  static void warnIfPossiblyLazy(Class<?> type, String methodName, Reporter reporter) {
     if (POSSIBLY_LAZY.contains(type.getName())) {
-      strict.report(Warning.LAZY_RESULT, methodName, methodName, type.getName());
+      reporter.report(Warning.LAZY_RESULT, methodName, type.getName());
     }
   }
 
@@ -107,12 +107,11 @@ public final class DeferredWork {
    * {@code Object}.
    */
   public static void warnIfAsynchronous(
-      @Nullable Object result, String methodName, StrictMode strict) {
+      @Nullable Object result, String methodName, Reporter reporter) {
     if (result != null
         && !(result instanceof Future<?> future && future.isDone())
         && IS_ASYNCHRONOUS.get(result.getClass())) {
-      strict.report(
-          Warning.ASYNCHRONOUS_RESULT, methodName, methodName, result.getClass().getName());
+      reporter.report(Warning.ASYNCHRONOUS_RESULT, methodName, result.getClass().getName());
     }
   }
 

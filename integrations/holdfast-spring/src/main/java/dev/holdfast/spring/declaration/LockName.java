@@ -1,8 +1,8 @@
 package dev.holdfast.spring.declaration;
 
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.support.StrictMode;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -48,7 +48,7 @@ public final class LockName {
   private final BeanFactory beans;
   private final List<Expression> parts;
   private final Use use;
-  private final StrictMode strict;
+  private final Reporter reporter;
   private final ValueClasses valueClasses;
 
   /**
@@ -80,7 +80,7 @@ public final class LockName {
     this.methodName = methodName;
     this.method = method;
     this.beans = beans;
-    this.strict = StrictMode.of(beans);
+    this.reporter = Reporter.of(beans);
     this.valueClasses = new ValueClasses(method);
     this.parts = parse();
   }
@@ -150,7 +150,7 @@ public final class LockName {
     }
     if (isPositional(name) || parameterNames().contains(name)) {
       if (KotlinFunctions.isShifted(method, parameterNames(), isPositional(name))) {
-        strict.report(Warning.SHIFTED_PARAMETER, methodName, methodName, name, template);
+        reporter.report(Warning.SHIFTED_PARAMETER, methodName, name, template);
       }
       return;
     }
@@ -229,18 +229,14 @@ public final class LockName {
       Expression part, String text, Collection<?> values, MethodBasedEvaluationContext context) {
     new VaryingValues(part.getExpressionString(), text)
         .find(values, context)
-        .ifPresent(
-            it -> strict.report(Warning.AMBIGUOUS_NAME, methodName, messagePrefix(part), it));
+        .ifPresent(it -> report(Warning.AMBIGUOUS_NAME, part, it));
   }
 
   private void warnIfValueClass(
       Expression part, String source, @Nullable Object value, String text) {
     valueClasses
         .findAmbiguous(source, value, text)
-        .ifPresent(
-            type ->
-                strict.report(
-                    Warning.VALUE_CLASS_IN_NAME, methodName, messagePrefix(part), type.getName()));
+        .ifPresent(type -> report(Warning.VALUE_CLASS_IN_NAME, part, type.getName()));
   }
 
   private @Nullable Object valueOf(Expression part, MethodBasedEvaluationContext context) {
@@ -305,11 +301,12 @@ public final class LockName {
       }
       return;
     }
-    String subject = messagePrefix(part) + operandPrefix;
     if (use == Use.ONE_OF_SEVERAL) {
-      throw new IllegalArgumentException(Warning.COLLECTION_IN_NAME.format(subject));
+      throw new IllegalArgumentException(
+          Warning.COLLECTION_IN_NAME.format(
+              methodName, part.getExpressionString(), template, operandPrefix));
     }
-    strict.report(Warning.COLLECTION_IN_NAME, methodName, subject);
+    report(Warning.COLLECTION_IN_NAME, part, operandPrefix);
   }
 
   private NameValueValidator validator(Expression part, String operandPrefix) {
@@ -320,19 +317,17 @@ public final class LockName {
     // For an ambiguous value in a single name, only warn. Normalizing the value would change the
     // lock's name, so old and new instances would use different locks during a rolling deploy.
     Consumer<String> warn =
-        problem ->
-            strict.report(
-                Warning.AMBIGUOUS_NAME, methodName, messagePrefix(part) + operandPrefix, problem);
+        problem -> report(Warning.AMBIGUOUS_NAME, part, operandPrefix + problem);
     return new NameValueValidator(reject, use == Use.SINGLE ? warn : reject);
   }
 
+  private void report(Warning warning, Expression part, String detail) {
+    reporter.report(warning, methodName, part.getExpressionString(), template, detail);
+  }
+
   private String messagePrefix(Expression part) {
-    return methodName
-        + ": #{"
-        + part.getExpressionString()
-        + "} in the lock's name '"
-        + template
-        + "' ";
+    return "%s: #{%s} in the lock's name '%s' "
+        .formatted(methodName, part.getExpressionString(), template);
   }
 
   @Override

@@ -8,8 +8,8 @@ import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
-import dev.holdfast.spring.support.StrictMode;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param client the name of the client bean; empty for the only one
  * @param fenced checks the fencing token before each of the method's commits; null unless the
  *     annotation sets {@code fenced}
- * @param strict reports the mistakes of its calls
+ * @param reporter reports the mistakes of its calls
  */
 public record LockedMethod(
     String methodName,
@@ -64,7 +64,7 @@ public record LockedMethod(
     ResultKind result,
     String client,
     @Nullable FencedMethod fenced,
-    StrictMode strict) {
+    Reporter reporter) {
 
   /** Rejects options that contradict each other. */
   public LockedMethod {
@@ -117,7 +117,7 @@ public record LockedMethod(
   /** Warns if the default wait makes a minimum hold delay duplicates, instead of rejecting them. */
   public void checkMinimumHold(Duration defaultWait) {
     if (hasMinimumHold() && exclusive() && waitFor.isEmpty() && !defaultWait.isZero()) {
-      Warning.DUPLICATES_DELAYED.logOnce(methodName, methodName, DurationText.of(defaultWait));
+      report(Warning.DUPLICATES_DELAYED, DurationText.of(defaultWait));
     }
   }
 
@@ -130,9 +130,9 @@ public record LockedMethod(
     return !suspendsTransaction && release != Release.AFTER_METHOD && !usesPermits();
   }
 
-  /** Warns, and throws in strict mode. */
-  public void onEarlyReactiveRelease() {
-    strict.report(Warning.EARLY_REACTIVE_RELEASE, methodName, methodName);
+  /** Calls the reporter, with this method as the place. */
+  public void report(Warning warning, @Nullable Object... details) {
+    reporter.report(warning, methodName, details);
   }
 
   public boolean exclusive() {

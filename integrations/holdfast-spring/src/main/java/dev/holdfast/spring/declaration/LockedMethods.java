@@ -10,10 +10,10 @@ import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.Fencing;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
-import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.Switches;
-import dev.holdfast.spring.support.Warning;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
@@ -53,7 +53,7 @@ public final class LockedMethods {
   private final ConfigurableBeanFactory beans;
   private final BooleanSupplier coroutinesSupported;
   private final Supplier<Fencing> fencing;
-  private final StrictMode strict;
+  private final Reporter reporter;
   private final boolean fencesTemplate;
 
   /** By caller and propagation, so the size of the application's code bounds it. */
@@ -72,12 +72,12 @@ public final class LockedMethods {
     this.beans = beans;
     this.coroutinesSupported = coroutinesSupported;
     this.fencing = SingletonSupplier.of(() -> new Fencing((ListableBeanFactory) beans));
-    this.strict = StrictMode.of(beans);
+    this.reporter = Reporter.of(beans);
     this.fencesTemplate = Switches.isOn(beans, Switches.FENCED_TEMPLATE);
   }
 
-  public StrictMode strict() {
-    return strict;
+  public Reporter reporter() {
+    return reporter;
   }
 
   /** The counterpart of a fenced method for the template calls of one caller. */
@@ -162,7 +162,8 @@ public final class LockedMethods {
             || AnnotatedElementUtils.hasAnnotation(
                 method, org.springframework.scheduling.annotation.Schedules.class);
     ResultKind result =
-        ResultKind.of(method, targetClass, methodName, coroutinesSupported.getAsBoolean(), strict);
+        ResultKind.of(
+            method, targetClass, methodName, coroutinesSupported.getAsBoolean(), reporter);
     boolean skip = locked.ifBusy() == IfBusy.SKIP || (locked.ifBusy() == IfBusy.AUTO && scheduled);
     Class<?> type = method.getReturnType();
     if (skip && type.isPrimitive() && type != void.class) {
@@ -180,7 +181,7 @@ public final class LockedMethods {
         && result == ResultKind.VALUE
         && locked.fallback().isEmpty()
         && KotlinFunctions.hasNonNullResult(method)) {
-      strict.report(Warning.SKIP_WITHOUT_NULL, methodName, methodName);
+      reporter.report(Warning.SKIP_WITHOUT_NULL, methodName);
     }
     if (locked.onLost() == OnLost.INTERRUPT && result != ResultKind.VALUE) {
       throw new LockedDeclarationException(
@@ -214,7 +215,7 @@ public final class LockedMethods {
         result,
         locked.client(),
         locked.fenced() ? createFencedMethod(method, targetClass, result) : null,
-        strict);
+        reporter);
   }
 
   private List<LockName> parseNames(Locked locked, Method method, String methodName) {

@@ -1,8 +1,8 @@
 package dev.holdfast.spring.declaration;
 
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.support.StrictMode;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -36,7 +36,7 @@ public enum ResultKind {
       Class<?> targetClass,
       String methodName,
       boolean coroutinesSupported,
-      StrictMode strict) {
+      Reporter reporter) {
     ResultKind kind = classify(method, methodName);
     ResolvableType declared = ResolvableType.forMethodReturnType(method, targetClass);
     // The lock is released when this value is delivered, so it must not represent unfinished work.
@@ -54,12 +54,12 @@ public enum ResultKind {
           "%s: the work behind its %s would run after the lock is released; %s"
               .formatted(methodName, content.getName(), kind.advice()));
     }
-    DeferredWork.warnIfPossiblyLazy(content, methodName, strict);
+    DeferredWork.warnIfPossiblyLazy(content, methodName, reporter);
     if (KotlinFunctions.isSuspendingLambda(delivered)) {
-      strict.report(Warning.SUSPENDING_RESULT, methodName, methodName);
+      reporter.report(Warning.SUSPENDING_RESULT, methodName);
     }
     if (kind == VALUE && KotlinFunctions.receivesScope(method)) {
-      strict.report(Warning.CALLERS_SCOPE, methodName, methodName);
+      reporter.report(Warning.CALLERS_SCOPE, methodName);
     }
     if (kind == SUSPEND || kind == FLOW) {
       KotlinFunctions.requireLibraries(method, methodName, coroutinesSupported);

@@ -4,8 +4,9 @@ import dev.holdfast.Lease;
 import dev.holdfast.guard.fence.call.FencedCall;
 import dev.holdfast.guard.fence.call.ThreadCalls;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.ThreadTransaction;
-import dev.holdfast.spring.support.Warning;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Collections;
@@ -168,7 +169,7 @@ public final class FencedMethod {
       }
     }
     if (!hasFencedStatement) {
-      Warning.NOTHING_FENCED.logOnce(methodName, methodName);
+      Reporter.LOG_ONLY.report(Warning.NOTHING_FENCED, methodName);
     }
     return result;
   }

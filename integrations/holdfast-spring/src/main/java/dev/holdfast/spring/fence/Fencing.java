@@ -7,7 +7,8 @@ import dev.holdfast.guard.spring.JdbcTemplateGuard;
 import dev.holdfast.spring.FencingSettings;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.FencingTimeouts;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
@@ -234,7 +235,7 @@ public final class Fencing {
     List<FencedManager> managers = new ArrayList<>();
     for (TransactionManager manager : singletons(TransactionManager.class)) {
       if (!(manager instanceof ConfigurableTransactionManager configurable)) {
-        Warning.UNOBSERVABLE_MANAGER.log(manager.getClass());
+        Reporter.LOG_ONLY.report(Warning.UNOBSERVABLE_MANAGER, manager.getClass());
       } else if (ensureListener(configurable) instanceof ManagerListener listener) {
         managers.add(listener.manager);
       }
@@ -292,7 +293,7 @@ public final class Fencing {
   private static void warnOfMissingProxy(DataSource proxy) {
     DataSource source = ((FencedDataSource) proxy).unfenced();
     String key = ObjectUtils.identityToString(source);
-    Warning.UNPROXIED_DATA_SOURCE.logOnce(key, source.getClass(), PROXY_HINT);
+    Reporter.LOG_ONLY.report(Warning.UNPROXIED_DATA_SOURCE, key, source.getClass(), PROXY_HINT);
   }
 
   private <T> List<T> singletons(Class<T> type) {

@@ -15,8 +15,8 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.PartialCommitException;
+import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.support.ThreadTransaction;
-import dev.holdfast.spring.support.Warning;
 import java.security.ProtectionDomain;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -101,9 +101,7 @@ final class MethodCall extends FencedCall {
 
   @Override
   protected void warn(@Nullable String key, String message) {
-    if (key == null || Warning.FENCED_CALL.isFirst(key)) {
-      Warning.FENCED_CALL.log(message);
-    }
+    Reporter.relay(key, message);
   }
 
   @Override

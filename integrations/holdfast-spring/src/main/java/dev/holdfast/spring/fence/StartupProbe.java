@@ -3,7 +3,8 @@ package dev.holdfast.spring.fence;
 import dev.holdfast.guard.fence.call.FencedTransaction;
 import dev.holdfast.guard.fence.protocol.Fencer;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.sql.ParsingWrappers;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
@@ -109,7 +110,8 @@ record StartupProbe(
                 FencedTransaction.quietly(
                     () -> it.defaultSource.address(Replication.ADDRESS_WAIT)));
     if (refusal != null) {
-      Warning.UNOBSERVABLE_POOL.log(((FencedDataSource) proxy).unfenced().getClass(), refusal);
+      Reporter.LOG_ONLY.report(
+          Warning.UNOBSERVABLE_POOL, ((FencedDataSource) proxy).unfenced().getClass(), refusal);
     }
     return refusal;
   }
@@ -133,10 +135,12 @@ record StartupProbe(
 
   private void inspectDatabase(Connection connection, boolean create) throws SQLException {
     if (!SqlDialect.of(connection).isSupported()) {
-      Warning.UNSUPPORTED_DATABASE.log(connection.getMetaData().getDatabaseProductName());
+      Reporter.LOG_ONLY.report(
+          Warning.UNSUPPORTED_DATABASE, connection.getMetaData().getDatabaseProductName());
     } else if (!fencer.createsTable(connection)) {
       if (needsTable && !fencer.hasTable(connection)) {
-        Warning.GUARD_TABLE_MISSING.log(fencer.tableName(), connection.getCatalog());
+        Reporter.LOG_ONLY.report(
+            Warning.GUARD_TABLE_MISSING, fencer.tableName(), connection.getCatalog());
       }
     } else if (create) {
       fencer.createTable(connection);
@@ -149,7 +153,8 @@ record StartupProbe(
         fencer.rehearse(connection, lockTables);
       }
     } catch (SQLException | RuntimeException failure) {
-      Warning.PROBE_FAILED.log(((FencedDataSource) proxy).unfenced().getClass(), failure);
+      Reporter.LOG_ONLY.report(
+          Warning.PROBE_FAILED, ((FencedDataSource) proxy).unfenced().getClass(), failure);
     }
   }
 

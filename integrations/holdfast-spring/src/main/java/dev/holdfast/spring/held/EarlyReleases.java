@@ -1,9 +1,9 @@
 package dev.holdfast.spring.held;
 
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
-import dev.holdfast.spring.support.StrictMode;
 import dev.holdfast.spring.support.ThreadTransaction;
-import dev.holdfast.spring.support.Warning;
 import dev.holdfast.store.support.CallerObserver;
 import java.util.regex.Pattern;
 import org.springframework.beans.factory.BeanFactory;
@@ -14,7 +14,7 @@ import org.springframework.beans.factory.config.SingletonBeanRegistry;
 /**
  * Reports a client bean's locks that the application itself releases before its commit. Stateless.
  */
-public record EarlyReleases(StrictMode strict)
+public record EarlyReleases(Reporter reporter)
     implements BeanFactoryAware, BeanPostProcessor, CallerObserver {
   /** The classes that only pass on the application's release. */
   private static final Pattern FORWARDS =
@@ -49,7 +49,7 @@ public record EarlyReleases(StrictMode strict)
 
   @Override
   public boolean observeThread() {
-    return ThreadTransaction.isOpen() && ObservedTransaction.current(strict).mayStillCommit();
+    return ThreadTransaction.isOpen() && ObservedTransaction.current(reporter).mayStillCommit();
   }
 
   @Override
@@ -59,7 +59,7 @@ public record EarlyReleases(StrictMode strict)
         .filter(caller -> !MANAGES_LOCK.matcher(caller.type().getName()).matches())
         .ifPresent(
             caller ->
-                ObservedTransaction.current(strict)
+                ObservedTransaction.current(reporter)
                     .onRelease(acquiredNanos, Warning.EARLY_UNLOCK, caller.place(), calls));
   }
 }

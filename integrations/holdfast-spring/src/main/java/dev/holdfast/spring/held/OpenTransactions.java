@@ -4,9 +4,9 @@ import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.Snapshots;
-import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.ThreadTransaction;
-import dev.holdfast.spring.support.Warning;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -97,15 +97,14 @@ public final class OpenTransactions {
       // Skip the snapshot warning for permits: their holders run concurrently anyway, so even a
       // fresh snapshot could miss another holder's writes.
       if (!method.usesPermits()) {
-        checkSnapshot(method.methodName(), method.strict());
+        checkSnapshot(method.methodName(), method.reporter());
       }
     } else if (method.isJudgedAtRelease() && ThreadTransaction.isOpen()) {
-      ObservedTransaction.current(method.strict());
+      ObservedTransaction.current(method.reporter());
     } else if (!method.isJudgedAtRelease()
         && method.expectsCommitBeforeRelease()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      String place = method.methodName();
-      method.strict().report(Warning.EARLY_RELEASE, place, place, adviceOnEarlyRelease(method));
+      method.report(Warning.EARLY_RELEASE, adviceOnEarlyRelease(method));
     }
   }
 
@@ -117,15 +116,15 @@ public final class OpenTransactions {
         && method.fenced() == null
         && method.expectsCommitBeforeRelease()
         && ThreadTransaction.isOpen()) {
-      ObservedTransaction.current(method.strict())
+      ObservedTransaction.current(method.reporter())
           .onRelease(
               startNanos, Warning.EARLY_RELEASE, method.methodName(), adviceOnEarlyRelease(method));
     }
   }
 
-  /** For code that has no application context: the mode of the transaction's lock client. */
-  public static StrictMode strictMode() {
-    return ObservedTransaction.currentMode();
+  /** For code that has no application context: the reporter of the transaction's lock client. */
+  public static Reporter reporter() {
+    return ObservedTransaction.currentReporter();
   }
 
   private static String adviceOnEarlyRelease(LockedMethod method) {
@@ -142,7 +141,7 @@ public final class OpenTransactions {
   /** Warns if a commit callback's lock has been released while its writes may be uncommitted. */
   static void checkReleaseInCallback() {
     if (SPRING_JDBC_PRESENT && Snapshots.isAutoCommitOff()) {
-      Warning.RELEASE_IN_CALLBACK.logOnce(currentName(), currentName(), CALLBACK_ADVICE);
+      Reporter.LOG_ONLY.report(Warning.RELEASE_IN_CALLBACK, currentName(), CALLBACK_ADVICE);
     }
   }
 
@@ -152,30 +151,27 @@ public final class OpenTransactions {
         && method.expectsCommitBeforeRelease()
         && ThreadTransaction.isOpen()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      String place = method.methodName();
-      method.strict().report(Warning.COROUTINE_IN_TRANSACTION, place, place);
+      method.report(Warning.COROUTINE_IN_TRANSACTION);
     }
     if (defaultRelease == Release.AFTER_TRANSACTION && method.release() == Release.DEFAULT) {
-      Warning.DEFAULT_RELEASE_IGNORED.logOnce(method.methodName(), method.methodName());
+      method.report(Warning.DEFAULT_RELEASE_IGNORED);
     }
   }
 
   /** Warns if the open transaction may not see what the lock's previous holder has written. */
-  public static void checkSnapshot(String caller, StrictMode strict) {
+  public static void checkSnapshot(String caller, Reporter reporter) {
     Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
     if ((declared == null
             ? !SPRING_JDBC_PRESENT
             : declared <= TransactionDefinition.ISOLATION_READ_COMMITTED)
-        || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())
-        || strict.isExempt(caller)) {
+        || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())) {
       return;
     }
-    // Asking the connection for its isolation level can take a round trip, so do it only once,
-    // unless every call has to fail.
+    // Asking the connection for its isolation level can take a round trip.
     if (declared != null
-        || ((strict.appliesTo(caller) || Warning.STALE_SNAPSHOT.isFirst("isolation of " + caller))
+        || (reporter.needsCheck(Warning.STALE_SNAPSHOT, caller)
             && Snapshots.isolationKeepsSnapshot())) {
-      strict.report(Warning.STALE_SNAPSHOT, caller, caller);
+      reporter.report(Warning.STALE_SNAPSHOT, caller);
     }
   }
 }

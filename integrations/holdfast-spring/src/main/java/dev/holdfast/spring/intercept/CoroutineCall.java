@@ -5,6 +5,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
@@ -63,7 +64,7 @@ public final class CoroutineCall {
   }
 
   public void onEarlyRelease() {
-    call.method().onEarlyReactiveRelease();
+    call.method().report(Warning.EARLY_REACTIVE_RELEASE);
   }
 
   public Object target() {

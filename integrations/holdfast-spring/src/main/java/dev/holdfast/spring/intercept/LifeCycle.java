@@ -285,7 +285,7 @@ final class LifeCycle {
             invocation.getArguments(),
             method.suspendsTransaction(),
             method.result() == ResultKind.VALUE,
-            method.strict());
+            method.reporter());
     boolean returned = false;
     try {
       Object result = invocation.proceed();

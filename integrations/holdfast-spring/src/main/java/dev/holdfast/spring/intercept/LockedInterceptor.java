@@ -103,7 +103,7 @@ public final class LockedInterceptor
       LockedCall nested =
           call.within(HeldLocks.find(call), OpenTransactions.keepsLocks(call, defaultRelease));
       Object result = new LifeCycle(services, nested).runBlocking();
-      DeferredWork.warnIfAsynchronous(result, method.methodName(), method.strict());
+      DeferredWork.warnIfAsynchronous(result, method.methodName(), method.reporter());
       return result;
     }
     OpenTransactions.checkAsynchronous(method, defaultRelease);

@@ -6,6 +6,7 @@ import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.reactive.CallersTransaction;
 import dev.holdfast.spring.reactive.LockedWork;
+import dev.holdfast.spring.report.Warning;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,7 +51,7 @@ final class ReactiveCalls {
     LockedMethod method = cycle.call.method();
     if (method.expectsCommitBeforeRelease()
         && CallersTransaction.check(context, method.methodName())) {
-      method.onEarlyReactiveRelease();
+      method.report(Warning.EARLY_REACTIVE_RELEASE);
     }
     // The resource is the request rather than the lease, so that a subscription that is cancelled
     // just as the lock is granted still releases it. It comes from a callable, so that a

@@ -109,7 +109,7 @@ public final class TemplateCall implements MethodInvocation {
         ResultKind.VALUE,
         "",
         fenced ? methods.fencedTemplateCall(caller, propagation) : null,
-        methods.strict());
+        methods.reporter());
   }
 
   @Override

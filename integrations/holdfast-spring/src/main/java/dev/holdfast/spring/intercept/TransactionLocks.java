@@ -34,7 +34,7 @@ public final class TransactionLocks {
       Lease acquired = lock.acquire(wait);
       kept.releaseAtEnd(acquired::close);
       grant = new Grant(acquired, true);
-      OpenTransactions.checkSnapshot(OpenTransactions.currentName(), OpenTransactions.strictMode());
+      OpenTransactions.checkSnapshot(OpenTransactions.currentName(), OpenTransactions.reporter());
     }
     KeptLocks.handOver(Map.of(key, grant), true, true);
     PersistenceContexts.refresh(
@@ -42,7 +42,7 @@ public final class TransactionLocks {
             new Object[0],
             false,
             false,
-            OpenTransactions.strictMode())
+            OpenTransactions.reporter())
         .run(true);
     return grant.lease();
   }
@@ -77,7 +77,7 @@ public final class TransactionLocks {
     KeptLocks kept = KeptLocks.ofCurrentTransaction();
     kept.releaseAtEnd(release);
     kept.requireAtCommit(lease);
-    OpenTransactions.checkSnapshot(OpenTransactions.currentName(), OpenTransactions.strictMode());
+    OpenTransactions.checkSnapshot(OpenTransactions.currentName(), OpenTransactions.reporter());
   }
 
   private static IllegalStateException noTransaction(String name, String outcome) {

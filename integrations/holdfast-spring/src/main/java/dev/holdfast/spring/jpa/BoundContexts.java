@@ -3,8 +3,8 @@ package dev.holdfast.spring.jpa;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
-import dev.holdfast.spring.support.StrictMode;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import jakarta.persistence.EntityManager;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,13 +35,13 @@ final class BoundContexts {
       @Nullable Object[] arguments,
       boolean suspendsTransaction,
       boolean endsAtReturn,
-      StrictMode strict) {
+      Reporter reporter) {
     boolean suspends = suspendsTransaction && OpenTransactions.isOpenOrInCallback();
     List<EntityManager> contexts = new ArrayList<>();
     List<AfterCall> actions = new ArrayList<>();
     AfterCall unsaved =
         HIBERNATE_SUPPORTED && endsAtReturn && !OpenTransactions.isOpenOrInCallback()
-            ? new UnsavedEntities(methodName, strict)
+            ? new UnsavedEntities(methodName, reporter)
             : returned -> {};
     AfterCall afterCall =
         returned -> {
@@ -58,10 +58,10 @@ final class BoundContexts {
         EntityManager manager = entityManager(resource, suspends);
         if (manager != null && manager.isOpen()) {
           contexts.add(manager);
-          actions.add(refresh(resource.getKey(), manager, methodName, arguments, strict));
+          actions.add(refresh(resource.getKey(), manager, methodName, arguments, reporter));
         }
       }
-      DetachedArguments.warn(methodName, arguments, contexts, strict);
+      DetachedArguments.warn(methodName, arguments, contexts, reporter);
     } catch (RuntimeException | Error failure) {
       afterCall.run(false);
       throw failure;
@@ -89,7 +89,7 @@ final class BoundContexts {
       EntityManager manager,
       String methodName,
       @Nullable Object[] arguments,
-      StrictMode strict) {
+      Reporter reporter) {
     // Unlike unwrap, getDelegate does not fail with another provider.
     Object provider = manager.getDelegate();
     boolean hibernate = HIBERNATE_PRESENT && provider instanceof SessionImplementor;
@@ -97,12 +97,12 @@ final class BoundContexts {
       // The JPA API can neither list a context's entities nor tell which of them are dirty.
       String name =
           hibernate ? "Hibernate " + Version.getVersionString() : provider.getClass().getName();
-      strict.report(Warning.UNSUPPORTED_JPA_PROVIDER, methodName, methodName, name);
+      reporter.report(Warning.UNSUPPORTED_JPA_PROVIDER, methodName, name);
       return returned -> {};
     }
     try {
       return SessionRefresh.of((SessionImplementor) provider)
-          .afterLock(methodName, arguments, strict);
+          .afterLock(methodName, arguments, reporter);
     } catch (LinkageError incompatible) {
       throw new IllegalStateException(
           Warning.UNSUPPORTED_JPA_PROVIDER.format(

@@ -1,7 +1,7 @@
 package dev.holdfast.spring.jpa;
 
-import dev.holdfast.spring.support.StrictMode;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import jakarta.persistence.EmbeddedId;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
@@ -48,7 +48,7 @@ final class DetachedArguments {
       String methodName,
       @Nullable Object[] arguments,
       List<EntityManager> contexts,
-      StrictMode strict) {
+      Reporter reporter) {
     for (Object argument : arguments) {
       if (argument != null
           && UNVERSIONED_ID
@@ -57,12 +57,7 @@ final class DetachedArguments {
               .isPresent()
           && contexts.stream().noneMatch(context -> contains(context, argument))) {
         Class<?> type = argument.getClass();
-        strict.reportOncePer(
-            methodName + type,
-            Warning.DETACHED_ARGUMENT,
-            methodName,
-            methodName,
-            type.getSimpleName());
+        reporter.report(Warning.DETACHED_ARGUMENT, methodName, type.getSimpleName(), type);
       }
     }
   }

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.jpa;
 
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.util.Collections;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -57,7 +58,7 @@ public final class HibernateIntegrator implements Integrator {
 
   static void reportFailure(Throwable cause) {
     failed = true;
-    Warning.UNOBSERVABLE_HIBERNATE.logOnce(cause.getClass().getName(), cause);
+    Reporter.LOG_ONLY.report(Warning.UNOBSERVABLE_HIBERNATE, cause.getClass().getName(), cause);
   }
 
   /** Whether the use of an entity may go unnoticed, so that no check can be left until then. */

@@ -1,6 +1,6 @@
 package dev.holdfast.spring.jpa;
 
-import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.report.Reporter;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.mybatis.spring.SqlSessionHolder;
@@ -68,14 +68,14 @@ public final class PersistenceContexts {
       @Nullable Object[] arguments,
       boolean suspendsTransaction,
       boolean endsAtReturn,
-      StrictMode strict) {
+      Reporter reporter) {
     // A lock that is tied to a transaction by hand has no annotation to announce it.
     observeIf(() -> true);
     if (MYBATIS_PRESENT) {
       MyBatisSessions.clearCaches();
     }
     return JPA_PRESENT
-        ? BoundContexts.refresh(methodName, arguments, suspendsTransaction, endsAtReturn, strict)
+        ? BoundContexts.refresh(methodName, arguments, suspendsTransaction, endsAtReturn, reporter)
         : returned -> {};
   }
 

@@ -1,9 +1,9 @@
 package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
-import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.ThreadTransaction;
-import dev.holdfast.spring.support.Warning;
 import java.io.Serializable;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -124,7 +124,7 @@ final class SessionRefresh implements Serializable {
     computed.add(entry);
   }
 
-  AfterCall afterLock(String methodName, @Nullable Object[] arguments, StrictMode strict) {
+  AfterCall afterLock(String methodName, @Nullable Object[] arguments, Reporter reporter) {
     if (refreshing) {
       return returned -> {};
     }
@@ -141,7 +141,7 @@ final class SessionRefresh implements Serializable {
     locks++;
     try {
       if (isHibernateBusy()) {
-        strict.report(Warning.LOCKED_IN_ENTITY_LISTENER, methodName, methodName);
+        reporter.report(Warning.LOCKED_IN_ENTITY_LISTENER, methodName);
       } else if (refreshedBefore && mayDefer && unverified.size() > BUDGET) {
         // A collection is refreshed with its owner.
         verifyWithAssociations(
@@ -215,7 +215,7 @@ final class SessionRefresh implements Serializable {
     candidates.removeIf(entity -> !unverified.contains(entity));
     if (candidates.size() > BUDGET) {
       String name = context.getEntry(candidates.get(0)).getEntityName();
-      Warning.MANY_ENTITIES_REREAD.logOnce(name, name, candidates.size());
+      Reporter.LOG_ONLY.report(Warning.MANY_ENTITIES_REREAD, name, candidates.size());
     }
     verifyWithAssociations(candidates, Set.of());
   }
@@ -319,7 +319,7 @@ final class SessionRefresh implements Serializable {
 
   private static boolean leave(EntityMerge entity) {
     if (entity.persister.isMutable()) {
-      Warning.ENTITY_NOT_REREAD.logOnce(entity.entry.getEntityName(), entity.entry.getEntityName());
+      Reporter.LOG_ONLY.report(Warning.ENTITY_NOT_REREAD, entity.entry.getEntityName());
     }
     return true;
   }

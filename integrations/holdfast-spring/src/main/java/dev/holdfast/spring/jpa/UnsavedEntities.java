@@ -1,9 +1,9 @@
 package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
-import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.ThreadTransaction;
-import dev.holdfast.spring.support.Warning;
 import java.lang.ref.SoftReference;
 import java.util.IdentityHashMap;
 import java.util.Set;
@@ -25,7 +25,7 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
   private final @Nullable UnsavedEntities outer = CURRENT.get();
   private final String place;
   private final String ownTransaction;
-  private final StrictMode strict;
+  private final Reporter reporter;
 
   /**
    * Soft, so that a job over large entities cannot run out of memory. A weak reference would lose a
@@ -34,9 +34,9 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
   private SoftReference<IdentityHashMap<Object, WatchedEntity>> watched =
       new SoftReference<>(new IdentityHashMap<>(2));
 
-  UnsavedEntities(String place, StrictMode strict) {
+  UnsavedEntities(String place, Reporter reporter) {
     this.place = place;
-    this.strict = strict;
+    this.reporter = reporter;
     ownTransaction = "." + place.split("\\(", 2)[0];
     CURRENT.set(this);
   }
@@ -125,7 +125,7 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
     // A transaction that the method has left open may still save the entity.
     if (!changed.isEmpty() && !ThreadTransaction.isActive()) {
       String name = changed.iterator().next().getClass().getSimpleName();
-      strict.report(Warning.UNSAVED_ENTITY, place, place, "the entity " + name);
+      reporter.report(Warning.UNSAVED_ENTITY, place, name);
     }
   }
 }

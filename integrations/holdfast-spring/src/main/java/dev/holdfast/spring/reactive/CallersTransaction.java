@@ -1,6 +1,7 @@
 package dev.holdfast.spring.reactive;
 
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.reactive.TransactionContext;
@@ -38,7 +39,7 @@ public final class CallersTransaction {
       String subject =
           "withLock in "
               + Objects.requireNonNullElse(transaction.getCurrentTransactionName(), "a coroutine");
-      Warning.EARLY_REACTIVE_RELEASE.logOnce(subject, subject);
+      Reporter.LOG_ONLY.report(Warning.EARLY_REACTIVE_RELEASE, subject);
     }
     return true;
   }

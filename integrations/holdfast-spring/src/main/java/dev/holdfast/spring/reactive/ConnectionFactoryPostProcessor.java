@@ -1,7 +1,8 @@
 package dev.holdfast.spring.reactive;
 
 import dev.holdfast.spring.fence.ClassProxies;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import io.r2dbc.spi.ConnectionFactory;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -55,7 +56,8 @@ public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
       return bean;
     }
     if (!ClassProxies.canReplace(bean)) {
-      Warning.UNPROXIED_CONNECTION_FACTORY.log(name, bean.getClass().getName());
+      Reporter.LOG_ONLY.report(
+          Warning.UNPROXIED_CONNECTION_FACTORY, name, bean.getClass().getName());
       return bean;
     }
     ProxyFactory factory = new ProxyFactory(bean);

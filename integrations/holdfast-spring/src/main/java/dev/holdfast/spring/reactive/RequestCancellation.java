@@ -1,7 +1,8 @@
 package dev.holdfast.spring.reactive;
 
 import dev.holdfast.spi.DurationText;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +86,7 @@ final class RequestCancellation {
 
   private void onTimeout() {
     if (tryCancel(true)) {
-      Warning.REQUEST_CANCELLED_UNDER_LOCK.log(DurationText.of(timeout));
+      Reporter.LOG_ONLY.report(Warning.REQUEST_CANCELLED_UNDER_LOCK, DurationText.of(timeout));
     }
   }
 

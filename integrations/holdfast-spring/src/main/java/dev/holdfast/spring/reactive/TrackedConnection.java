@@ -1,7 +1,8 @@
 package dev.holdfast.spring.reactive;
 
 import dev.holdfast.spi.DurationText;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
@@ -162,7 +163,8 @@ final class TrackedConnection implements LockedWork.OpenConnection {
         .timeout(timeout)
         .doOnError(
             TimeoutException.class,
-            unused -> Warning.STATEMENT_OUTLASTS_LOCK.log(DurationText.of(timeout)))
+            unused ->
+                Reporter.LOG_ONLY.report(Warning.STATEMENT_OUTLASTS_LOCK, DurationText.of(timeout)))
         .onErrorComplete()
         .then();
   }

@@ -10,7 +10,7 @@ import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.intercept.LockedAdvisor;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -81,26 +81,18 @@ record AdviceChecks(
 
   private void checkInside(LockedMethod locked, MergedAnnotation<?> advice) {
     String name = advice.getType().getSimpleName();
-    String text =
-        "has @%s inside its lock, so %s. Move that annotation to a caller in another bean";
     if (name.equals("TimeLimiter") && locked.result() == ResultKind.STAGE) {
-      report(
-          Warning.UNSAFE_ADVICE, locked, text, name, "its work continues unlocked after a timeout");
+      locked.report(Warning.TIME_LIMITER_INSIDE_LOCK);
     }
     if (name.equals("Retry") && RetryPolicy.of(advice, beans).asksToRetryLockFailures()) {
-      report(Warning.ADVICE_ORDER, locked, text, name, "a busy or lost lock is not acquired again");
+      locked.report(Warning.RESILIENCE4J_RETRY_INSIDE_LOCK);
     }
     Object fallback = advice.getValue("fallbackMethod").orElse("");
     if (Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type()))
         .filter(it -> it.getName().equals(fallback) && !it.equals(locked.fallback()))
         .flatMap(it -> Stream.of(it.getParameterTypes()))
         .anyMatch(LockFailure.class::isAssignableFrom)) {
-      report(
-          Warning.ADVICE_ORDER,
-          locked,
-          text,
-          name,
-          "its fallback cannot handle that lock's failures");
+      locked.report(Warning.FALLBACK_INSIDE_LOCK, name);
     }
   }
 
@@ -117,13 +109,9 @@ record AdviceChecks(
         && hold.compareTo(locked.waitFor().orElse(hold)) > 0
         && (policy.retryFor().isEmpty()
             || !policy.retryFor().stream().allMatch(LockFailure.class::isAssignableFrom))) {
-      String text =
-          "is retried outside its lock, so no further attempt can run until atLeast has passed."
-              + " Retry inside the method instead, with a RetryTemplate or retryWhen. Replace any"
-              + " @Transactional with a transaction inside each attempt";
       // Attempts cannot restore the failure of a publisher.
       boolean hidden = locked.result() == ResultKind.MONO || locked.result() == ResultKind.FLUX;
-      report(hidden ? Warning.UNSAFE_ADVICE : Warning.ADVICE_ORDER, locked, text);
+      locked.report(hidden ? Warning.REACTIVE_RETRY_BLOCKED : Warning.RETRY_BLOCKED);
     }
 
     boolean fenced = locked.fenced() != null;
@@ -141,21 +129,11 @@ record AdviceChecks(
             && !policy.hasPredicate()
             && policy.retriesImplicitly(loss);
     if (writes && (expected || loss.isInstance(retried)) && !policy.retryFor().contains(loss)) {
-      String text =
-          "is retried after a %s, which can repeat committed writes. Add that exception to the"
-              + " retry's %s, or list it among those to retry if the method is idempotent";
       String list =
           framework
               ? "excludes"
               : retry.getValue("name").isEmpty() ? "noRetryFor" : "ignore-exceptions";
-      report(Warning.UNSAFE_ADVICE, locked, text, loss.getSimpleName(), list);
+      locked.report(Warning.RETRY_REPEATS_COMMIT, loss.getSimpleName(), list);
     }
-  }
-
-  @SuppressWarnings("AnnotateFormatMethod") // Error Prone's annotations are not a dependency.
-  private static void report(Warning warning, LockedMethod locked, String format, Object... args) {
-    String place = locked.methodName();
-    String text = format.formatted(args);
-    locked.strict().reportOncePer(place + text, warning, place, place, text);
   }
 }

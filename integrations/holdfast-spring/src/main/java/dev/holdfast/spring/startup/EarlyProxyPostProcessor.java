@@ -1,7 +1,8 @@
 package dev.holdfast.spring.startup;
 
 import dev.holdfast.spring.declaration.LockedMethods;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -38,15 +39,15 @@ public final class EarlyProxyPostProcessor
 
   private final ConfigurableApplicationContext context;
   private final ConfigurableListableBeanFactory beans;
-  private final BypassReporter reporter;
+  private final Reporter reporter;
   private final BeanPostProcessor restorer = new TargetRestorer();
   // By bean name, until the bean is initialized.
   private final Map<String, EarlyProxy> earlyProxies = new ConcurrentHashMap<>();
 
-  public EarlyProxyPostProcessor(ConfigurableApplicationContext context, BypassReporter reporter) {
+  public EarlyProxyPostProcessor(ConfigurableApplicationContext context) {
     this.context = context;
     this.beans = context.getBeanFactory();
-    this.reporter = reporter;
+    this.reporter = Reporter.of(beans);
   }
 
   @Override
@@ -111,13 +112,7 @@ public final class EarlyProxyPostProcessor
     // Even a fenced method only causes a warning, because its scheduler or listener may be off.
     for (Method method : callbacks.lockedCallbacks().keySet()) {
       String name = LockedMethods.describe(method, ClassUtils.getUserClass(bean));
-      reporter.report(
-          /* fenced= */ false,
-          Warning.TARGET_IN_CYCLE,
-          name,
-          name,
-          beanName,
-          unreachable.getName());
+      reporter.report(Warning.TARGET_IN_CYCLE, name, beanName, unreachable.getName());
     }
     return bean;
   }

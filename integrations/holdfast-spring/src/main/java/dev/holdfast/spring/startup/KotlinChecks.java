@@ -1,8 +1,9 @@
 package dev.holdfast.spring.startup;
 
 import dev.holdfast.spring.declaration.LockedMethods;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.startup.CallsOnThis.Call;
-import dev.holdfast.spring.support.Warning;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -27,7 +28,7 @@ import org.springframework.util.StringUtils;
 final class KotlinChecks {
 
   private final Class<?> type;
-  private final BypassReporter reporter;
+  private final Reporter reporter;
   private final Set<String> reportedSelfCalls;
   private final Map<String, ClassReader> classFiles = new HashMap<>();
   private final Set<String> messages = new HashSet<>();
@@ -36,7 +37,7 @@ final class KotlinChecks {
   private final Set<String> locked = new HashSet<>();
 
   /** Takes what {@link SelfCalls} has reported for this class, to avoid repeating it. */
-  KotlinChecks(Class<?> type, BypassReporter reporter, Set<String> reportedSelfCalls) {
+  KotlinChecks(Class<?> type, Reporter reporter, Set<String> reportedSelfCalls) {
     this.type = type;
     this.reporter = reporter;
     this.reportedSelfCalls = reportedSelfCalls;
@@ -56,7 +57,7 @@ final class KotlinChecks {
       }
     } catch (RuntimeException | LinkageError failure) {
       if (!locked.isEmpty()) {
-        reporter.report(false, Warning.UNREADABLE_CLASS, type.getName(), type.getName(), failure);
+        reporter.report(Warning.UNREADABLE_CLASS, type.getName(), type.getName(), failure);
       }
     }
   }
@@ -178,9 +179,9 @@ final class KotlinChecks {
 
   private void report(Warning warning, Executable function, String detail) {
     String name = function instanceof Method ? sourceName(function.getName()) : "init";
-    if (messages.add(warning.format(type.getName(), name, detail))) {
-      String place = type.getName() + "." + name;
-      reporter.report(/* fenced= */ false, warning, place, type.getName(), name, detail);
+    String place = type.getName() + "." + name;
+    if (messages.add(warning.format(place, type.getName(), name, detail))) {
+      reporter.report(warning, place, type.getName(), name, detail);
     }
   }
 

@@ -11,9 +11,10 @@ import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.intercept.LockedAdvisor;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
 import dev.holdfast.spring.support.Switches;
-import dev.holdfast.spring.support.Warning;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
@@ -47,20 +48,18 @@ public final class LockedChecks implements SmartInitializingSingleton {
 
   private final ConfigurableListableBeanFactory beans;
   private final LockedMethods methods;
-  private final BypassReporter reporter;
+  private final Reporter reporter;
 
   /**
    * Creates the checker, which runs after all singletons are instantiated.
    *
    * @param beans the bean factory
    * @param methods parses annotations
-   * @param reporter receives the calls that bypass the proxy
    */
-  public LockedChecks(
-      ConfigurableListableBeanFactory beans, LockedMethods methods, BypassReporter reporter) {
+  public LockedChecks(ConfigurableListableBeanFactory beans, LockedMethods methods) {
     this.beans = beans;
     this.methods = methods;
-    this.reporter = reporter;
+    this.reporter = Reporter.of(beans);
   }
 
   @Override
@@ -201,7 +200,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
     if (CallbackMethods.isLifecycleCallback(
         method, type, beans.getMergedBeanDefinition(beanName))) {
       String place = LockedMethods.describe(method, type);
-      reporter.report(/* fenced= */ false, Warning.LIFECYCLE_CALLBACK, place, place);
+      reporter.report(Warning.LIFECYCLE_CALLBACK, place);
     }
   }
 
@@ -217,7 +216,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
             (problem, detail) -> {
               // The description of a self-invocation begins with the calling method.
               String place = new Caller(type, detail.split(" ", 2)[0]).place();
-              reporter.report(fenced, problem, place, type.getName(), detail);
+              refuseOrReport(fenced, problem, place, type.getName(), detail);
               reported.add(detail);
             })
         .scanHierarchy(type);
@@ -234,7 +233,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
                 : !jdkProxy && Modifier.isFinal(modifiers | type.getModifiers()) ? "final" : "";
     if (!modifier.isEmpty()) {
       String place = LockedMethods.describe(method, type);
-      reporter.report(fenced, Warning.UNPROXYABLE_METHOD, place, place, modifier);
+      refuseOrReport(fenced, Warning.UNPROXYABLE_METHOD, place, modifier);
     }
   }
 
@@ -276,7 +275,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
                         || it.fixedDelay() >= 0
                         || !it.fixedRateString().isEmpty()
                         || !it.fixedDelayString().isEmpty())) {
-      Warning.SCHEDULE_WITHOUT_MINIMUM_HOLD.log(locked.methodName());
+      locked.report(Warning.SCHEDULE_WITHOUT_MINIMUM_HOLD);
     }
   }
 
@@ -285,7 +284,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
     if (locked.fenced() != null
         && locked.exclusive()
         && DeclaredTransactions.inheritsReadOnly(method, type)) {
-      locked.strict().report(Warning.INHERITED_READ_ONLY, locked.methodName(), locked.methodName());
+      locked.report(Warning.INHERITED_READ_ONLY);
     }
   }
 
@@ -297,12 +296,20 @@ public final class LockedChecks implements SmartInitializingSingleton {
           locked = true;
         } else if (!locked
             && advisor.getAdvice().getClass().getName().equals(TRANSACTION_INTERCEPTOR)) {
-          reporter.report(fenced, Warning.TRANSACTION_OUTSIDE_LOCK, type.getName(), type.getName());
+          refuseOrReport(fenced, Warning.TRANSACTION_OUTSIDE_LOCK, type.getName());
         }
       }
     }
     if (!locked) {
-      reporter.report(fenced, Warning.UNPROXIED_BEAN, type.getName(), beanName, type.getName());
+      refuseOrReport(fenced, Warning.UNPROXIED_BEAN, type.getName(), beanName);
     }
+  }
+
+  /** A fenced method must not run without its lock, so no setting turns this into a warning. */
+  private void refuseOrReport(boolean fenced, Warning bypass, String place, Object... details) {
+    if (fenced) {
+      throw FencedMethod.unfenceableError("A method", bypass.format(place, details));
+    }
+    reporter.report(bypass, place, details);
   }
 }

@@ -7,7 +7,8 @@ import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.intercept.LockedAdvisor;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
@@ -178,7 +179,8 @@ public final class RetryOrder
       return;
     }
     for (RetryableMethod retried : methods) {
-      Warning.RETRY_INSIDE_LOCK.log(LockedMethods.describe(retried.method(), type), reason);
+      Reporter.LOG_ONLY.report(
+          Warning.RETRY_INSIDE_LOCK, LockedMethods.describe(retried.method(), type), reason);
     }
   }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.spring.startup;
 
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Warning;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;

@@ -1,7 +1,4 @@
-/**
- * What the other packages share: the warnings, and whether the thread has a transaction. Not public
- * API.
- */
+/** Reads the thread's transaction and stack, and the early properties. Not public API. */
 @NullMarked
 package dev.holdfast.spring.support;
 

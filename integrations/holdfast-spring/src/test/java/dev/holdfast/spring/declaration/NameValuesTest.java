@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Warnings;
 import dev.holdfast.spring.declaration.LockName.Use;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -222,7 +222,7 @@ class NameValuesTest {
   }
 
   private static String assertWarns(String expression, Object value) {
-    Warning.forgetAll();
+    Reporter.forgetAll();
     try (Warnings warnings = new Warnings("intercept.LockName")) {
       for (Use use : Use.values()) {
         assertThat(evaluate(expression, value, use, false))

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.DistributedLock;
+import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.starter.LogCapture;
 import dev.holdfast.spring.starter.jdbc.AdvisedApplication.Point;
 import dev.holdfast.spring.starter.jdbc.AdvisedApplication.Trait;
-import dev.holdfast.spring.support.Warning;
 import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.util.ArrayList;
@@ -304,7 +304,7 @@ class TransactionAdviceTest {
     jdbc.update("DELETE FROM receipt");
     logs.forEach(it -> it.lines().clear());
     failures.clear();
-    Warning.forgetAll();
+    Reporter.forgetAll();
     DistributedLock lock = application(traits).lock();
     var callerHasRead = new CompletableFuture<Void>();
     var fastHasWorked = new CompletableFuture<Void>();

@@ -3,8 +3,8 @@ package dev.holdfast.spring.starter.jpa;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.starter.jpa.Model.Wallet;
-import dev.holdfast.spring.support.Warning;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,7 +114,7 @@ class EntityArgumentTest extends ShopFixture {
   void detachedArgument_logsOneWarning_managedArgumentLogsNone() {
     Wallet wallet = wallet();
     // Other tests pass detached arguments to the same method.
-    Warning.forgetAll();
+    Reporter.forgetAll();
     List<String> warnings = new ArrayList<>();
     Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");
     // An earlier Boot application in this JVM may have turned the root logger off.

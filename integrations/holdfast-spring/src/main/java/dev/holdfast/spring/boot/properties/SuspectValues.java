@@ -1,6 +1,7 @@
 package dev.holdfast.spring.boot.properties;
 
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.util.List;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
@@ -48,13 +49,13 @@ public final class SuspectValues {
 
   private static void checkUnit(String name, String value) {
     if (value.matches("\\+?0*[1-9]\\d*")) {
-      Warning.DURATION_WITHOUT_UNIT.log(name, value);
+      Reporter.LOG_ONLY.report(Warning.DURATION_WITHOUT_UNIT, name, value);
     }
   }
 
   private static void checkSwitch(String name, String value) {
     if (!value.equalsIgnoreCase("false") && value.strip().matches("(?i)false|no|off|0")) {
-      Warning.SWITCH_STAYS_ON.log(name, value);
+      Reporter.LOG_ONLY.report(Warning.SWITCH_STAYS_ON, name, value);
     }
   }
 
@@ -71,6 +72,6 @@ public final class SuspectValues {
     } else {
       return;
     }
-    Warning.SUSPECT_KEY_PREFIX.log(problem);
+    Reporter.LOG_ONLY.report(Warning.SUSPECT_KEY_PREFIX, problem);
   }
 }

@@ -5,7 +5,8 @@ import static dev.holdfast.spring.boot.properties.PropertyNames.normalize;
 
 import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import dev.holdfast.spring.boot.properties.PropertyNames.Match;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -78,14 +79,11 @@ public final class UnknownProperties {
     }
     Optional<String> secret = secretWithoutSeparator(actual, property);
     if (secret.isPresent()) {
-      Warning.SECRET_IN_PROPERTY_NAME.log(PREFIX + secret.get());
+      Reporter.LOG_ONLY.report(Warning.SECRET_IN_PROPERTY_NAME, PREFIX + secret.get());
       return;
     }
-    String unknown =
-        "The property "
-            + name
-            + (property.getOrigin() == null ? "" : " (" + property.getOrigin() + ")")
-            + " is unknown";
+    String place = name + (property.getOrigin() == null ? "" : " (" + property.getOrigin() + ")");
+    String unknown = "The property " + place + " is unknown";
     if (match.name().equals(LAYOUT) && match.isClose() && requestsIgnoredRedissonLayout(name)) {
       throw new HoldfastConfigurationException(
           unknown + ", so Holdfast and Redisson could hold the same lock at once.",
@@ -98,8 +96,9 @@ public final class UnknownProperties {
           unknown + ", so instances on the previous store could hold the same lock at once.",
           "Replace it with holdfast.previous-url.");
     }
-    Warning.UNKNOWN_PROPERTY.log(
-        unknown,
+    Reporter.LOG_ONLY.report(
+        Warning.UNKNOWN_PROPERTY,
+        place,
         PREFIX + match.name(),
         match.name().matches(".*prefix")
             ? " Instances with different prefixes do not exclude each other, so stop all of them"

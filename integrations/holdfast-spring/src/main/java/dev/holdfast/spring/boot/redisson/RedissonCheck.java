@@ -7,8 +7,8 @@ import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.HoldfastProperties.Layout;
 import dev.holdfast.spring.boot.store.StoreChoice;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
-import dev.holdfast.spring.support.StrictMode;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -118,9 +118,7 @@ public final class RedissonCheck implements SmartInitializingSingleton {
   }
 
   private void warn(String bean, String problem) {
-    StrictMode strict = StrictMode.of(beans);
-    strict.log(Warning.REDISSON_NOT_EXCLUDED, bean, bean, problem);
-    strict.check(Warning.REDISSON_NOT_EXCLUDED, bean, bean, problem);
+    Reporter.of(beans).report(Warning.REDISSON_NOT_EXCLUDED, bean, problem);
   }
 
   private void report(String bean, RedissonNameMapper mapper) {

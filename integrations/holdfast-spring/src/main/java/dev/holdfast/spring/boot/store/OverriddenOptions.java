@@ -5,7 +5,8 @@ import dev.holdfast.spring.boot.HoldfastJdbcStoreProperties;
 import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.HoldfastReleaseProperties;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -59,7 +60,8 @@ public final class OverriddenOptions {
     // A bundle replaces both, even if it has only a key or only issuers.
     for (String option : List.of("ca", "cert")) {
       if (store.ssl() != null && options.containsKey(option)) {
-        Warning.OVERRIDDEN_OPTION.log("Spring's SSL configuration", option, "");
+        Reporter.LOG_ONLY.report(
+            Warning.OVERRIDDEN_OPTION, "Spring's SSL configuration", option, "");
       }
     }
   }
@@ -72,13 +74,15 @@ public final class OverriddenOptions {
     compare("jdbc.listen", jdbc.listen(), "listen");
     // Without the values, which may have passwords.
     if (differs(jdbc.listenUrl(), "listenUrl")) {
-      Warning.OVERRIDDEN_OPTION.log("holdfast.jdbc.listen-url", "listenUrl", "");
+      Reporter.LOG_ONLY.report(
+          Warning.OVERRIDDEN_OPTION, "holdfast.jdbc.listen-url", "listenUrl", "");
     }
   }
 
   private void compare(String property, @Nullable Object value, String option) {
     if (value != null && differs(value, option)) {
-      Warning.OVERRIDDEN_OPTION.log(
+      Reporter.LOG_ONLY.report(
+          Warning.OVERRIDDEN_OPTION,
           "holdfast." + property + "=" + text(value),
           option + "=" + options.get(option),
           option.equals("layout") || option.equals("prefix") ? NO_EXCLUSION : "");

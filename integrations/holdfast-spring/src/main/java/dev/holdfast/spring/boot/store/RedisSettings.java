@@ -5,8 +5,8 @@ import dev.holdfast.spring.boot.RedisAddress;
 import dev.holdfast.spring.boot.RedisAddress.Kind;
 import dev.holdfast.spring.boot.properties.PropertyBinding;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
-import dev.holdfast.spring.support.StrictMode;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -67,18 +67,13 @@ final class RedisSettings {
   }
 
   /** Warns of a database number that is not the store's. Boot reads the URL's only from 3.5. */
-  void checkDatabase(Store store, StrictMode strict) {
+  void checkDatabase(Store store, Reporter reporter) {
     String used = databaseIn(store.url(), "0");
     for (String name : List.of("url", "database")) {
       String value = String.valueOf(stringProperty(name));
       String named = name.equals("url") ? databaseIn(value, used) : value.strip();
       if (named.matches("\\d+") && !named.matches("0*" + used)) {
-        String message =
-            "%1$s.%2$s names database %3$s, but the locks are in database %4$s, so instances that"
-                + " use this number do not share them. To keep them there, name database %4$s in"
-                + " both %1$s.database and any %1$s.url, or in holdfast.url";
-        strict.report(
-            Warning.REDIS_DATABASE_IGNORED, PREFIX, message.formatted(PREFIX, name, named, used));
+        reporter.report(Warning.REDIS_DATABASE_IGNORED, PREFIX, name, named, used);
       }
     }
   }

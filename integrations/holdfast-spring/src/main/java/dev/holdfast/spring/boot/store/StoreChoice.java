@@ -10,7 +10,7 @@ import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.HoldfastProperties.Layout;
 import dev.holdfast.spring.boot.RedisAddress;
 import dev.holdfast.spring.boot.RedisDetails;
-import dev.holdfast.spring.support.StrictMode;
+import dev.holdfast.spring.report.Reporter;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -224,7 +224,7 @@ public final class StoreChoice {
                 && String.valueOf(beans.getType("redisConnectionDetails"))
                     .matches(".*[.]Properties(Data)?RedisConnectionDetails"));
     if (fromProperties) {
-      new RedisSettings(environment, bundles).checkDatabase(store, StrictMode.of(beans));
+      new RedisSettings(environment, bundles).checkDatabase(store, Reporter.of(beans));
     }
   }
 

@@ -6,7 +6,8 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.boot.HoldfastReleaseProperties;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
-import dev.holdfast.spring.support.Warning;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -62,7 +63,7 @@ public final class StoreReport {
   }
 
   public static void defaultedToLocalhost(Store store) {
-    Warning.STORE_ON_LOCALHOST.log(StoreChoice.parse(store.url()));
+    Reporter.LOG_ONLY.report(Warning.STORE_ON_LOCALHOST, StoreChoice.parse(store.url()));
   }
 
   public static void disabled() {

@@ -1,4 +1,4 @@
-package dev.holdfast.spring.support;
+package dev.holdfast.spring.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,7 +13,7 @@ class WarningTest {
   @BeforeEach
   @AfterEach
   void forget() {
-    Warning.forgetAll();
+    Reporter.forgetAll();
   }
 
   /** A single apostrophe in a template would leave the placeholders after it unfilled. */
@@ -27,11 +27,11 @@ class WarningTest {
   @Test
   void keys_areBounded_forEachWarningSeparately() {
     assertThat(
-            IntStream.rangeClosed(0, Warning.MAX_KEYS)
-                .filter(i -> Warning.EARLY_RELEASE.isFirst("key" + i))
+            IntStream.rangeClosed(0, Reporter.MAX_KEYS)
+                .filter(i -> Reporter.isFirst(Warning.EARLY_RELEASE, "key" + i))
                 .count())
-        .isEqualTo(Warning.MAX_KEYS);
-    assertThat(Warning.STALE_SNAPSHOT.isFirst("key0")).isTrue();
-    assertThat(Warning.STALE_SNAPSHOT.isFirst("key0")).isFalse();
+        .isEqualTo(Reporter.MAX_KEYS);
+    assertThat(Reporter.isFirst(Warning.STALE_SNAPSHOT, "key0")).isTrue();
+    assertThat(Reporter.isFirst(Warning.STALE_SNAPSHOT, "key0")).isFalse();
   }
 }

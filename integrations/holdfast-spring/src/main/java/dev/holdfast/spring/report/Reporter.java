@@ -1,0 +1,184 @@
+package dev.holdfast.spring.report;
+
+import dev.holdfast.guard.fence.call.CallWarning;
+import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.report.Rule.Severity;
+import dev.holdfast.spring.support.Caller;
+import dev.holdfast.spring.support.ThreadTransaction;
+import java.lang.System.Logger.Level;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Logs the warnings of one application context, and throws them in strict mode, as each one's
+ * {@link Rule} says. Thread-safe. This class loads without spring-tx.
+ */
+public final class Reporter {
+
+  /** For code that has no application context. It only logs, and offers no exemption. */
+  public static final Reporter LOG_ONLY = new Reporter(StrictMode.OFF, () -> true);
+
+  /** Keys can be transaction names, of which an application may have any number. */
+  static final int MAX_KEYS = 10_000;
+
+  /** By warning. The fence's warnings share one entry. */
+  private static final Map<Object, Set<String>> SEEN = new ConcurrentHashMap<>();
+
+  /** A mistake that counts only if its transaction commits. That one's name is a second detail. */
+  public record Finding(Warning warning, String place, String detail) {}
+
+  private final StrictMode strict;
+  private final BooleanSupplier warnOnUnproxied;
+
+  private Reporter(StrictMode strict, BooleanSupplier warnOnUnproxied) {
+    this.strict = strict;
+    this.warnOnUnproxied = warnOnUnproxied;
+  }
+
+  /** Reads the properties of the factory's context. Creates no bean. */
+  public static Reporter of(BeanFactory beans) {
+    var settings = beans.getBeanProvider(LockedSettings.class);
+    return new Reporter(
+        StrictMode.of(beans), () -> settings.getIfAvailable(LockedSettings::defaults).warn());
+  }
+
+  /**
+   * Reports a mistake. In strict mode, this may throw or prevent the thread's commit.
+   *
+   * @param place the warning's subject, such as a method or a property; exemptions name its text
+   */
+  public void report(Warning warning, Object place, @Nullable Object... details) {
+    String name = String.valueOf(place);
+    boolean exemptible = warning.rule.severity() != Severity.LOGS && strict.offersExemptions();
+    if (!(exemptible && strict.isExempt(name)) && isDue(warning, name, details)) {
+      String text = warning.format(place, details);
+      log(warning.rule.logger(), exemptible ? join(text, StrictMode.exemptionAdvice(name)) : text);
+    }
+    if (fails(warning, name)) {
+      fail(warning, warning.format(place, details), StrictMode.exemptionAdvice(name));
+    }
+  }
+
+  /** Reports a transaction's findings together, because its name can exempt them too. */
+  public void reportAtCommit(String transaction, Collection<Finding> findings, boolean committed) {
+    boolean isMethod = transaction.contains(".");
+    // A helper may lock for many transactions, so each of those can be exempted. But if the
+    // transaction's method has a finding itself, its exemption must not hide the others.
+    boolean silences = isMethod && findings.stream().noneMatch(it -> it.place.equals(transaction));
+    Function<Finding, String> text = it -> it.warning.format(it.place, it.detail, transaction);
+    Function<Finding, String> advice =
+        it ->
+            silences
+                ? StrictMode.exemptionAdvice(it.place, transaction)
+                : StrictMode.exemptionAdvice(it.place);
+    for (Finding it : findings) {
+      boolean exempt = strict.isExempt(it.place) || (silences && strict.isExempt(transaction));
+      if (!exempt && isDue(it.warning, it.place + transaction, it.detail)) {
+        log(it.warning.rule.logger(), join(text.apply(it), advice.apply(it)));
+      }
+    }
+    for (Finding it : findings) {
+      if (!committed
+          && fails(it.warning, it.place)
+          && (!isMethod || strict.appliesTo(transaction))) {
+        fail(it.warning, text.apply(it), advice.apply(it));
+      }
+    }
+  }
+
+  /** Whether to run a costly check: once per place, or every time if its finding would fail. */
+  public boolean needsCheck(Warning warning, String place) {
+    return !strict.isExempt(place) && (fails(warning, place) || isFirst(warning, "check " + place));
+  }
+
+  /** Logs a {@link CallWarning} of the fence once per key, or every time if that is null. */
+  public static void relay(@Nullable String key, String message) {
+    if (key == null || isFirst(CallWarning.class, key)) {
+      log("fence.FencedTransaction", message);
+    }
+  }
+
+  /**
+   * Called when an application context starts, so that earlier contexts of the JVM do not hide its
+   * warnings. A context that is still running may repeat its own.
+   */
+  public static void forgetAll() {
+    SEEN.clear();
+  }
+
+  private boolean isDue(Warning warning, String place, @Nullable Object... details) {
+    return switch (warning.rule.frequency()) {
+      case EVERY_TIME -> true;
+      case IF_WARN_ON_UNPROXIED -> warnOnUnproxied.getAsBoolean();
+      case ONCE_PER_PLACE -> isFirst(warning, place);
+      case ONCE_PER_DETAILS -> isFirst(warning, place + Arrays.toString(details));
+    };
+  }
+
+  /** Records the key. False for all further keys once the warning has {@link #MAX_KEYS}. */
+  static boolean isFirst(Object warning, String key) {
+    Set<String> seen = SEEN.computeIfAbsent(warning, it -> ConcurrentHashMap.newKeySet());
+    return seen.size() < MAX_KEYS && seen.add(key);
+  }
+
+  private boolean fails(Warning warning, String place) {
+    Severity severity = warning.rule.severity();
+    return (severity == Severity.FAILS || severity == Severity.FAILS_COMMIT)
+        && strict.appliesTo(place);
+  }
+
+  private static void fail(Warning warning, String text, String advice) {
+    String message = join(text, "This fails because of holdfast.spring.strict. " + advice);
+    var failure = new LockedDeclarationException(message);
+    if (warning.rule.severity() != Severity.FAILS_COMMIT || !ThreadTransaction.isActive()) {
+      throw failure;
+    }
+    new CommitFailure(failure).schedule();
+  }
+
+  private static String join(String text, String lastSentence) {
+    return text.replaceFirst("\\.$", "") + ". " + lastSentence;
+  }
+
+  private static void log(String logger, String message) {
+    System.getLogger("dev.holdfast.spring." + logger).log(Level.WARNING, message);
+  }
+
+  private record CommitFailure(RuntimeException failure) implements TransactionSynchronization {
+    void schedule() {
+      // In a callback, it is too late to register for the commit.
+      if (ThreadTransaction.isOpen()
+          && !isCalledBy(
+              "org.springframework.transaction.support.TransactionSynchronizationUtils")) {
+        if (TransactionSynchronizationManager.getSynchronizations().stream()
+            .noneMatch(CommitFailure.class::isInstance)) {
+          TransactionSynchronizationManager.registerSynchronization(this);
+        }
+      } else {
+        beforeCommit(TransactionSynchronizationManager.isCurrentTransactionReadOnly());
+      }
+    }
+
+    @Override
+    public void beforeCommit(boolean readOnly) {
+      if (!readOnly
+          && !isCalledBy("org.springframework.test.context.transaction.TransactionContext")) {
+        throw failure;
+      }
+    }
+
+    private static boolean isCalledBy(String className) {
+      return Caller.find(className::equals).isPresent();
+    }
+  }
+}
