@@ -1,5 +1,7 @@
 package dev.holdfast.spring;
 
+import dev.holdfast.spring.advice.RetryOrder;
+import dev.holdfast.spring.cycle.EarlyProxyPostProcessor;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.DataSourcePostProcessor;
 import dev.holdfast.spring.held.EarlyReleases;
@@ -12,9 +14,7 @@ import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.intercept.LockedInterceptor;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.report.Reporter;
-import dev.holdfast.spring.startup.EarlyProxyPostProcessor;
 import dev.holdfast.spring.startup.LockedChecks;
-import dev.holdfast.spring.startup.RetryOrder;
 import dev.holdfast.spring.support.Switches;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;

@@ -1,21 +1,21 @@
 package dev.holdfast.spring.startup;
 
+import dev.holdfast.spring.bytecode.CallsOnThis;
+import dev.holdfast.spring.bytecode.CallsOnThis.Call;
+import dev.holdfast.spring.bytecode.SelfCalls;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
-import dev.holdfast.spring.startup.CallsOnThis.Call;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.asm.ClassReader;
 import org.springframework.core.KotlinDetector;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
@@ -30,7 +30,7 @@ final class KotlinChecks {
   private final Class<?> type;
   private final Reporter reporter;
   private final Set<String> reportedSelfCalls;
-  private final Map<String, ClassReader> classFiles = new HashMap<>();
+  private final Function<Executable, List<Call>> search;
   private final Set<String> messages = new HashSet<>();
 
   /** The signatures for which the proxy takes a lock. */
@@ -39,6 +39,7 @@ final class KotlinChecks {
   /** Takes what {@link SelfCalls} has reported for this class, to avoid repeating it. */
   KotlinChecks(Class<?> type, Reporter reporter, Set<String> reportedSelfCalls) {
     this.type = type;
+    this.search = CallsOnThis.in(type);
     this.reporter = reporter;
     this.reportedSelfCalls = reportedSelfCalls;
   }
@@ -93,7 +94,7 @@ final class KotlinChecks {
     if (locked.isEmpty()) {
       return;
     }
-    for (Call call : callsOf(function)) {
+    for (Call call : search.apply(function)) {
       if (locked.contains(call.signature())
           && !continuesLockedCall(function, call)
           && !reportedSelfCalls.contains(SelfCalls.describe(call.caller(), call.name()))) {
@@ -160,13 +161,10 @@ final class KotlinChecks {
     }
   }
 
-  private List<Call> callsOf(Executable function) {
-    return CallsOnThis.of(
-        function, name -> classFiles.computeIfAbsent(name, it -> CallsOnThis.read(type, it)));
-  }
-
   private List<Call> directCallsOf(Method method) {
-    return callsOf(method).stream().filter(it -> it.caller().equals(method.getName())).toList();
+    return search.apply(method).stream()
+        .filter(it -> it.caller().equals(method.getName()))
+        .toList();
   }
 
   private boolean isAnnotated(Method method) {

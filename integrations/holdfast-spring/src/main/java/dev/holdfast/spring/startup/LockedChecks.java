@@ -6,6 +6,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.bytecode.SelfCalls;
 import dev.holdfast.spring.declaration.DeclaredTransactions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
@@ -27,14 +28,21 @@ import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -45,6 +53,8 @@ public final class LockedChecks implements SmartInitializingSingleton {
 
   private static final String TRANSACTION_INTERCEPTOR =
       "org.springframework.transaction.interceptor.TransactionInterceptor";
+
+  private static final Set<String> INFERRED_DESTROY_METHODS = Set.of("close", "shutdown");
 
   private final ConfigurableListableBeanFactory beans;
   private final LockedMethods methods;
@@ -197,8 +207,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
    * Only warns, even for a fenced method: its other calls are locked, and may be all that matter.
    */
   private void checkLifecycle(String beanName, Method method, Class<?> type) {
-    if (CallbackMethods.isLifecycleCallback(
-        method, type, beans.getMergedBeanDefinition(beanName))) {
+    if (isLifecycleCallback(method, type, beans.getMergedBeanDefinition(beanName))) {
       String place = LockedMethods.describe(method, type);
       reporter.report(Warning.LIFECYCLE_CALLBACK, place);
     }
@@ -311,5 +320,35 @@ public final class LockedChecks implements SmartInitializingSingleton {
       throw FencedMethod.unfenceableError("A method", bypass.format(place, details));
     }
     reporter.report(bypass, place, details);
+  }
+
+  /** Whether Spring calls the method to initialize or destroy the bean, always on the target. */
+  private static boolean isLifecycleCallback(
+      Method method, Class<?> type, BeanDefinition definition) {
+    if (method.getParameterCount() > 0 || !(definition instanceof AbstractBeanDefinition bean)) {
+      return false;
+    }
+    String name = method.getName();
+    if (hasCommonAnnotation(method, "PostConstruct")
+        || (name.equals("afterPropertiesSet") && InitializingBean.class.isAssignableFrom(type))
+        || ObjectUtils.containsElement(bean.getInitMethodNames(), name)) {
+      return true;
+    }
+    String[] destroyMethods = bean.getDestroyMethodNames();
+    boolean inferred =
+        destroyMethods == null
+            ? name.equals("close") && AutoCloseable.class.isAssignableFrom(type)
+            : ObjectUtils.containsElement(destroyMethods, AbstractBeanDefinition.INFER_METHOD)
+                && INFERRED_DESTROY_METHODS.contains(name);
+    return !bean.isPrototype()
+        && (hasCommonAnnotation(method, "PreDestroy")
+            || ObjectUtils.containsElement(destroyMethods, name)
+            || (DisposableBean.class.isAssignableFrom(type) ? name.equals("destroy") : inferred));
+  }
+
+  private static boolean hasCommonAnnotation(Method method, String name) {
+    MergedAnnotations annotations = MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY);
+    return annotations.isPresent("jakarta.annotation." + name)
+        || annotations.isPresent("javax.annotation." + name);
   }
 }

@@ -1,7 +1,4 @@
-/**
- * Inspects the application's beans as they are created: checks their locked methods, and orders
- * their retry advice. Not public API.
- */
+/** Finds and checks the application's locked methods at startup. Not public API. */
 @NullMarked
 package dev.holdfast.spring.startup;
 

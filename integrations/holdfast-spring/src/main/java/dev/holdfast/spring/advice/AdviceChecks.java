@@ -1,6 +1,6 @@
-package dev.holdfast.spring.startup;
+package dev.holdfast.spring.advice;
 
-import static dev.holdfast.spring.startup.RetryPolicy.annotation;
+import static dev.holdfast.spring.advice.RetriedExceptions.annotation;
 
 import dev.holdfast.LockFailure;
 import dev.holdfast.LockLostException;
@@ -84,7 +84,7 @@ record AdviceChecks(
     if (name.equals("TimeLimiter") && locked.result() == ResultKind.STAGE) {
       locked.report(Warning.TIME_LIMITER_INSIDE_LOCK);
     }
-    if (name.equals("Retry") && RetryPolicy.of(advice, beans).asksToRetryLockFailures()) {
+    if (name.equals("Retry") && RetriedExceptions.of(advice, beans).asksToRetryLockFailures()) {
       locked.report(Warning.RESILIENCE4J_RETRY_INSIDE_LOCK);
     }
     Object fallback = advice.getValue("fallbackMethod").orElse("");
@@ -99,7 +99,7 @@ record AdviceChecks(
   private void checkOuterRetry(
       Method method, MergedAnnotation<?> retry, @Nullable Throwable retried) {
     LockedMethod locked = parsed(method);
-    RetryPolicy policy = RetryPolicy.of(retry, beans);
+    RetriedExceptions policy = RetriedExceptions.of(retry, beans);
     TimeUnit unit = retry.getValue("timeUnit", TimeUnit.class).orElse(TimeUnit.MILLISECONDS);
     long delay = unit.toMillis(retry.getValue("delay", Long.class).orElse(0L));
     Duration hold = locked.atLeast().orElse(Duration.ZERO).minusMillis(delay);

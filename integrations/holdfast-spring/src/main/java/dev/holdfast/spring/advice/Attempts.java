@@ -1,4 +1,4 @@
-package dev.holdfast.spring.startup;
+package dev.holdfast.spring.advice;
 
 import dev.holdfast.LockFailure;
 import dev.holdfast.LockNotAcquiredException;

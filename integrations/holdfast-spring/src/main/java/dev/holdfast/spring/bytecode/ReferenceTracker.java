@@ -1,4 +1,4 @@
-package dev.holdfast.spring.startup;
+package dev.holdfast.spring.bytecode;
 
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,4 +1,4 @@
-package dev.holdfast.spring.startup;
+package dev.holdfast.spring.advice;
 
 import dev.holdfast.LockFailure;
 import dev.holdfast.LockLostException;
@@ -26,12 +26,12 @@ import org.springframework.util.ReflectionUtils;
  *
  * @param hasPredicate whether the application's code has a say too
  */
-record RetryPolicy(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boolean hasPredicate) {
+record RetriedExceptions(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boolean hasPredicate) {
 
   /** Reads either {@code @Retryable}, or the configuration that a {@code @Retry} names. */
-  static RetryPolicy of(MergedAnnotation<?> retry, BeanFactory beans) {
+  static RetriedExceptions of(MergedAnnotation<?> retry, BeanFactory beans) {
     if (retry.getValue("name").isEmpty()) {
-      return new RetryPolicy(
+      return new RetriedExceptions(
           classes(retry, "value", "include", "retryFor"),
           classes(retry, "exclude", "excludes", "noRetryFor"),
           retry.getValue("predicate").isPresent() && retry.hasNonDefaultValue("predicate"));
@@ -53,7 +53,7 @@ record RetryPolicy(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boolean h
                   : type.getMethod("getDefaultConfig").invoke(registry);
       return probe(property(config, "exceptionPredicate"));
     } catch (ReflectiveOperationException | RuntimeException unreadable) {
-      return new RetryPolicy(List.of(), List.of(), /* hasPredicate= */ true);
+      return new RetriedExceptions(List.of(), List.of(), /* hasPredicate= */ true);
     }
   }
 
@@ -63,7 +63,7 @@ record RetryPolicy(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boolean h
 
   /** Resilience4j exposes its lists only as a predicate. */
   @SuppressWarnings("unchecked")
-  private static RetryPolicy probe(Object predicate) {
+  private static RetriedExceptions probe(Object predicate) {
     Predicate<Throwable> retries = (Predicate<Throwable>) predicate;
     var lost = new LockLostException("", "", "", LossReason.EXPIRED);
     List<Class<?>> retried = new ArrayList<>();
@@ -74,7 +74,7 @@ record RetryPolicy(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boolean h
             new FencedRollbackException("", "", "", lost),
             new PartialCommitException("", "", "", lost))
         .forEach(it -> (retries.test(it) ? retried : ignored).add(it.getClass()));
-    return new RetryPolicy(
+    return new RetriedExceptions(
         retries.test(new RuntimeException("", new Exception(""))) ? List.of() : retried,
         ignored,
         false);

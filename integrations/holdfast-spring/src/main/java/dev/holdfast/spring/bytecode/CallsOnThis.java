@@ -1,4 +1,4 @@
-package dev.holdfast.spring.startup;
+package dev.holdfast.spring.bytecode;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,8 +9,10 @@ import java.lang.reflect.Method;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Function;
@@ -30,15 +32,15 @@ import org.springframework.asm.Type;
  * methods and other classes, and passes {@code this} to them as an argument. The search follows
  * that argument, so it ignores calls on an injected proxy. Confined to one thread.
  */
-final class CallsOnThis {
+public final class CallsOnThis {
 
   /**
    * One call.
    *
    * @param caller the name of the compiled method that contains it
    */
-  record Call(String caller, String name, String descriptor, boolean isSuper) {
-    String signature() {
+  public record Call(String caller, String name, String descriptor, boolean isSuper) {
+    public String signature() {
       return name + descriptor;
     }
   }
@@ -66,19 +68,21 @@ final class CallsOnThis {
     this.classFiles = classFiles;
   }
 
-  /**
-   * Runs the search. In a static method, the first parameter counts as {@code this}.
-   *
-   * @param classFiles provides class files by their internal names
-   */
-  static List<Call> of(Executable function, Function<String, @Nullable ClassReader> classFiles) {
+  /** Returns the search for one class's functions, which reads each class file once. */
+  public static Function<Executable, List<Call>> in(Class<?> type) {
+    Map<String, ClassReader> files = new HashMap<>();
+    return function -> of(function, name -> files.computeIfAbsent(name, it -> read(type, it)));
+  }
+
+  /** In a static method, the first parameter counts as {@code this}. */
+  private static List<Call> of(Executable function, Function<String, @Nullable ClassReader> files) {
     String signature =
         function instanceof Method method
             ? SelfCalls.signature(method)
             : "<init>" + Type.getConstructorDescriptor((Constructor<?>) function);
     BitSet receiver = new BitSet();
     receiver.set(0);
-    CallsOnThis search = new CallsOnThis(classFiles);
+    CallsOnThis search = new CallsOnThis(files);
     search.follow(Type.getInternalName(function.getDeclaringClass()), signature, receiver);
     while (!search.pending.isEmpty()) {
       search.scan(search.pending.remove());
@@ -87,7 +91,7 @@ final class CallsOnThis {
   }
 
   /** Reads a class file through the loader of {@code context}; null if that has none. */
-  static @Nullable ClassReader read(Class<?> context, String internalName) {
+  private static @Nullable ClassReader read(Class<?> context, String internalName) {
     try (InputStream bytes = context.getResourceAsStream("/" + internalName + ".class")) {
       return bytes == null ? null : new ClassReader(bytes);
     } catch (IOException failure) {

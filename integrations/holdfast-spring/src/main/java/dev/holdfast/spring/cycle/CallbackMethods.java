@@ -1,4 +1,4 @@
-package dev.holdfast.spring.startup;
+package dev.holdfast.spring.cycle;
 
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.declaration.LockedMethods;
@@ -12,18 +12,12 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.DisposableBean;
-import org.springframework.beans.factory.InitializingBean;
-import org.springframework.beans.factory.config.BeanDefinition;
-import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Tells which methods of a bean's class a framework may call through a reference of its own. */
@@ -41,8 +35,6 @@ final class CallbackMethods {
               + "|(jakarta|javax)\\.(annotation|inject|persistence|transaction|validation)"
               + "|org\\.springframework\\.(beans|boot|cache|context|core|lang|resilience|retry"
               + "|security|stereotype|transaction|validation|web|scheduling(?=.*\\.Async$)))\\..*");
-
-  private static final Set<String> INFERRED_DESTROY_METHODS = Set.of("close", "shutdown");
 
   private final Class<?> type;
   private final Map<Method, Locked> lockedMethods;
@@ -116,34 +108,5 @@ final class CallbackMethods {
 
   private static MergedAnnotations annotations(AnnotatedElement element) {
     return MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY);
-  }
-
-  /** Whether Spring calls the method to initialize or destroy the bean, always on the target. */
-  static boolean isLifecycleCallback(Method method, Class<?> type, BeanDefinition definition) {
-    if (method.getParameterCount() > 0 || !(definition instanceof AbstractBeanDefinition bean)) {
-      return false;
-    }
-    String name = method.getName();
-    if (hasCommonAnnotation(method, "PostConstruct")
-        || (name.equals("afterPropertiesSet") && InitializingBean.class.isAssignableFrom(type))
-        || ObjectUtils.containsElement(bean.getInitMethodNames(), name)) {
-      return true;
-    }
-    String[] destroyMethods = bean.getDestroyMethodNames();
-    boolean inferred =
-        destroyMethods == null
-            ? name.equals("close") && AutoCloseable.class.isAssignableFrom(type)
-            : ObjectUtils.containsElement(destroyMethods, AbstractBeanDefinition.INFER_METHOD)
-                && INFERRED_DESTROY_METHODS.contains(name);
-    return !bean.isPrototype()
-        && (hasCommonAnnotation(method, "PreDestroy")
-            || ObjectUtils.containsElement(destroyMethods, name)
-            || (DisposableBean.class.isAssignableFrom(type) ? name.equals("destroy") : inferred));
-  }
-
-  private static boolean hasCommonAnnotation(Method method, String name) {
-    MergedAnnotations annotations = annotations(method);
-    return annotations.isPresent("jakarta.annotation." + name)
-        || annotations.isPresent("javax.annotation." + name);
   }
 }

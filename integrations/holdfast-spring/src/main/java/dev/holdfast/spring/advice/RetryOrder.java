@@ -1,4 +1,4 @@
-package dev.holdfast.spring.startup;
+package dev.holdfast.spring.advice;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.Locked;
@@ -39,7 +39,7 @@ public final class RetryOrder
   private static final int DEFAULT_RETRY_ORDER = Ordered.LOWEST_PRECEDENCE - 1;
 
   /** A method that is both locked and retryable. */
-  private record RetryableMethod(Method method, Locked locked, RetryPolicy policy) {
+  private record RetryableMethod(Method method, Locked locked, RetriedExceptions policy) {
 
     /**
      * Whether {@code atLeast} is set and not zero. Placeholders are not resolved here, so any
@@ -145,9 +145,10 @@ public final class RetryOrder
     Class<?> type = AopUtils.getTargetClass(proxy);
     List<RetryableMethod> methods = new ArrayList<>();
     for (var locked : LockedMethods.annotations(type).entrySet()) {
-      var retryable = RetryPolicy.annotation(locked.getKey(), type, AdviceChecks.SPRING_RETRY);
+      var retryable =
+          RetriedExceptions.annotation(locked.getKey(), type, AdviceChecks.SPRING_RETRY);
       if (retryable.isPresent()) {
-        RetryPolicy policy = RetryPolicy.of(retryable, beans);
+        RetriedExceptions policy = RetriedExceptions.of(retryable, beans);
         methods.add(new RetryableMethod(locked.getKey(), locked.getValue(), policy));
       }
     }
@@ -164,7 +165,7 @@ public final class RetryOrder
           "Otherwise a call that has committed and lost its lock would be repeated. In each"
               + " @Retryable of this bean's @Locked methods, list specific exceptions in retryFor,"
               + " such as LockNotAcquiredException and FencedRollbackException";
-    } else if (RetryPolicy.hasRecoverMethod(type)
+    } else if (RetriedExceptions.hasRecoverMethod(type)
         && methods.stream().noneMatch(it -> it.policy().asksToRetryLockFailures())) {
       reason =
           "Otherwise @Recover would run without the lock. If it may, add LockNotAcquiredException"

@@ -1,4 +1,4 @@
-package dev.holdfast.spring.startup;
+package dev.holdfast.spring.bytecode;
 
 import dev.holdfast.spring.report.Warning;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import org.springframework.core.BridgeMethodResolver;
 import org.springframework.util.ReflectionUtils;
 
 /** Scans bytecode for self-invocations of {@code @Locked} methods, which bypass the proxy. */
-final class SelfCalls {
+public final class SelfCalls {
 
   private final Set<String> signatures;
   private final BiConsumer<Warning, String> report;
@@ -35,7 +35,7 @@ final class SelfCalls {
    * @param annotated the annotated methods, as name and descriptor
    * @param report receives each self-invocation, and each class that could not be scanned
    */
-  SelfCalls(Class<?> type, Set<String> annotated, BiConsumer<Warning, String> report) {
+  public SelfCalls(Class<?> type, Set<String> annotated, BiConsumer<Warning, String> report) {
     this.report = report;
     signatures = new HashSet<>(annotated);
     // Also match bridge methods, because code in a generic supertype calls the erased signature.
@@ -53,16 +53,16 @@ final class SelfCalls {
         || type.getName().matches(".*\\$(\\$|MockitoMock|ByteBuddy).*");
   }
 
-  static String signature(Method method) {
+  public static String signature(Method method) {
     return method.getName() + Type.getMethodDescriptor(method);
   }
 
-  static String describe(String caller, String callee) {
+  public static String describe(String caller, String callee) {
     return caller + " calls " + callee;
   }
 
   /** Scans the class files of the class, its supertypes and their inner classes. */
-  void scanHierarchy(@Nullable Class<?> type) {
+  public void scanHierarchy(@Nullable Class<?> type) {
     if (type != null && type != Object.class && scanned.add(type)) {
       if (!isGenerated(type)) {
         new CallScanner(type, Type.getInternalName(type)).scan();

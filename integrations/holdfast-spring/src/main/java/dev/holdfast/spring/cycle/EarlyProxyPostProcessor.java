@@ -1,4 +1,4 @@
-package dev.holdfast.spring.startup;
+package dev.holdfast.spring.cycle;
 
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.report.Reporter;

@@ -1,4 +1,4 @@
-package dev.holdfast.spring.startup;
+package dev.holdfast.spring.bytecode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
