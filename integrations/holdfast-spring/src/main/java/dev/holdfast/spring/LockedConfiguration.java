@@ -14,7 +14,8 @@ import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.intercept.LockedInterceptor;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.report.Reporter;
-import dev.holdfast.spring.startup.LockedChecks;
+import dev.holdfast.spring.startup.LockedBeans;
+import dev.holdfast.spring.startup.LockedStartup;
 import dev.holdfast.spring.support.Switches;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -42,7 +43,7 @@ public class LockedConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static LockedMethods holdfastLockedMethods(ConfigurableListableBeanFactory factory) {
     Reporter.forgetAll();
-    PersistenceContexts.observeIf(() -> LockedChecks.declaresLocked(factory));
+    PersistenceContexts.observeIf(() -> LockedBeans.declaresLocked(factory));
     return new LockedMethods(factory, Coroutines::areSupported);
   }
 
@@ -53,7 +54,7 @@ public class LockedConfiguration {
     return new DataSourcePostProcessor(
         () ->
             Switches.isOn(factory, Switches.FENCED_TEMPLATE)
-                || LockedChecks.findFenced(factory).isPresent());
+                || LockedBeans.findFenced(factory).isPresent());
   }
 
   @Bean
@@ -103,9 +104,9 @@ public class LockedConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static LockedChecks holdfastLockedChecks(
+  static LockedStartup holdfastLockedChecks(
       ConfigurableListableBeanFactory factory, LockedMethods methods) {
-    return new LockedChecks(factory, methods);
+    return new LockedStartup(factory, methods);
   }
 
   @Bean

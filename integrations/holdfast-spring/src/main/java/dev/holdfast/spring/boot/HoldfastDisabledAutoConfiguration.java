@@ -2,7 +2,8 @@ package dev.holdfast.spring.boot;
 
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.boot.store.StoreReport;
-import dev.holdfast.spring.startup.LockedChecks;
+import dev.holdfast.spring.startup.LockedBeans;
+import dev.holdfast.spring.startup.LockedStartup;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -15,7 +16,7 @@ import org.springframework.context.annotation.Import;
  * commit without its lock and fencing-token check.
  */
 @AutoConfiguration(after = HoldfastAutoConfiguration.class)
-@ConditionalOnMissingBean(LockedChecks.class)
+@ConditionalOnMissingBean(LockedStartup.class)
 @Import(HoldfastTemplate.class)
 public class HoldfastDisabledAutoConfiguration {
 
@@ -25,7 +26,7 @@ public class HoldfastDisabledAutoConfiguration {
   @Bean
   SmartInitializingSingleton holdfastDisabledCheck(ConfigurableListableBeanFactory beans) {
     return () -> {
-      LockedChecks.findFenced(beans)
+      LockedBeans.findFenced(beans)
           .ifPresent(
               method -> {
                 throw new HoldfastConfigurationException(

@@ -1,9 +1,6 @@
 package dev.holdfast.spring.startup;
 
-import static dev.holdfast.spring.declaration.LockedMethods.TEMPLATE;
-
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.bytecode.SelfCalls;
@@ -15,134 +12,44 @@ import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
-import dev.holdfast.spring.support.Switches;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
-import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.InitializingBean;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
- * Validates all beans at startup. It parses every annotation, so that a typo fails startup even in
- * a lazy bean, and warns about annotated methods that would run without their lock.
+ * Validates one bean at startup. It parses every annotation, so that a typo fails startup even in a
+ * lazy bean, and warns about annotated methods that would run without their lock.
  */
-public final class LockedChecks implements SmartInitializingSingleton {
+record LockedChecks(
+    ConfigurableListableBeanFactory beans, String beanName, Class<?> type, Reporter reporter) {
 
   private static final String TRANSACTION_INTERCEPTOR =
       "org.springframework.transaction.interceptor.TransactionInterceptor";
 
   private static final Set<String> INFERRED_DESTROY_METHODS = Set.of("close", "shutdown");
 
-  private final ConfigurableListableBeanFactory beans;
-  private final LockedMethods methods;
-  private final Reporter reporter;
-
-  /**
-   * Creates the checker, which runs after all singletons are instantiated.
-   *
-   * @param beans the bean factory
-   * @param methods parses annotations
-   */
-  public LockedChecks(ConfigurableListableBeanFactory beans, LockedMethods methods) {
-    this.beans = beans;
-    this.methods = methods;
-    this.reporter = Reporter.of(beans);
-  }
-
-  @Override
-  public void afterSingletonsInstantiated() {
-    for (String name : beans.getBeanDefinitionNames()) {
-      Class<?> targetClass = AutoProxyUtils.determineTargetClass(beans, name);
-      if (targetClass != null) {
-        check(name, ClassUtils.getUserClass(targetClass));
-      }
-    }
-    // The template is lazy, so a test slice that does not use it needs no database.
-    if (Switches.isOn(beans, Switches.FENCED_TEMPLATE) && beans.containsSingleton(TEMPLATE)) {
-      methods.fencing(TEMPLATE).prepare(TEMPLATE);
-    }
-  }
-
-  /**
-   * Finds a {@code @Locked(fenced = true)} method without relying on any Holdfast bean.
-   *
-   * @param beans all beans
-   * @return the method, or else a bean that cannot be inspected, for a message; empty only if no
-   *     bean has such a method
-   */
-  public static Optional<String> findFenced(ConfigurableListableBeanFactory beans) {
-    String uninspectable = null;
-    for (String name : beans.getBeanDefinitionNames()) {
-      try {
-        Class<?> type = knownType(beans, name);
-        if (type != null && AnnotationUtils.isCandidateClass(type, Locked.class)) {
-          for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
-            Locked locked = LockedMethods.annotation(method, type);
-            if (locked != null && locked.fenced()) {
-              return Optional.of(LockedMethods.describe(method, type));
-            }
-          }
-        }
-      } catch (RuntimeException | LinkageError failure) {
-        uninspectable =
-            "The bean '%s', which cannot be inspected (%s) and so may have a fenced method,"
-                .formatted(name, NestedExceptionUtils.getMostSpecificCause(failure));
-      }
-    }
-    return Optional.ofNullable(uninspectable);
-  }
-
-  /**
-   * Looks for a {@code @Locked} method without creating a bean.
-   *
-   * @param beans all beans
-   * @return whether a bean whose class is already known has one
-   */
-  public static boolean declaresLocked(ConfigurableListableBeanFactory beans) {
-    for (String name : beans.getBeanDefinitionNames()) {
-      try {
-        Class<?> type = knownType(beans, name);
-        if (type != null && !LockedMethods.annotations(type).isEmpty()) {
-          return true;
-        }
-      } catch (RuntimeException | LinkageError ignored) {
-        // The advisor inspects the bean if it is ever created.
-      }
-    }
-    return false;
-  }
-
-  private static @Nullable Class<?> knownType(ConfigurableListableBeanFactory beans, String name) {
-    // Avoid instantiating factory beans, which could need the data source that is being created.
-    return beans.containsSingleton(name)
-        ? AutoProxyUtils.determineTargetClass(beans, name)
-        : beans.getType(name, false);
-  }
-
-  private void check(String beanName, Class<?> type) {
+  /** Returns the fenced methods of a bean that exists, and whose proxy has passed too. */
+  Collection<FencedMethod> run(LockedMethods methods) {
     Object instance = beans.containsSingleton(beanName) ? beans.getSingleton(beanName) : null;
     Set<String> unfenced = new HashSet<>();
     Map<String, FencedMethod> fenced = new HashMap<>();
@@ -157,19 +64,16 @@ public final class LockedChecks implements SmartInitializingSingleton {
       } else {
         fenced.put(SelfCalls.signature(method), fencedMethod);
       }
-      checkModifiers(method, type, AopUtils.isJdkDynamicProxy(instance), fencedMethod != null);
-      checkLifecycle(beanName, method, type);
+      checkModifiers(method, AopUtils.isJdkDynamicProxy(instance), fencedMethod != null);
+      checkLifecycle(method);
       checkSchedule(method, locked);
-      locked.checkMinimumHold(
-          beans
-              .getBeanProvider(LockedSettings.class)
-              .getIfAvailable(LockedSettings::defaults)
-              .defaultWait());
+      var settings = beans.getBeanProvider(LockedSettings.class);
+      locked.checkMinimumHold(settings.getIfAvailable(LockedSettings::defaults).defaultWait());
       checkPermits(locked);
-      checkReadOnly(method, type, locked);
+      checkReadOnly(method, locked);
     }
-    Set<String> selfCalls = new HashSet<>(checkSelfCalls(type, unfenced, false));
-    selfCalls.addAll(checkSelfCalls(type, fenced.keySet(), true));
+    Set<String> selfCalls = new HashSet<>(checkSelfCalls(unfenced, false));
+    selfCalls.addAll(checkSelfCalls(fenced.keySet(), true));
     new KotlinChecks(type, reporter, selfCalls).run();
     // Skip lazy beans, which have no instance yet. For them, the first call creates the table of
     // fencing tokens, by which time the database migrations have run.
@@ -177,13 +81,10 @@ public final class LockedChecks implements SmartInitializingSingleton {
         && !(instance instanceof FactoryBean)
         && !(unfenced.isEmpty() && fenced.isEmpty())
         && !isMock(instance)) {
-      checkAdvice(beanName, instance, type, !fenced.isEmpty());
-      // Do not replace this loop with a method reference. That would load FencedMethod even if
-      // there is no fenced method, and the class needs spring-tx, which is optional.
-      for (FencedMethod method : fenced.values()) {
-        method.prepare();
-      }
+      checkProxy(instance, !fenced.isEmpty());
+      return fenced.values();
     }
+    return List.of();
   }
 
   /**
@@ -206,15 +107,14 @@ public final class LockedChecks implements SmartInitializingSingleton {
   /**
    * Only warns, even for a fenced method: its other calls are locked, and may be all that matter.
    */
-  private void checkLifecycle(String beanName, Method method, Class<?> type) {
-    if (isLifecycleCallback(method, type, beans.getMergedBeanDefinition(beanName))) {
-      String place = LockedMethods.describe(method, type);
-      reporter.report(Warning.LIFECYCLE_CALLBACK, place);
+  private void checkLifecycle(Method method) {
+    if (isLifecycleCallback(method, beans.getMergedBeanDefinition(beanName))) {
+      reporter.report(Warning.LIFECYCLE_CALLBACK, LockedMethods.describe(method, type));
     }
   }
 
   /** Returns the descriptions of what it has reported. */
-  private Set<String> checkSelfCalls(Class<?> type, Set<String> signatures, boolean fenced) {
+  private Set<String> checkSelfCalls(Set<String> signatures, boolean fenced) {
     if (signatures.isEmpty()) {
       return Set.of();
     }
@@ -232,7 +132,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
     return reported;
   }
 
-  private void checkModifiers(Method method, Class<?> type, boolean jdkProxy, boolean fenced) {
+  private void checkModifiers(Method method, boolean jdkProxy, boolean fenced) {
     int modifiers = method.getModifiers();
     String modifier =
         Modifier.isStatic(modifiers)
@@ -289,7 +189,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
   }
 
   /** Only warns, because the method may just read, or write in transactions of their own. */
-  private static void checkReadOnly(Method method, Class<?> type, LockedMethod locked) {
+  private void checkReadOnly(Method method, LockedMethod locked) {
     if (locked.fenced() != null
         && locked.exclusive()
         && DeclaredTransactions.inheritsReadOnly(method, type)) {
@@ -297,7 +197,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
     }
   }
 
-  private void checkAdvice(String beanName, Object instance, Class<?> type, boolean fenced) {
+  private void checkProxy(Object instance, boolean fenced) {
     boolean locked = false;
     if (instance instanceof Advised advised) {
       for (Advisor advisor : advised.getAdvisors()) {
@@ -323,8 +223,7 @@ public final class LockedChecks implements SmartInitializingSingleton {
   }
 
   /** Whether Spring calls the method to initialize or destroy the bean, always on the target. */
-  private static boolean isLifecycleCallback(
-      Method method, Class<?> type, BeanDefinition definition) {
+  private boolean isLifecycleCallback(Method method, BeanDefinition definition) {
     if (method.getParameterCount() > 0 || !(definition instanceof AbstractBeanDefinition bean)) {
       return false;
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Warnings;
-import dev.holdfast.spring.startup.LockedChecks;
+import dev.holdfast.spring.startup.LockedBeans;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import org.junit.jupiter.api.Test;
@@ -120,7 +120,7 @@ class UninspectableBeansTest {
     var beans = new DefaultListableBeanFactory();
     beans.registerBeanDefinition(
         "service", new RootBeanDefinition(copy(NeedsMissingClass.class, false)));
-    assertThat(LockedChecks.findFenced(beans)).isPresent();
+    assertThat(LockedBeans.findFenced(beans)).isPresent();
   }
 
   @Test
