@@ -1,6 +1,6 @@
 package dev.holdfast.spring;
 
-import dev.holdfast.spring.advice.RetryOrder;
+import dev.holdfast.spring.advice.AdvicePostProcessor;
 import dev.holdfast.spring.cycle.EarlyProxyPostProcessor;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.DataSourcePostProcessor;
@@ -118,8 +118,8 @@ public class LockedConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static RetryOrder holdfastRetryOrder(ConfigurableListableBeanFactory factory) {
-    return new RetryOrder(factory);
+  static AdvicePostProcessor holdfastRetryOrder(ConfigurableListableBeanFactory factory) {
+    return new AdvicePostProcessor(factory);
   }
 
   @Bean

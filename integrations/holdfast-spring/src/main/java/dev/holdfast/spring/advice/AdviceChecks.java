@@ -3,9 +3,6 @@ package dev.holdfast.spring.advice;
 import static dev.holdfast.spring.advice.RetriedExceptions.annotation;
 
 import dev.holdfast.LockFailure;
-import dev.holdfast.LockLostException;
-import dev.holdfast.spring.Locked.OnLost;
-import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.declaration.ResultKind;
@@ -18,7 +15,6 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
-import org.springframework.aop.aspectj.AbstractAspectJAdvice;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
@@ -32,29 +28,6 @@ import org.springframework.util.ReflectionUtils;
 record AdviceChecks(
     Advised proxy, LockedAdvisor lock, BeanFactory beans, Supplier<LockedMethods> methods) {
 
-  static final String SPRING_RETRY = "org.springframework.retry.annotation.Retryable";
-  private static final String FRAMEWORK_RETRY =
-      "org.springframework.resilience.annotation.Retryable";
-
-  /** The name of the annotation that an advisor implements; empty if it is of no interest. */
-  static String annotationOf(Advisor advisor) {
-    if (advisor.getAdvice() instanceof AbstractAspectJAdvice aspect) {
-      return Stream.of(aspect.getAspectJAdviceMethod().getParameterTypes())
-          .map(Class::getName)
-          .filter(it -> it.startsWith("io.github.resilience4j."))
-          .findFirst()
-          .orElse("");
-    }
-    String name = advisor.getAdvice().getClass().getName();
-    return name.startsWith("org.springframework.retry.annotation.")
-        ? SPRING_RETRY
-        : name.startsWith("org.springframework.resilience.annotation.Retry") ? FRAMEWORK_RETRY : "";
-  }
-
-  static boolean isRetry(Advisor advisor) {
-    return annotationOf(advisor).contains(".Retry");
-  }
-
   Class<?> type() {
     return AopUtils.getTargetClass(proxy);
   }
@@ -66,11 +39,14 @@ record AdviceChecks(
   /** Checks a method at startup, or when it is about to be retried after a failure. */
   void check(Method method, @Nullable Throwable retried) {
     for (Advisor advisor : proxy.getAdvisors()) {
-      MergedAnnotation<?> advice = annotation(method, type(), annotationOf(advisor));
+      MergedAnnotation<?> advice = annotation(method, type(), RetryLibrary.annotationOf(advisor));
+      RetryLibrary library = RetryLibrary.of(advisor);
       if (advice.isPresent() && proxy.indexOf(advisor) > proxy.indexOf(lock)) {
-        checkInside(parsed(method), advice);
-      } else if (advice.isPresent() && isRetry(advisor)) {
-        checkOuterRetry(method, advice, retried);
+        checkInside(parsed(method), advice, library);
+      } else if (advice.isPresent() && library != null) {
+        RetriedExceptions policy = RetriedExceptions.of(library, advice, beans);
+        checkMinimumHold(parsed(method), advice, policy);
+        checkRepeatedCommit(method, policy, retried);
       }
     }
   }
@@ -79,12 +55,14 @@ record AdviceChecks(
     return methods.get().find(method, type()).orElseThrow();
   }
 
-  private void checkInside(LockedMethod locked, MergedAnnotation<?> advice) {
+  private void checkInside(
+      LockedMethod locked, MergedAnnotation<?> advice, @Nullable RetryLibrary library) {
     String name = advice.getType().getSimpleName();
     if (name.equals("TimeLimiter") && locked.result() == ResultKind.STAGE) {
       locked.report(Warning.TIME_LIMITER_INSIDE_LOCK);
     }
-    if (name.equals("Retry") && RetriedExceptions.of(advice, beans).asksToRetryLockFailures()) {
+    if (library == RetryLibrary.RESILIENCE4J
+        && RetriedExceptions.of(library, advice, beans).asksToRetryLockFailures()) {
       locked.report(Warning.RESILIENCE4J_RETRY_INSIDE_LOCK);
     }
     Object fallback = advice.getValue("fallbackMethod").orElse("");
@@ -96,10 +74,8 @@ record AdviceChecks(
     }
   }
 
-  private void checkOuterRetry(
-      Method method, MergedAnnotation<?> retry, @Nullable Throwable retried) {
-    LockedMethod locked = parsed(method);
-    RetriedExceptions policy = RetriedExceptions.of(retry, beans);
+  private static void checkMinimumHold(
+      LockedMethod locked, MergedAnnotation<?> retry, RetriedExceptions policy) {
     TimeUnit unit = retry.getValue("timeUnit", TimeUnit.class).orElse(TimeUnit.MILLISECONDS);
     long delay = unit.toMillis(retry.getValue("delay", Long.class).orElse(0L));
     Duration hold = locked.atLeast().orElse(Duration.ZERO).minusMillis(delay);
@@ -113,27 +89,16 @@ record AdviceChecks(
       boolean hidden = locked.result() == ResultKind.MONO || locked.result() == ResultKind.FLUX;
       locked.report(hidden ? Warning.REACTIVE_RETRY_BLOCKED : Warning.RETRY_BLOCKED);
     }
+  }
 
-    boolean fenced = locked.fenced() != null;
-    boolean framework = retry.getType().getName().equals(FRAMEWORK_RETRY);
-    var transaction =
-        annotation(method, type(), "org.springframework.transaction.annotation.Transactional");
-    boolean writes =
-        locked.exclusive() && !transaction.getValue("readOnly", Boolean.class).orElse(false);
-    Class<? extends Exception> loss =
-        fenced ? PartialCommitException.class : LockLostException.class;
-    // One fenced transaction cannot commit in part, and the Framework retries no failed future.
-    boolean expected =
-        (fenced ? !transaction.isPresent() : locked.onLost() != OnLost.LOG)
-            && !(framework && locked.result() == ResultKind.STAGE)
-            && !policy.hasPredicate()
-            && policy.retriesImplicitly(loss);
-    if (writes && (expected || loss.isInstance(retried)) && !policy.retryFor().contains(loss)) {
-      String list =
-          framework
-              ? "excludes"
-              : retry.getValue("name").isEmpty() ? "noRetryFor" : "ignore-exceptions";
-      locked.report(Warning.RETRY_REPEATS_COMMIT, loss.getSimpleName(), list);
+  private void checkRepeatedCommit(
+      Method method, RetriedExceptions policy, @Nullable Throwable retried) {
+    LockedMethod locked = parsed(method);
+    var repeat = new RepeatedCommit(policy, locked.fenced() != null, locked.onLost());
+    String transactional = "org.springframework.transaction.annotation.Transactional";
+    if (repeat.isEvident(locked, annotation(method, type(), transactional), retried)) {
+      String loss = repeat.loss().getSimpleName();
+      locked.report(Warning.RETRY_REPEATS_COMMIT, loss, policy.library().exclusions);
     }
   }
 }

@@ -43,7 +43,7 @@ final class Attempts implements MethodInterceptor {
     int index = proxy.indexOf(lock);
     List<Advisor> outer = List.of(proxy.getAdvisors()).subList(0, index);
     if (!proxy.isFrozen()
-        && outer.stream().anyMatch(AdviceChecks::isRetry)
+        && outer.stream().anyMatch(it -> RetryLibrary.of(it) != null)
         && outer.stream().noneMatch(it -> it.getAdvice() instanceof Attempts)) {
       MethodInterceptor inside =
           call -> {

@@ -21,17 +21,21 @@ import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The exceptions that a method's retry advice lists. The retry libraries are optional, so their
- * types are accessed by name.
+ * The exceptions that a method's retry advice lists.
  *
  * @param hasPredicate whether the application's code has a say too
  */
-record RetriedExceptions(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boolean hasPredicate) {
+record RetriedExceptions(
+    RetryLibrary library,
+    List<Class<?>> retryFor,
+    List<Class<?>> noRetryFor,
+    boolean hasPredicate) {
 
   /** Reads either {@code @Retryable}, or the configuration that a {@code @Retry} names. */
-  static RetriedExceptions of(MergedAnnotation<?> retry, BeanFactory beans) {
-    if (retry.getValue("name").isEmpty()) {
+  static RetriedExceptions of(RetryLibrary library, MergedAnnotation<?> retry, BeanFactory beans) {
+    if (library != RetryLibrary.RESILIENCE4J) {
       return new RetriedExceptions(
+          library,
           classes(retry, "value", "include", "retryFor"),
           classes(retry, "exclude", "excludes", "noRetryFor"),
           retry.getValue("predicate").isPresent() && retry.hasNonDefaultValue("predicate"));
@@ -53,7 +57,7 @@ record RetriedExceptions(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boo
                   : type.getMethod("getDefaultConfig").invoke(registry);
       return probe(property(config, "exceptionPredicate"));
     } catch (ReflectiveOperationException | RuntimeException unreadable) {
-      return new RetriedExceptions(List.of(), List.of(), /* hasPredicate= */ true);
+      return new RetriedExceptions(library, List.of(), List.of(), /* hasPredicate= */ true);
     }
   }
 
@@ -74,10 +78,9 @@ record RetriedExceptions(List<Class<?>> retryFor, List<Class<?>> noRetryFor, boo
             new FencedRollbackException("", "", "", lost),
             new PartialCommitException("", "", "", lost))
         .forEach(it -> (retries.test(it) ? retried : ignored).add(it.getClass()));
-    return new RetriedExceptions(
-        retries.test(new RuntimeException("", new Exception(""))) ? List.of() : retried,
-        ignored,
-        false);
+    List<Class<?>> listed =
+        retries.test(new RuntimeException("", new Exception(""))) ? List.of() : retried;
+    return new RetriedExceptions(RetryLibrary.RESILIENCE4J, listed, ignored, false);
   }
 
   static boolean hasRecoverMethod(Class<?> type) {

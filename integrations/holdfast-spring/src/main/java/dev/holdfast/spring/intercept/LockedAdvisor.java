@@ -6,10 +6,14 @@ import dev.holdfast.spring.jpa.PersistenceContexts;
 import java.lang.reflect.Method;
 import java.util.function.IntSupplier;
 import org.aopalliance.aop.Advice;
+import org.springframework.aop.Advisor;
 import org.springframework.aop.ClassFilter;
 import org.springframework.aop.Pointcut;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.aop.support.AbstractPointcutAdvisor;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.core.annotation.AnnotationUtils;
 
@@ -46,6 +50,18 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
   @Override
   public int getOrder() {
     return order.getAsInt();
+  }
+
+  /**
+   * Aspects find their invocation in a thread-local variable. Spring has cleared that by the time a
+   * reactive call has its lock, so it is set again inside the lock.
+   */
+  public void exposeInvocation(Advised proxy) {
+    var advice = ExposeInvocationInterceptor.INSTANCE;
+    Advisor again = new DefaultPointcutAdvisor(pointcut, advice);
+    if (!proxy.isFrozen() && proxy.indexOf(advice) >= 0 && proxy.indexOf(again) < 0) {
+      proxy.addAdvisor(proxy.indexOf(this) + 1, again);
+    }
   }
 
   /**
