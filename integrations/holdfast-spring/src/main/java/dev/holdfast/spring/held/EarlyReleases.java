@@ -5,7 +5,6 @@ import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
 import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.store.support.CallerObserver;
-import java.util.regex.Pattern;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -16,16 +15,6 @@ import org.springframework.beans.factory.config.SingletonBeanRegistry;
  */
 public record EarlyReleases(Reporter reporter)
     implements BeanFactoryAware, BeanPostProcessor, CallerObserver {
-  /** The classes that only pass on the application's release. */
-  private static final Pattern FORWARDS =
-      Pattern.compile(
-          "(java|jdk|kotlin|org\\.springframework)\\..*|dev\\.holdfast\\."
-              + "(engine\\.(lock|lease|multilock)\\.|spring\\.(held|integration)\\.)?[^.]*");
-
-  /** The classes that have their own rules for transactions. */
-  private static final Pattern MANAGES_LOCK =
-      Pattern.compile(
-          "dev\\.holdfast\\.(engine.*|guard\\.jdbc|kotlin|shedlock|spring\\.intercept)\\.[^.]*");
 
   /** Finds the clients that no post-processor will see. */
   @Override
@@ -55,8 +44,7 @@ public record EarlyReleases(Reporter reporter)
   @Override
   public void onRelease(long acquiredNanos, boolean byUnlock) {
     String calls = byUnlock ? "lock and unlock" : "acquire and close";
-    Caller.find(type -> !FORWARDS.matcher(type).matches())
-        .filter(caller -> !MANAGES_LOCK.matcher(caller.type().getName()).matches())
+    Caller.ofRelease()
         .ifPresent(
             caller ->
                 ObservedTransaction.current(reporter)

@@ -1,10 +1,10 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.spring.support.Caller;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -48,10 +48,7 @@ public final class GuardedCalls implements SmartLifecycle {
      * then deadlock.
      */
     private boolean canFinish() {
-      return thread == null
-          || (thread != Thread.currentThread()
-              && Arrays.stream(thread.getStackTrace())
-                  .noneMatch(frame -> frame.getClassName().equals("java.lang.Shutdown")));
+      return thread == null || (thread != Thread.currentThread() && !Caller.isExiting(thread));
     }
   }
 

@@ -162,10 +162,7 @@ final class LifeCycle {
 
   /** Whether to wait through a grace period. A direct call or a wait time keeps its limit. */
   private boolean isJob() {
-    String runner = "org[.]springframework[.].*[.](Scheduled|AsyncExecutionInterceptor).*";
-    return method.scheduled()
-        && call.waitFor().isZero()
-        && Caller.find(it -> it.matches(runner)).isPresent();
+    return method.scheduled() && call.waitFor().isZero() && Caller.isTaskRunner();
   }
 
   /** See {@link LockAcquirer#observe}. */

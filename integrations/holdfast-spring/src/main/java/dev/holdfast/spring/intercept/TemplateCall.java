@@ -71,13 +71,7 @@ public final class TemplateCall implements MethodInvocation {
   }
 
   private LockedMethod describe(LockedMethods methods, boolean skipIfBusy) {
-    Caller caller =
-        Caller.find(
-                type ->
-                    !type.startsWith("java.")
-                        && !type.equals(TemplateCall.class.getName())
-                        && !type.equals(LockedMethods.TEMPLATE + "$Call"))
-            .orElseGet(() -> new Caller(TemplateCall.class, "execute"));
+    Caller caller = Caller.ofTemplate().orElseGet(() -> new Caller(TemplateCall.class, "execute"));
     String place = caller.place();
     LockedMethod.rejectWithPermits(permits > 0 && names.size() > 1, "names", place);
     // Like MANDATORY, unknown work may begin no transaction, and may join a completed one.

@@ -157,9 +157,7 @@ public final class Reporter {
   private record CommitFailure(RuntimeException failure) implements TransactionSynchronization {
     void schedule() {
       // In a callback, it is too late to register for the commit.
-      if (ThreadTransaction.isOpen()
-          && !isCalledBy(
-              "org.springframework.transaction.support.TransactionSynchronizationUtils")) {
+      if (ThreadTransaction.isOpen() && !Caller.isTransactionCallback()) {
         if (TransactionSynchronizationManager.getSynchronizations().stream()
             .noneMatch(CommitFailure.class::isInstance)) {
           TransactionSynchronizationManager.registerSynchronization(this);
@@ -171,14 +169,9 @@ public final class Reporter {
 
     @Override
     public void beforeCommit(boolean readOnly) {
-      if (!readOnly
-          && !isCalledBy("org.springframework.test.context.transaction.TransactionContext")) {
+      if (!readOnly && !Caller.isTestFramework()) {
         throw failure;
       }
-    }
-
-    private static boolean isCalledBy(String className) {
-      return Caller.find(className::equals).isPresent();
     }
   }
 }

@@ -1,10 +1,15 @@
 package dev.holdfast.spring.support;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** A method on the calling thread's stack. */
+/**
+ * A method on the calling thread's stack. Everything that recognizes a stack frame by its class
+ * name is here, because no API answers these questions, and a library may rename its classes.
+ */
 public record Caller(Class<?> type, String method) {
   private static final StackWalker STACK =
       StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
@@ -12,10 +17,59 @@ public record Caller(Class<?> type, String method) {
   /** What the compilers of Java and Kotlin add to a method's name for its lambdas. */
   private static final Pattern SYNTHETIC = Pattern.compile("^lambda\\$|\\$.*");
 
-  /** Finds the innermost method whose class name matches. */
-  public static Optional<Caller> find(Predicate<String> className) {
+  /** The classes that only pass on the application's release. */
+  private static final Pattern FORWARDS =
+      Pattern.compile(
+          "(java|jdk|kotlin|org\\.springframework)\\..*|dev\\.holdfast\\."
+              + "(engine\\.(lock|lease|multilock)\\.|spring\\.(held|integration)\\.)?[^.]*");
+
+  /** The classes that have their own rules for transactions. */
+  private static final Pattern MANAGES_LOCK =
+      Pattern.compile(
+          "dev\\.holdfast\\.(engine.*|guard\\.jdbc|kotlin|shedlock|spring\\.intercept)\\.[^.]*");
+
+  private static final String TEMPLATE_CALL = "dev.holdfast.spring.intercept.TemplateCall";
+
+  /** The method that calls the template. */
+  public static Optional<Caller> ofTemplate() {
+    var own = List.of(TEMPLATE_CALL, "dev.holdfast.spring.HoldfastTemplate$Call");
+    return find(it -> !it.startsWith("java.") && !own.contains(it));
+  }
+
+  /** The method that releases a lock, unless Holdfast manages that lock. */
+  public static Optional<Caller> ofRelease() {
+    return find(it -> !FORWARDS.matcher(it).matches())
+        .filter(it -> !MANAGES_LOCK.matcher(it.type.getName()).matches());
+  }
+
+  /** Whether Spring runs this call for {@code @Scheduled} or {@code @Async}. */
+  public static boolean isTaskRunner() {
+    String runner = "org[.]springframework[.].*[.](Scheduled|AsyncExecutionInterceptor).*";
+    return find(it -> it.matches(runner)).isPresent();
+  }
+
+  /** Whether Spring is calling a transaction's synchronizations. */
+  public static boolean isTransactionCallback() {
+    String invoker = "org.springframework.transaction.support.TransactionSynchronizationUtils";
+    return find(invoker::equals).isPresent();
+  }
+
+  /** Whether Spring's test framework is ending its transaction. */
+  public static boolean isTestFramework() {
+    String owner = "org.springframework.test.context.transaction.TransactionContext";
+    return find(owner::equals).isPresent();
+  }
+
+  /** Whether a thread has called {@code System.exit}. */
+  public static boolean isExiting(Thread thread) {
+    return Stream.of(thread.getStackTrace())
+        .anyMatch(it -> it.getClassName().equals("java.lang.Shutdown"));
+  }
+
+  /** Finds the innermost match. It skips two frames: its own, and that of the question above. */
+  private static Optional<Caller> find(Predicate<String> className) {
     return STACK
-        .walk(frames -> frames.skip(1).filter(it -> className.test(it.getClassName())).findFirst())
+        .walk(frames -> frames.skip(2).filter(it -> className.test(it.getClassName())).findFirst())
         .map(it -> new Caller(it.getDeclaringClass(), it.getMethodName()));
   }
 
