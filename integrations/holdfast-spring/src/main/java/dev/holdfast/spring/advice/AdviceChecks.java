@@ -67,7 +67,7 @@ record AdviceChecks(
     }
     Object fallback = advice.getValue("fallbackMethod").orElse("");
     if (Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type()))
-        .filter(it -> it.getName().equals(fallback) && !it.equals(locked.fallback()))
+        .filter(it -> it.getName().equals(fallback) && !it.equals(locked.declaration().fallback()))
         .flatMap(it -> Stream.of(it.getParameterTypes()))
         .anyMatch(LockFailure.class::isAssignableFrom)) {
       locked.report(Warning.FALLBACK_INSIDE_LOCK, name);
@@ -78,11 +78,11 @@ record AdviceChecks(
       LockedMethod locked, MergedAnnotation<?> retry, RetriedExceptions policy) {
     TimeUnit unit = retry.getValue("timeUnit", TimeUnit.class).orElse(TimeUnit.MILLISECONDS);
     long delay = unit.toMillis(retry.getValue("delay", Long.class).orElse(0L));
-    Duration hold = locked.atLeast().orElse(Duration.ZERO).minusMillis(delay);
+    Duration hold = locked.options().atLeast().orElse(Duration.ZERO).minusMillis(delay);
     // A minimum hold without waitFor has a warning of its own.
     if (locked.exclusive()
         && retry.getValue("delayString").orElse("").equals("")
-        && hold.compareTo(locked.waitFor().orElse(hold)) > 0
+        && hold.compareTo(locked.options().waitFor().orElse(hold)) > 0
         && (policy.retryFor().isEmpty()
             || !policy.retryFor().stream().allMatch(LockFailure.class::isAssignableFrom))) {
       // Attempts cannot restore the failure of a publisher.
@@ -94,7 +94,7 @@ record AdviceChecks(
   private void checkRepeatedCommit(
       Method method, RetriedExceptions policy, @Nullable Throwable retried) {
     LockedMethod locked = parsed(method);
-    var repeat = new RepeatedCommit(policy, locked.fenced() != null, locked.onLost());
+    var repeat = new RepeatedCommit(policy, locked.fenced() != null, locked.options().onLost());
     String transactional = "org.springframework.transaction.annotation.Transactional";
     if (repeat.isEvident(locked, annotation(method, type(), transactional), retried)) {
       String loss = repeat.loss().getSimpleName();

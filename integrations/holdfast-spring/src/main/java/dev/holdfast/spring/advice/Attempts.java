@@ -69,9 +69,10 @@ final class Attempts implements MethodInterceptor {
     LockedMethod locked = checks.parsed(method);
     // If another holder or a fallback takes over, the result is right as it is.
     boolean ownHold =
-        locked.fallback() == null
+        locked.declaration().fallback() == null
             && !(earlier instanceof LockFailure)
             && locked
+                    .options()
                     .atLeast()
                     .orElse(Duration.ZERO)
                     .compareTo(Duration.ofNanos(System.nanoTime() - last.began))

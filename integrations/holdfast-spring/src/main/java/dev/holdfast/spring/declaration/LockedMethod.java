@@ -4,7 +4,6 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked.Mode;
-import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
@@ -17,57 +16,45 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parsed and validated {@code @Locked} annotation of one method, or the options of a template
- * call.
+ * A validated {@code @Locked} method, or a template call in the same form.
  *
  * @param methodName the method, for messages
- * @param names the lock name templates; empty for a template call
- * @param permits the semaphore's number of permits; 0 if the method uses a lock
- * @param waitFor how long to wait; empty for the default
- * @param lease the fixed lease time; empty for a lease that is renewed
- * @param atLeast the minimum hold time; empty if none is declared
- * @param mode the lock mode
- * @param fair whether requests are served in strict FIFO order
- * @param skipIfBusy whether to skip the call if the lock is busy
- * @param scheduled whether the method is {@code @Scheduled}
  * @param suspendsTransaction whether the method suspends its caller's transaction
  * @param transactionUnknown whether that shows only as the work runs, as with a lambda
- * @param release when the lock is released, as declared
- * @param refreshEntities whether an open persistence context is refreshed first
- * @param onLost the policy for a lost lock
- * @param fallback the method to call if the lock is busy; null for none
- * @param leaseParameter the index of the parameter that gets the lease; -1 for none
- * @param result the kind of return type
- * @param client the name of the client bean; empty for the only one
- * @param fenced checks the fencing token before each of the method's commits; null unless the
- *     annotation sets {@code fenced}
- * @param reporter reports the mistakes of its calls
+ * @param fenced checks the fencing token before each commit; null unless the options ask for it
  */
 public record LockedMethod(
     String methodName,
-    List<LockName> names,
-    int permits,
-    Optional<Duration> waitFor,
-    Optional<Duration> lease,
-    Optional<Duration> atLeast,
-    Mode mode,
-    boolean fair,
-    boolean skipIfBusy,
-    boolean scheduled,
+    LockOptions options,
+    Declaration declaration,
     boolean suspendsTransaction,
     boolean transactionUnknown,
-    Release release,
-    boolean refreshEntities,
-    OnLost onLost,
-    @Nullable Method fallback,
-    int leaseParameter,
-    ResultKind result,
-    String client,
     @Nullable FencedMethod fenced,
     Reporter reporter) {
 
+  /**
+   * What only an annotated method declares.
+   *
+   * @param client the name of the client bean; empty for the only one
+   * @param leaseParameter the index of the parameter that gets the lease; -1 for none
+   */
+  public record Declaration(
+      List<LockName> names,
+      String client,
+      boolean scheduled,
+      @Nullable Method fallback,
+      int leaseParameter,
+      ResultKind result) {
+
+    /** That of a template call. */
+    public static final Declaration NONE =
+        new Declaration(List.of(), "", false, null, -1, ResultKind.VALUE);
+  }
+
   /** Rejects options that contradict each other. */
   public LockedMethod {
+    Optional<Duration> lease = options.lease();
+    Optional<Duration> atLeast = options.atLeast();
     if (lease.isPresent() && lease.get().toMillis() < 1) {
       throw new LockedDeclarationException(
           methodName + ": the lease time " + DurationText.of(lease.get()) + " is too short");
@@ -77,13 +64,13 @@ public record LockedMethod(
           "%s: the lease time %s is shorter than atLeast %s"
               .formatted(methodName, DurationText.of(lease.get()), DurationText.of(atLeast.get())));
     }
-    if (permits > 0) {
+    if (options.permits() > 0) {
       rejectWithPermits(fenced != null, "fenced", methodName);
-      rejectWithPermits(mode != Mode.EXCLUSIVE, "mode", methodName);
+      rejectWithPermits(options.mode() != Mode.EXCLUSIVE, "mode", methodName);
       rejectWithPermits(atLeast.isPresent(), "atLeast", methodName);
-      rejectWithPermits(leaseParameter >= 0, "a Lease parameter", methodName);
+      rejectWithPermits(declaration.leaseParameter >= 0, "a Lease parameter", methodName);
     }
-    if (release == Release.AFTER_TRANSACTION && fenced != null && suspendsTransaction) {
+    if (options.release() == Release.AFTER_TRANSACTION && fenced != null && suspendsTransaction) {
       throw cannotKeepLock(
           methodName,
           "the method suspends its caller's transaction, which it therefore cannot fence");
@@ -107,27 +94,31 @@ public record LockedMethod(
 
   /** Whether only the end of a call shows if it frees its lock with uncommitted work. */
   public boolean isJudgedAtRelease() {
-    return transactionUnknown || (hasMinimumHold() && result == ResultKind.VALUE);
+    return transactionUnknown || (hasMinimumHold() && result() == ResultKind.VALUE);
   }
 
   private boolean hasMinimumHold() {
-    return atLeast.isPresent() && !atLeast.get().isZero();
+    return !options.atLeast().orElse(Duration.ZERO).isZero();
   }
 
   /** Warns if the default wait makes a minimum hold delay duplicates, instead of rejecting them. */
   public void checkMinimumHold(Duration defaultWait) {
-    if (hasMinimumHold() && exclusive() && waitFor.isEmpty() && !defaultWait.isZero()) {
+    if (hasMinimumHold() && exclusive() && options.waitFor().isEmpty() && !defaultWait.isZero()) {
       report(Warning.DUPLICATES_DELAYED, DurationText.of(defaultWait));
     }
   }
 
+  public ResultKind result() {
+    return declaration.result;
+  }
+
   public boolean usesPermits() {
-    return permits > 0;
+    return options.permits() > 0;
   }
 
   /** Whether a release before the commit of the caller's transaction deserves a warning. */
   public boolean expectsCommitBeforeRelease() {
-    return !suspendsTransaction && release != Release.AFTER_METHOD && !usesPermits();
+    return !suspendsTransaction && options.release() != Release.AFTER_METHOD && !usesPermits();
   }
 
   /** Calls the reporter, with this method as the place. */
@@ -136,7 +127,7 @@ public record LockedMethod(
   }
 
   public boolean exclusive() {
-    return mode != Mode.READ;
+    return options.mode() != Mode.READ;
   }
 
   /** Returns the lock, or the multi-lock of several names, with this method's options. */
@@ -146,10 +137,10 @@ public record LockedMethod(
             .map(name -> exclusive() ? locks.lock(name) : locks.readWriteLock(name).readLock())
             .toList();
     DistributedLock lock = members.size() == 1 ? members.get(0) : locks.multiLock(members);
-    if (fair) {
+    if (options.fair()) {
       lock = lock.fair();
     }
-    return lease.isPresent() ? lock.leaseTime(lease.get()) : lock;
+    return options.lease().map(lock::leaseTime).orElse(lock);
   }
 
   /**
@@ -157,6 +148,7 @@ public record LockedMethod(
    * the caller passed null.
    */
   public @Nullable Object[] withLease(@Nullable Object[] args, dev.holdfast.Lease held) {
+    int leaseParameter = declaration.leaseParameter;
     if (leaseParameter < 0 || args[leaseParameter] != null) {
       return args;
     }

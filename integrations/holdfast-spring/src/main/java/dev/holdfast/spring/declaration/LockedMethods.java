@@ -8,6 +8,7 @@ import dev.holdfast.spring.Locked.IfBusy;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.declaration.LockedMethod.Declaration;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.Fencing;
 import dev.holdfast.spring.report.Reporter;
@@ -38,6 +39,8 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
@@ -76,12 +79,24 @@ public final class LockedMethods {
     this.fencesTemplate = Switches.isOn(beans, Switches.FENCED_TEMPLATE);
   }
 
-  public Reporter reporter() {
-    return reporter;
+  /**
+   * Describes a call of the template.
+   *
+   * @param declared the propagation of the work's own transaction; null if that is unknown
+   */
+  public LockedMethod templateCall(Caller caller, LockOptions options, @Nullable Integer declared) {
+    // Like MANDATORY, unknown work may begin no transaction, and may join a completed one.
+    int propagation = declared == null ? TransactionDefinition.PROPAGATION_MANDATORY : declared;
+    boolean suspends =
+        propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
+            || propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
+    FencedMethod fenced = options.fenced() ? fencedTemplateCall(caller, propagation) : null;
+    return new LockedMethod(
+        caller.place(), options, Declaration.NONE, suspends, declared == null, fenced, reporter);
   }
 
   /** The counterpart of a fenced method for the template calls of one caller. */
-  public FencedMethod fencedTemplateCall(Caller caller, int propagation) {
+  private FencedMethod fencedTemplateCall(Caller caller, int propagation) {
     if (!fencesTemplate) {
       throw new LockedDeclarationException(
           "%s cannot be fenced: set %s=true, so that data sources get their proxies at startup"
@@ -159,8 +174,7 @@ public final class LockedMethods {
     String methodName = describe(method, targetClass);
     boolean scheduled =
         AnnotatedElementUtils.hasAnnotation(method, Scheduled.class)
-            || AnnotatedElementUtils.hasAnnotation(
-                method, org.springframework.scheduling.annotation.Schedules.class);
+            || AnnotatedElementUtils.hasAnnotation(method, Schedules.class);
     ResultKind result =
         ResultKind.of(
             method, targetClass, methodName, coroutinesSupported.getAsBoolean(), reporter);
@@ -194,26 +208,27 @@ public final class LockedMethods {
           methodName + ": there is no bean '" + locked.client() + "' for its client");
     }
     Optional<Duration> wait = parseDuration(locked.waitFor(), "waitFor", methodName);
+    List<LockName> names = parseNames(locked, method, methodName);
+    var options = new LockOptions.Builder();
+    options.waitFor(wait.isEmpty() && scheduled ? Optional.of(Duration.ZERO) : wait);
+    options.permits(parsePermits(locked, methodName));
+    options.lease(parseDuration(locked.lease(), "lease", methodName));
+    options.atLeast(parseDuration(locked.atLeast(), "atLeast", methodName));
+    options.mode(locked.mode());
+    options.fair(locked.fair());
+    options.skipIfBusy(skip);
+    options.onLost(locked.onLost());
+    options.release(parseRelease(locked, method, targetClass, result));
+    options.refreshEntities(locked.refreshEntities());
+    options.fenced(locked.fenced());
+    Method fallback = fallback(locked, method, targetClass);
+    int leaseParameter = leaseParameter(method, methodName);
     return new LockedMethod(
         methodName,
-        parseNames(locked, method, methodName),
-        parsePermits(locked, methodName),
-        wait.isEmpty() && scheduled ? Optional.of(Duration.ZERO) : wait,
-        parseDuration(locked.lease(), "lease", methodName),
-        parseDuration(locked.atLeast(), "atLeast", methodName),
-        locked.mode(),
-        locked.fair(),
-        skip,
-        scheduled,
+        options.build(),
+        new Declaration(names, locked.client(), scheduled, fallback, leaseParameter, result),
         DeclaredTransactions.suspendsCallersTransaction(method, targetClass),
         /* transactionUnknown= */ false,
-        parseRelease(locked, method, targetClass, result),
-        locked.refreshEntities(),
-        locked.onLost(),
-        fallback(locked, method, targetClass),
-        leaseParameter(method, methodName),
-        result,
-        locked.client(),
         locked.fenced() ? createFencedMethod(method, targetClass, result) : null,
         reporter);
   }

@@ -112,7 +112,7 @@ public final class KeptLocks implements HeldLocks.Scope {
       // the lease check at commit, which the nested call omits if it has onLost = LOG.
       Map<LockId, Grant> members = Hold.of(call, lease).grants();
       keys.forEach(key -> transaction.grants.computeIfAbsent(key, members::get));
-      if (call.method().onLost() != OnLost.LOG && call.method().fenced() == null) {
+      if (call.options().onLost() != OnLost.LOG && call.method().fenced() == null) {
         transaction.requireAtCommit(lease);
       }
     }

@@ -3,6 +3,7 @@ package dev.holdfast.spring.held;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.held.HeldLocks.LockId;
 import java.time.Duration;
@@ -48,6 +49,10 @@ public record LockedCall(
     return new LockedCall(copy, target, method, client, names, reentered, waitFor, keepsLocks);
   }
 
+  public LockOptions options() {
+    return method.options();
+  }
+
   public LockId lockId(String lockName) {
     return new LockId(client, lockName, method.usesPermits());
   }
@@ -75,6 +80,7 @@ public record LockedCall(
   public Optional<DistributedLock> lockWithMinimumHold() {
     try {
       return method
+          .options()
           .atLeast()
           .filter(it -> !it.isZero())
           .map(it -> method.lock(client, namesToAcquire()).atLeast(it));

@@ -81,9 +81,10 @@ public final class OpenTransactions {
     if (phase != Phase.OPEN && (phase != Phase.COMPLETING || method.fenced() != null)) {
       return false;
     }
-    return method.release() == Release.AFTER_TRANSACTION
+    return method.options().release() == Release.AFTER_TRANSACTION
         || (!method.suspendsTransaction()
-            && ((method.release() == Release.DEFAULT && defaultRelease == Release.AFTER_TRANSACTION)
+            && ((method.options().release() == Release.DEFAULT
+                    && defaultRelease == Release.AFTER_TRANSACTION)
                 || call.names().stream().map(call::lockId).allMatch(HeldLocks::isKept)));
   }
 
@@ -112,7 +113,7 @@ public final class OpenTransactions {
   public static void checkRelease(LockedCall call, long startNanos, Duration held) {
     LockedMethod method = call.method();
     if (method.isJudgedAtRelease()
-        && held.compareTo(method.atLeast().orElse(Duration.ZERO)) >= 0
+        && held.compareTo(method.options().atLeast().orElse(Duration.ZERO)) >= 0
         && method.fenced() == null
         && method.expectsCommitBeforeRelease()
         && ThreadTransaction.isOpen()) {
@@ -153,7 +154,8 @@ public final class OpenTransactions {
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       method.report(Warning.COROUTINE_IN_TRANSACTION);
     }
-    if (defaultRelease == Release.AFTER_TRANSACTION && method.release() == Release.DEFAULT) {
+    if (defaultRelease == Release.AFTER_TRANSACTION
+        && method.options().release() == Release.DEFAULT) {
       method.report(Warning.DEFAULT_RELEASE_IGNORED);
     }
   }

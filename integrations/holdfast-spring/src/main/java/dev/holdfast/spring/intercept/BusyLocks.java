@@ -29,7 +29,7 @@ final class BusyLocks {
     if (call.method().usesPermits()) {
       String message =
           "No permit of semaphore '%s' became free within %s: at most %d calls run at once"
-              .formatted(call.name(), DurationText.of(call.waitFor()), call.method().permits());
+              .formatted(call.name(), DurationText.of(call.waitFor()), call.options().permits());
       return new LockNotAcquiredException(message, call.name(), client.store(), null);
     }
     for (String name : names.subList(0, Math.min(names.size(), MAX_INSPECTED))) {

@@ -51,7 +51,7 @@ public final class CoroutineCall {
   }
 
   public boolean failsOnLoss() {
-    return call.method().onLost() != OnLost.LOG;
+    return call.options().onLost() != OnLost.LOG;
   }
 
   public String methodName() {
@@ -124,11 +124,11 @@ public final class CoroutineCall {
 
   /** Whether a busy lock leads to the fallback or skips the call. */
   public boolean handlesBusyLock() {
-    return fallback() != null || call.method().skipIfBusy();
+    return fallback() != null || call.options().skipIfBusy();
   }
 
   public @Nullable Method fallback() {
-    return call.method().fallback();
+    return call.method().declaration().fallback();
   }
 
   /** Invokes the fallback of a function that does not suspend; null if the call is skipped. */

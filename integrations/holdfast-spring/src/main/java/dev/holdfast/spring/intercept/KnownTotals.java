@@ -18,7 +18,7 @@ final class KnownTotals {
   private record Total(int permits, boolean fixed) {
 
     static Total of(LockedCall call) {
-      return new Total(call.method().permits(), !(call.invocation() instanceof TemplateCall));
+      return new Total(call.options().permits(), !(call.invocation() instanceof TemplateCall));
     }
   }
 
@@ -32,7 +32,7 @@ final class KnownTotals {
   synchronized boolean isSet(LockedCall call) {
     requireNoConflict(call);
     Total known = totals.get(key(call));
-    if (known == null || known.permits() != call.method().permits()) {
+    if (known == null || known.permits() != call.options().permits()) {
       totals.remove(key(call));
       return false;
     }
@@ -57,7 +57,7 @@ final class KnownTotals {
   /** The store had the call's total. A resize that has been recorded since then may be newer. */
   synchronized void onVerified(LockedCall call) {
     Total known = totals.get(key(call));
-    if (known == null || known.permits() == call.method().permits()) {
+    if (known == null || known.permits() == call.options().permits()) {
       remember(call);
     }
   }

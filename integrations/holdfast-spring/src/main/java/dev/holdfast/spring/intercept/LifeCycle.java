@@ -162,7 +162,7 @@ final class LifeCycle {
 
   /** Whether to wait through a grace period. A direct call or a wait time keeps its limit. */
   private boolean isJob() {
-    return method.scheduled() && call.waitFor().isZero() && Caller.isTaskRunner();
+    return method.declaration().scheduled() && call.waitFor().isZero() && Caller.isTaskRunner();
   }
 
   /** See {@link LockAcquirer#observe}. */
@@ -176,8 +176,8 @@ final class LifeCycle {
    * @param busy not called for a skipped call, because it may query the store
    */
   @Nullable Object onBusy(Supplier<LockNotAcquiredException> busy) throws Throwable {
-    Method fallback = method.fallback();
-    if (fallback == null && method.skipIfBusy()) {
+    Method fallback = method.declaration().fallback();
+    if (fallback == null && method.options().skipIfBusy()) {
       LOGGER.log(Level.DEBUG, "{0} is skipped: ''{1}'' is busy", method.methodName(), call.name());
       Class<?> type = call.invocation().getMethod().getReturnType();
       return type == Optional.class ? Optional.empty() : null;
@@ -210,18 +210,19 @@ final class LifeCycle {
    * @param acquired null if enclosing calls or transactions hold all of the names
    */
   @Nullable Object run(@Nullable Lease acquired) throws Throwable {
-    boolean refresh = method.refreshEntities() && mayHaveStaleEntities(acquired);
+    boolean refresh = method.options().refreshEntities() && mayHaveStaleEntities(acquired);
     Hold hold = Hold.of(call, acquired);
     if (call.invocation() instanceof ProxyMethodInvocation proxied) {
       proxied.setArguments(method.withLease(proxied.getArguments(), hold.lease()));
     }
     InterruptOnLoss interrupt =
-        method.onLost() == OnLost.INTERRUPT ? new InterruptOnLoss(call, acquired) : null;
+        method.options().onLost() == OnLost.INTERRUPT ? new InterruptOnLoss(call, acquired) : null;
     HeldLocks.enter(hold);
     try {
       // A loss is normally reported by the release, which for these comes only after the call.
       List<Lease> kept =
-          KeptLocks.handOver(hold.grants(), call.keepsLocks(), method.onLost() != OnLost.LOG);
+          KeptLocks.handOver(
+              hold.grants(), call.keepsLocks(), method.options().onLost() != OnLost.LOG);
       Object result = runFenced(hold.members().iterator(), refresh);
       kept.forEach(it -> it.requireRemaining(Duration.ZERO));
       return result;
@@ -363,7 +364,7 @@ final class LifeCycle {
     if (begun == null || call.lockWithMinimumHold().isPresent()) {
       return false;
     }
-    Duration remaining = method.atLeast().orElse(Duration.ZERO).minus(begun.elapsed());
+    Duration remaining = method.options().atLeast().orElse(Duration.ZERO).minus(begun.elapsed());
     return remaining.compareTo(Duration.ZERO) > 0 && lease.closeAfter(remaining);
   }
 
@@ -383,7 +384,7 @@ final class LifeCycle {
           loss.lockName(),
           loss.reason());
     } else if (releaseFailure instanceof ReleaseUnknownException
-        || (lost && method.onLost() == OnLost.LOG)) {
+        || (lost && method.options().onLost() == OnLost.LOG)) {
       // Only log in these two cases. onLost = LOG asks for that. And if the release's outcome is
       // unknown, the lock was still held until the work ended, so the call has not failed.
       LOGGER.log(Level.WARNING, releaseFailure.getMessage());

@@ -73,18 +73,19 @@ public final class LockedInterceptor
       return invocation.proceed();
     }
     LockedMethod method = found.get();
-    LockClient client = client(method.client());
+    LockClient client = client(method.declaration().client());
     List<String> names = evaluateNames(method, target, invocation.getArguments(), targetClass);
-    Duration wait = method.waitFor().orElseGet(() -> settings.get().defaultWait());
+    Duration wait = method.options().waitFor().orElseGet(() -> settings.get().defaultWait());
     return start(new LockedCall(invocation, target, method, client, names, Map.of(), wait, false));
   }
 
   /** Runs a call of the template, whose names need no evaluation. */
-  @Nullable Object invoke(TemplateCall call, LockedMethod method, List<String> names)
+  @Nullable Object invoke(
+      TemplateCall call, LockedMethod method, @Nullable LockClient given, List<String> names)
       throws Throwable {
     method.checkMinimumHold(settings.get().defaultWait());
-    LockClient client = call.client == null ? client("") : call.client;
-    Duration wait = method.waitFor().orElseGet(() -> settings.get().defaultWait());
+    LockClient client = given == null ? client("") : given;
+    Duration wait = method.options().waitFor().orElseGet(() -> settings.get().defaultWait());
     return start(
         new LockedCall(
             call, call, method, client, withPrefix(names.stream()), Map.of(), wait, false));
@@ -163,12 +164,12 @@ public final class LockedInterceptor
       LockedMethod method, Object target, @Nullable Object[] args, Class<?> targetClass) {
     List<String> names =
         withPrefix(
-            method.names().stream()
+            method.declaration().names().stream()
                 .flatMap(template -> template.evaluate(target, args, targetClass).stream()));
     if (names.isEmpty()) {
       throw new IllegalArgumentException(
           "%s: the collections in the names %s are empty, so there is nothing to lock"
-              .formatted(method.methodName(), method.names()));
+              .formatted(method.methodName(), method.declaration().names()));
     }
     return names;
   }

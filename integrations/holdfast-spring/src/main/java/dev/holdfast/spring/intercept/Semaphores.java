@@ -194,7 +194,7 @@ final class Semaphores {
    */
   private boolean setTotal(LockedCall call, Duration wait) throws InterruptedException {
     DistributedSemaphore semaphore = semaphore(call);
-    int declared = call.method().permits();
+    int declared = call.options().permits();
     if (!semaphore.trySetPermits(declared) && total(semaphore) != declared) {
       // Change the total under a lock. The store can only add a difference to a total, so two
       // instances that did this at the same time would apply the difference twice.
@@ -213,7 +213,7 @@ final class Semaphores {
   }
 
   private static void resize(LockedCall call, DistributedSemaphore semaphore, Lease resizeLease) {
-    int declared = call.method().permits();
+    int declared = call.options().permits();
     int stored = total(semaphore);
     if (stored != declared) {
       resizeLease.requireRemaining(Duration.ZERO);
@@ -234,6 +234,6 @@ final class Semaphores {
 
   private static DistributedSemaphore semaphore(LockedCall call) {
     DistributedSemaphore semaphore = call.client().semaphore(call.name());
-    return call.method().lease().map(semaphore::leaseTime).orElse(semaphore);
+    return call.options().lease().map(semaphore::leaseTime).orElse(semaphore);
   }
 }

@@ -1,21 +1,16 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
-import dev.holdfast.spring.declaration.LockedMethods;
-import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencedMethod.Body;
 import dev.holdfast.spring.support.Caller;
 import java.lang.reflect.Method;
 import java.lang.reflect.UndeclaredThrowableException;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ClassUtils;
 
@@ -27,21 +22,11 @@ import org.springframework.util.ClassUtils;
 public final class TemplateCall implements MethodInvocation {
   private static final Method RUN = ClassUtils.getMethod(Body.class, "run");
 
-  public Optional<Duration> waitFor = Optional.empty();
-  public Optional<Duration> lease = Optional.empty();
-  public Optional<Duration> atLeast = Optional.empty();
-  public int permits;
-  public Locked.Mode mode = Locked.Mode.EXCLUSIVE;
-  public boolean fair;
-  public Locked.OnLost onLost = Locked.OnLost.REPORT;
-  public Locked.Release release = Locked.Release.DEFAULT;
-  public boolean refreshEntities = true;
-  public boolean fenced;
-  public @Nullable LockClient client;
-  public @Nullable TransactionTemplate transaction;
-
   private final @Nullable LockedInterceptor interceptor;
   private final List<String> names;
+  private final LockOptions.Builder builder = new LockOptions.Builder();
+  private @Nullable LockClient client;
+  private @Nullable TransactionTemplate transaction;
   private Body work = () -> null;
   private boolean ran;
 
@@ -51,59 +36,45 @@ public final class TemplateCall implements MethodInvocation {
     this.names = names;
   }
 
+  public LockOptions.Builder options() {
+    return builder;
+  }
+
+  public void setClient(LockClient client) {
+    this.client = client;
+  }
+
+  public void setTransaction(TransactionTemplate transaction) {
+    this.transaction = transaction;
+  }
+
   /** Runs the work, or else {@code ifBusy} if there is one. Their exceptions pass unchanged. */
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // Both return a T.
   public <T extends @Nullable Object, E extends Throwable> T execute(
       Body work, @Nullable Body ifBusy) throws E {
     this.work = work;
-    if (interceptor == null && fenced) {
+    builder.skipIfBusy(ifBusy != null);
+    LockOptions options = builder.build();
+    if (interceptor == null && options.fenced()) {
       throw new LockedDeclarationException("A call cannot be fenced: Holdfast is disabled");
     }
     try {
-      Object result =
-          interceptor == null
-              ? proceed()
-              : interceptor.invoke(this, describe(interceptor.methods, ifBusy != null), names);
+      Object result = interceptor == null ? proceed() : runLocked(interceptor, options);
       return (T) (ran || ifBusy == null ? result : ifBusy.run());
     } catch (Throwable failure) {
       throw (E) failure;
     }
   }
 
-  private LockedMethod describe(LockedMethods methods, boolean skipIfBusy) {
+  private @Nullable Object runLocked(LockedInterceptor locks, LockOptions options)
+      throws Throwable {
     Caller caller = Caller.ofTemplate().orElseGet(() -> new Caller(TemplateCall.class, "execute"));
-    String place = caller.place();
-    LockedMethod.rejectWithPermits(permits > 0 && names.size() > 1, "names", place);
-    // Like MANDATORY, unknown work may begin no transaction, and may join a completed one.
-    int propagation =
-        transaction == null
-            ? TransactionDefinition.PROPAGATION_MANDATORY
-            : transaction.getPropagationBehavior();
-    boolean suspends =
-        propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
-            || propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
-    return new LockedMethod(
-        place,
-        List.of(),
-        permits,
-        waitFor,
-        lease,
-        atLeast,
-        mode,
-        fair,
-        skipIfBusy,
-        /* scheduled= */ false,
-        suspends,
-        transaction == null,
-        release,
-        refreshEntities,
-        onLost,
-        null,
-        -1,
-        ResultKind.VALUE,
-        "",
-        fenced ? methods.fencedTemplateCall(caller, propagation) : null,
-        methods.reporter());
+    if (options.permits() > 0) {
+      LockedMethod.rejectWithPermits(names.size() > 1, "names", caller.place());
+    }
+    Integer propagation = transaction == null ? null : transaction.getPropagationBehavior();
+    LockedMethod method = locks.methods.templateCall(caller, options, propagation);
+    return locks.invoke(this, method, client, names);
   }
 
   @Override

@@ -155,9 +155,9 @@ record LockedChecks(
       return;
     }
     LockClient client =
-        locked.client().isEmpty()
+        locked.declaration().client().isEmpty()
             ? beans.getBeanProvider(LockClient.class).getIfUnique()
-            : beans.getBean(locked.client(), LockClient.class);
+            : beans.getBean(locked.declaration().client(), LockClient.class);
     try {
       if (client != null) {
         var unused = client.semaphore("permits");
@@ -176,7 +176,7 @@ record LockedChecks(
    * should only prevent overlapping runs.
    */
   private static void checkSchedule(Method method, LockedMethod locked) {
-    if (locked.atLeast().isEmpty()
+    if (locked.options().atLeast().isEmpty()
         && AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class).stream()
             .anyMatch(
                 it ->
