@@ -10,24 +10,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.aopalliance.intercept.MethodInvocation;
-import org.springframework.aop.ProxyMethodInvocation;
 
 /**
- * What one call of a {@code @Locked} method asks for. Its {@code LifeCycle} carries that out.
+ * The locks that one call asks for, apart from its work.
  *
- * @param invocation the intercepted invocation
- * @param target the object behind the proxy
- * @param method the parsed annotation
- * @param client the client that provides the lock
  * @param names the lock names, sorted and distinct; not empty
  * @param reentered the leases that enclosing calls already hold for some of these names
  * @param waitFor the longest wait for the lock
  * @param keepsLocks whether the locks are held until the caller's transaction ends
  */
 public record LockedCall(
-    MethodInvocation invocation,
-    Object target,
     LockedMethod method,
     LockClient client,
     List<String> names,
@@ -37,16 +29,7 @@ public record LockedCall(
 
   /** This call inside the calls and the transaction that enclose it. */
   public LockedCall within(Map<String, Lease> held, boolean keeps) {
-    return new LockedCall(invocation, target, method, client, names, held, waitFor, keeps);
-  }
-
-  /** A copy that can proceed again, with its own arguments. */
-  public LockedCall withOwnInvocation() {
-    MethodInvocation copy =
-        invocation instanceof ProxyMethodInvocation proxied
-            ? proxied.invocableClone(invocation.getArguments().clone())
-            : invocation;
-    return new LockedCall(copy, target, method, client, names, reentered, waitFor, keepsLocks);
+    return new LockedCall(method, client, names, held, waitFor, keeps);
   }
 
   public LockOptions options() {

@@ -5,6 +5,7 @@ import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.ReleaseSettings;
 import dev.holdfast.spring.declaration.DeferredWork;
+import dev.holdfast.spring.declaration.LockName;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.declaration.ResultKind;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ public final class LockedInterceptor
 
   private final ConfigurableListableBeanFactory beans;
   final LockedMethods methods;
-  private final LifeCycle.Services services;
+  final LifeCycle.Services services;
   private final Supplier<LockedSettings> settings;
   private final Supplier<ReleaseSettings> releaseSettings;
   private final Map<String, LockClient> clients = new ConcurrentHashMap<>();
@@ -74,49 +74,57 @@ public final class LockedInterceptor
     }
     LockedMethod method = found.get();
     LockClient client = client(method.declaration().client());
-    List<String> names = evaluateNames(method, target, invocation.getArguments(), targetClass);
-    Duration wait = method.options().waitFor().orElseGet(() -> settings.get().defaultWait());
-    return start(new LockedCall(invocation, target, method, client, names, Map.of(), wait, false));
-  }
-
-  /** Runs a call of the template, whose names need no evaluation. */
-  @Nullable Object invoke(
-      TemplateCall call, LockedMethod method, @Nullable LockClient given, List<String> names)
-      throws Throwable {
-    method.checkMinimumHold(settings.get().defaultWait());
-    LockClient client = given == null ? client("") : given;
-    Duration wait = method.options().waitFor().orElseGet(() -> settings.get().defaultWait());
-    return start(
-        new LockedCall(
-            call, call, method, client, withPrefix(names.stream()), Map.of(), wait, false));
-  }
-
-  private List<String> withPrefix(Stream<String> names) {
-    String prefix = settings.get().keyPrefix();
-    return names.map(name -> prefix + name).distinct().sorted().toList();
-  }
-
-  private @Nullable Object start(LockedCall call) throws Throwable {
-    LockedMethod method = call.method();
-    Release defaultRelease = releaseSettings.get().defaultRelease();
-    if (method.result() == ResultKind.VALUE) {
-      Coroutines.refuseIfHeldByCoroutine(call);
-      LockedCall nested =
-          call.within(HeldLocks.find(call), OpenTransactions.keepsLocks(call, defaultRelease));
-      Object result = new LifeCycle(services, nested).runBlocking();
-      DeferredWork.warnIfAsynchronous(result, method.methodName(), method.reporter());
-      return result;
+    @Nullable Object[] args = invocation.getArguments();
+    List<LockName> templates = method.declaration().names();
+    List<String> names =
+        templates.stream().flatMap(it -> it.evaluate(target, args, targetClass).stream()).toList();
+    if (names.isEmpty()) {
+      throw new IllegalArgumentException(
+          "%s: the collections in the names %s are empty, so there is nothing to lock"
+              .formatted(method.methodName(), templates));
     }
-    OpenTransactions.checkAsynchronous(method, defaultRelease);
-    LifeCycle cycle = new LifeCycle(services, call);
+    return start(resolve(method, client, names), invocation);
+  }
+
+  /**
+   * Like {@link #resolve}, for a call that startup has not checked, and that may name no client.
+   */
+  LockedCall resolveTemplate(LockedMethod method, @Nullable LockClient client, List<String> names) {
+    method.checkMinimumHold(settings.get().defaultWait());
+    return resolve(method, client == null ? client("") : client, names);
+  }
+
+  /** Applies the settings. A blocking call also reenters the locks that its thread holds. */
+  private LockedCall resolve(LockedMethod method, LockClient client, List<String> names) {
+    String prefix = settings.get().keyPrefix();
+    List<String> fullNames = names.stream().map(it -> prefix + it).distinct().sorted().toList();
+    Duration wait = method.options().waitFor().orElse(settings.get().defaultWait());
+    LockedCall call = new LockedCall(method, client, fullNames, Map.of(), wait, false);
+    Release defaultRelease = releaseSettings.get().defaultRelease();
+    if (method.result() != ResultKind.VALUE) {
+      OpenTransactions.checkAsynchronous(method, defaultRelease);
+      return call;
+    }
+    Coroutines.refuseIfHeldByCoroutine(call);
+    return call.within(HeldLocks.find(call), OpenTransactions.keepsLocks(call, defaultRelease));
+  }
+
+  @Nullable Object start(LockedCall call, MethodInvocation invocation) throws Throwable {
+    LockedMethod method = call.method();
+    LifeCycle cycle = new LifeCycle(services, call, invocation);
     return switch (method.result()) {
+      case VALUE -> {
+        Object result = cycle.runBlocking();
+        DeferredWork.warnIfAsynchronous(result, method.methodName(), method.reporter());
+        yield result;
+      }
       case MONO, FLUX -> ReactiveCalls.publisher(cycle);
       case FLOW -> Coroutines.support().lockedFlow(new CoroutineCall(cycle));
       case SUSPEND -> {
         HeldLocks.refuseIfHeld(call);
         yield Coroutines.support().invokeSuspending(new CoroutineCall(cycle));
       }
-      default -> {
+      case STAGE -> {
         Coroutines.refuseIfHeldByCoroutine(call);
         HeldLocks.refuseIfHeld(call);
         yield cycle.runBlocking();
@@ -158,19 +166,5 @@ public final class LockedInterceptor
   @Override
   public boolean supportsAsyncExecution() {
     return false;
-  }
-
-  private List<String> evaluateNames(
-      LockedMethod method, Object target, @Nullable Object[] args, Class<?> targetClass) {
-    List<String> names =
-        withPrefix(
-            method.declaration().names().stream()
-                .flatMap(template -> template.evaluate(target, args, targetClass).stream()));
-    if (names.isEmpty()) {
-      throw new IllegalArgumentException(
-          "%s: the collections in the names %s are empty, so there is nothing to lock"
-              .formatted(method.methodName(), method.declaration().names()));
-    }
-    return names;
   }
 }

@@ -12,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.springframework.aop.ProxyMethodInvocation;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -35,7 +36,11 @@ final class ReactiveCalls {
 
   private ReactiveCalls(LifeCycle template, ContextView context) {
     // Each subscription needs its own copy of the invocation.
-    cycle = template.next(template.call.withOwnInvocation());
+    var invocation =
+        template.invocation instanceof ProxyMethodInvocation proxied
+            ? proxied.invocableClone(proxied.getArguments().clone())
+            : template.invocation;
+    cycle = template.next(template.call, invocation);
     work = new LockedWork(context);
   }
 
@@ -57,7 +62,7 @@ final class ReactiveCalls {
     // just as the lock is granted still releases it. It comes from a callable, so that a
     // cancellation cannot occur between starting the request and registering its cleanup.
     return Flux.usingWhen(
-            Mono.fromCallable(cycle::acquireAsync),
+            Mono.fromCallable(cycle.acquisition::acquireAsync),
             request -> granted(request, context).flatMapMany(this::run),
             request -> end(request, true),
             (request, failure) -> end(request, false),
@@ -66,13 +71,16 @@ final class ReactiveCalls {
         .onErrorResume(
             LockNotAcquiredException.class,
             // Once the method has begun, the exception is its own.
-            busy -> cycle.hasBegun() ? Mono.error(busy) : invoke(() -> cycle.onBusy(() -> busy)));
+            busy ->
+                cycle.holding.hasBegun()
+                    ? Mono.error(busy)
+                    : invoke(() -> cycle.onBusy(() -> busy)));
   }
 
   private Mono<Lease> granted(CompletableFuture<Lease> request, ContextView context) {
     Object parent = context.getOrDefault(OBSERVATION_KEY, null);
     // Cancelling the subscription does not cancel the future; end() does that.
-    Mono<Lease> granted = Mono.fromFuture(() -> cycle.observe(request, parent), true);
+    Mono<Lease> granted = Mono.fromFuture(() -> cycle.acquisition.observe(request, parent), true);
     return cycle.call.method().result() == ResultKind.FLUX
         ? granted
         : granted.flatMap(lease -> Mono.fromFuture(work.deferDisconnect()).thenReturn(lease));
@@ -84,7 +92,7 @@ final class ReactiveCalls {
       return Mono.empty();
     }
     try {
-      cycle.begin();
+      cycle.holding.begin();
       return invoke(() -> cycle.run(lease));
     } finally {
       methodReturned.complete(null);
@@ -102,7 +110,9 @@ final class ReactiveCalls {
     Executor blocking = task -> Schedulers.boundedElastic().schedule(task);
     return Mono.fromFuture(methodReturned, true)
         .then(Mono.fromFuture(() -> work.end(completed), true))
-        .then(Mono.fromFuture(() -> cycle.releaseAsync(request.join(), null, blocking), true));
+        .then(
+            Mono.fromFuture(
+                () -> cycle.holding.releaseAsync(request.join(), null, blocking), true));
   }
 
   /** The method or its fallback. */

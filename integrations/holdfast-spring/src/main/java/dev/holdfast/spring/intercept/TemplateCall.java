@@ -74,7 +74,7 @@ public final class TemplateCall implements MethodInvocation {
     }
     Integer propagation = transaction == null ? null : transaction.getPropagationBehavior();
     LockedMethod method = locks.methods.templateCall(caller, options, propagation);
-    return locks.invoke(this, method, client, names);
+    return locks.start(locks.resolveTemplate(method, client, names), this);
   }
 
   @Override

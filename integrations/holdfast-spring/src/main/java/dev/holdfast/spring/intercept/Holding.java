@@ -1,0 +1,179 @@
+package dev.holdfast.spring.intercept;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
+import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.RevokeMode;
+import dev.holdfast.spi.StoreLease;
+import dev.holdfast.spring.Locked.OnLost;
+import dev.holdfast.spring.declaration.ResultKind;
+import dev.holdfast.spring.held.KeptLocks;
+import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.spring.held.OpenTransactions;
+import dev.holdfast.spring.intercept.GuardedCalls.RunningCall;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The time from a call's acquisition to its release, for which shutdown waits. It may end on
+ * another thread than the one that began it.
+ */
+final class Holding {
+
+  private static final Logger LOGGER = System.getLogger(LifeCycle.class.getName());
+
+  private final GuardedCalls calls;
+  private final LockedCall call;
+  private volatile @Nullable RunningCall running;
+
+  Holding(GuardedCalls calls, LockedCall call) {
+    this.calls = calls;
+    this.call = call;
+  }
+
+  /** Registers the call as in flight, until its release. */
+  void begin() {
+    running = calls.begin(call.method().result() == ResultKind.VALUE);
+  }
+
+  /** Like {@link #begin}. Also tells deadlock reports if the lease stays on this thread. */
+  void beginBlocking(Lease lease) {
+    if (call.method().result() == ResultKind.VALUE) {
+      for (Lease member : lease.members()) {
+        if (member instanceof StoreLease stored) {
+          stored.markThreadOwned();
+        }
+      }
+    }
+    begin();
+  }
+
+  boolean hasBegun() {
+    return running != null;
+  }
+
+  /** Releases the lease now, unless this call or a nested call has handed it to a transaction. */
+  void releaseUnlessKept(Lease lease, @Nullable Throwable failure) {
+    if (!KeptLocks.takeOver(call, lease, () -> release(lease, null))) {
+      RunningCall begun = running;
+      if (begun != null) {
+        OpenTransactions.checkRelease(call, begun.startNanos(), begun.elapsed());
+      }
+      release(lease, failure);
+    }
+  }
+
+  /**
+   * Releases the lease.
+   *
+   * @param failure the method's exception; null if it succeeded
+   */
+  private void release(Lease lease, @Nullable Throwable failure) {
+    try {
+      if (!delaysRelease(lease)) {
+        lease.close();
+      }
+    } catch (RuntimeException releaseFailure) {
+      onReleaseFailure(releaseFailure, failure);
+    } finally {
+      end();
+    }
+  }
+
+  /**
+   * Like {@link #release}, without blocking.
+   *
+   * @param blocking used only if the method never began
+   */
+  CompletableFuture<Void> releaseAsync(
+      Lease lease, @Nullable Throwable failure, Executor blocking) {
+    if (!hasBegun() && call.lockWithMinimumHold().isPresent()) {
+      return CompletableFuture.runAsync(() -> cancelMinimumHold(lease), blocking);
+    }
+    return CompletableFuture.completedFuture(lease)
+        .thenCompose(
+            it -> delaysRelease(it) ? CompletableFuture.completedFuture(null) : it.closeAsync())
+        .exceptionally(
+            releaseFailure -> {
+              if (!(StageCalls.unwrap(releaseFailure) instanceof RuntimeException cause)) {
+                throw new CompletionException(StageCalls.unwrap(releaseFailure));
+              }
+              onReleaseFailure(cause, failure);
+              return null;
+            })
+        .whenComplete((released, problem) -> end());
+  }
+
+  private void end() {
+    RunningCall begun = running;
+    if (begun != null) {
+      calls.end(begun);
+    }
+  }
+
+  /**
+   * If the store does not enforce the minimum hold time, schedules the release for when that time
+   * has passed. Returns whether it did.
+   */
+  private boolean delaysRelease(Lease lease) {
+    RunningCall begun = running;
+    if (begun == null || call.lockWithMinimumHold().isPresent()) {
+      return false;
+    }
+    Duration remaining = call.options().atLeast().orElse(Duration.ZERO).minus(begun.elapsed());
+    return remaining.compareTo(Duration.ZERO) > 0 && lease.closeAfter(remaining);
+  }
+
+  /**
+   * Handles a lost lock or another failure of the release: logs or throws it, or adds it to the
+   * method's own exception as suppressed.
+   */
+  private void onReleaseFailure(RuntimeException releaseFailure, @Nullable Throwable failure) {
+    boolean lost = releaseFailure instanceof LockLostException;
+    if (releaseFailure instanceof LockLostException loss && call.method().fenced() != null) {
+      // Only log the loss. Each commit of a fenced method was checked against the fencing token and
+      // is valid, and an exception could make the caller repeat that work.
+      LOGGER.log(
+          Level.WARNING,
+          "{0} lost lock ''{1}'' ({2}). Fencing covers only JDBC work on its thread, and no other effects",
+          call.method().methodName(),
+          loss.lockName(),
+          loss.reason());
+    } else if (releaseFailure instanceof ReleaseUnknownException
+        || (lost && call.options().onLost() == OnLost.LOG)) {
+      // Only log in these two cases. onLost = LOG asks for that. And if the release's outcome is
+      // unknown, the lock was still held until the work ended, so the call has not failed.
+      LOGGER.log(Level.WARNING, releaseFailure.getMessage());
+    } else if (lost && failure != null) {
+      failure.addSuppressed(releaseFailure);
+    } else {
+      throw releaseFailure;
+    }
+  }
+
+  /**
+   * Releases the lock without its minimum hold time. Used when cancellation kept the method from
+   * starting, so that another instance can run it at once.
+   */
+  private void cancelMinimumHold(Lease lease) {
+    try {
+      lease.close();
+    } catch (LockLostException | ReleaseUnknownException failure) {
+      LOGGER.log(Level.WARNING, failure.getMessage());
+    }
+    try {
+      for (String name : call.namesToAcquire()) {
+        call.client().revoke(name, lease.fencingToken(name), RevokeMode.FORCE, Duration.ZERO);
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException failure) {
+      LOGGER.log(Level.WARNING, "Lock '" + lease.name() + "' keeps its minimum hold time", failure);
+    }
+  }
+}

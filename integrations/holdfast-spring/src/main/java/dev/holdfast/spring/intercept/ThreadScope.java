@@ -1,0 +1,83 @@
+package dev.holdfast.spring.intercept;
+
+import dev.holdfast.Lease;
+import dev.holdfast.spring.Locked.OnLost;
+import dev.holdfast.spring.declaration.LockedMethod;
+import dev.holdfast.spring.declaration.ResultKind;
+import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.held.HeldLocks;
+import dev.holdfast.spring.held.HeldLocks.Hold;
+import dev.holdfast.spring.held.KeptLocks;
+import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.spring.jpa.PersistenceContexts;
+import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a call's locks those of the current thread, so that nested calls reenter them and its
+ * transaction can keep them. Confined to that thread.
+ */
+final class ThreadScope implements AutoCloseable {
+
+  final Hold hold;
+  private final LockedMethod method;
+  private final boolean refresh;
+  private final @Nullable InterruptOnLoss interrupt;
+  private final List<Lease> kept;
+
+  /** Enters the scope. The lease is null if enclosing calls or transactions hold all the names. */
+  ThreadScope(LockedCall call, @Nullable Lease acquired) {
+    method = call.method();
+    refresh = call.options().refreshEntities() && mayHaveStaleEntities(call, acquired);
+    hold = Hold.of(call, acquired);
+    OnLost onLost = call.options().onLost();
+    interrupt = onLost == OnLost.INTERRUPT ? new InterruptOnLoss(call, acquired) : null;
+    HeldLocks.enter(hold);
+    try {
+      kept = KeptLocks.handOver(hold.grants(), call.keepsLocks(), onLost != OnLost.LOG);
+    } catch (Throwable failure) {
+      close();
+      throw failure;
+    }
+  }
+
+  private boolean mayHaveStaleEntities(LockedCall call, @Nullable Lease acquired) {
+    if (acquired != null) {
+      // Do not reload JPA entities for a method that returns a publisher. It may run on any thread,
+      // and that thread's persistence context would not be the caller's.
+      return method.result() == ResultKind.VALUE || method.result() == ResultKind.STAGE;
+    }
+    // A reentrant call reloads them in two cases. (1) A lock is held only by a transaction, not by
+    // a running call: the acquiring code may not have reloaded them. (2) This method is fenced
+    // (its commits check the fencing token) and the outer call is not: an earlier holder can still
+    // commit until this call records its token in the database.
+    return !call.names().stream().map(call::lockId).allMatch(HeldLocks::isHeldByRunningCall)
+        || (method.fenced() != null
+            && !call.reentered().values().stream()
+                .allMatch(lease -> FencedMethod.isFenced(lease, method.exclusive())));
+  }
+
+  /** Reloads the thread's cached entities, if they may be stale. */
+  AfterCall refreshEntities(@Nullable Object[] args) {
+    boolean blocking = method.result() == ResultKind.VALUE;
+    return refresh
+        ? PersistenceContexts.refresh(
+            method.methodName(), args, method.suspendsTransaction(), blocking, method.reporter())
+        : returned -> {};
+  }
+
+  /** Throws if a lock that a transaction keeps is lost. Its release would report that too late. */
+  void checkKept() {
+    kept.forEach(it -> it.requireRemaining(Duration.ZERO));
+  }
+
+  @Override
+  public void close() {
+    HeldLocks.exit(hold);
+    if (interrupt != null) {
+      interrupt.end();
+    }
+  }
+}
