@@ -2,6 +2,7 @@ package dev.holdfast.spring;
 
 import dev.holdfast.spring.reactive.ConnectionFactoryPostProcessor;
 import dev.holdfast.spring.reactive.DisconnectFilter;
+import dev.holdfast.spring.support.Libraries;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,28 +12,23 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ImportSelector;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.type.AnnotationMetadata;
-import org.springframework.util.ClassUtils;
 
 /** Adds the beans for WebFlux and R2DBC, if the application has those libraries. */
 final class ReactiveSupport implements ImportSelector {
 
   @Override
   public String[] selectImports(AnnotationMetadata importing) {
-    if (!isPresent("reactor.core.publisher.Mono")) {
+    if (!Libraries.hasClass("reactor.core.publisher.Mono")) {
       return new String[0];
     }
     List<String> imports = new ArrayList<>();
-    if (isPresent("org.springframework.web.reactive.DispatcherHandler")) {
+    if (Libraries.hasClass("org.springframework.web.reactive.DispatcherHandler")) {
       imports.add(WebFlux.class.getName());
     }
-    if (isPresent("io.r2dbc.spi.ConnectionFactory")) {
+    if (Libraries.hasClass("io.r2dbc.spi.ConnectionFactory")) {
       imports.add(R2dbc.class.getName());
     }
     return imports.toArray(String[]::new);
-  }
-
-  private static boolean isPresent(String className) {
-    return ClassUtils.isPresent(className, ReactiveSupport.class.getClassLoader());
   }
 
   static Duration timeout(ObjectProvider<ReleaseSettings> settings) {

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.declaration;
 
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.support.Libraries;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,13 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Inspects and validates Kotlin functions without linking to Kotlin. */
 final class KotlinFunctions {
-
-  private static final ClassLoader LOADER = KotlinFunctions.class.getClassLoader();
 
   private static final String CONTINUATION = "kotlin.coroutines.Continuation";
 
@@ -103,7 +101,7 @@ final class KotlinFunctions {
       missing.add("dev.holdfast:holdfast-kotlin");
     }
     // Spring's proxies need these two to invoke a suspend function.
-    if (suspending && !ClassUtils.isPresent("kotlinx.coroutines.reactor.MonoKt", LOADER)) {
+    if (suspending && !Libraries.hasClass("kotlinx.coroutines.reactor.MonoKt")) {
       missing.add("org.jetbrains.kotlinx:kotlinx-coroutines-reactor");
     }
     if (suspending && !KotlinDetector.isKotlinReflectPresent()) {

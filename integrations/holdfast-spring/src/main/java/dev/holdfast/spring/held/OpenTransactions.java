@@ -6,13 +6,13 @@ import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.Snapshots;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.Libraries;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
 
 /**
  * Handles locks acquired inside the caller's transaction. Decides whether they are held until the
@@ -22,9 +22,7 @@ import org.springframework.util.ClassUtils;
 public final class OpenTransactions {
 
   static final boolean SPRING_JDBC_PRESENT =
-      ClassUtils.isPresent(
-          "org.springframework.jdbc.datasource.ConnectionHolder",
-          OpenTransactions.class.getClassLoader());
+      Libraries.hasClass("org.springframework.jdbc.datasource.ConnectionHolder");
 
   private static final String CALLBACK_ADVICE =
       "This transaction manager cannot keep a lock that a completion callback acquires. If the"

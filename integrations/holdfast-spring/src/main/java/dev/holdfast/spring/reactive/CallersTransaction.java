@@ -2,19 +2,17 @@ package dev.holdfast.spring.reactive;
 
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.Libraries;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.reactive.TransactionContext;
-import org.springframework.util.ClassUtils;
 import reactor.util.context.ContextView;
 
 /** Warns about a lock that is acquired inside a reactive transaction. Thread-safe. */
 public final class CallersTransaction {
 
   private static final boolean SPRING_TX_PRESENT =
-      ClassUtils.isPresent(
-          "org.springframework.transaction.reactive.TransactionContext",
-          CallersTransaction.class.getClassLoader());
+      Libraries.hasClass("org.springframework.transaction.reactive.TransactionContext");
 
   private CallersTransaction() {}
 

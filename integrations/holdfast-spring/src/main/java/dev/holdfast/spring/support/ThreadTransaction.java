@@ -1,16 +1,14 @@
 package dev.holdfast.spring.support;
 
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
 
 /** The calling thread's Spring transaction. This class loads without spring-tx. */
 public final class ThreadTransaction {
 
   /** Whether the application has spring-tx, which is optional. */
   public static final boolean SPRING_TX_PRESENT =
-      ClassUtils.isPresent(
-          "org.springframework.transaction.support.TransactionSynchronizationManager",
-          ThreadTransaction.class.getClassLoader());
+      Libraries.hasClass(
+          "org.springframework.transaction.support.TransactionSynchronizationManager");
 
   private ThreadTransaction() {}
 

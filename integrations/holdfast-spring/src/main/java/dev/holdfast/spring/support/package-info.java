@@ -1,4 +1,7 @@
-/** Reads the thread's transaction and stack, and the early properties. Not public API. */
+/**
+ * Reads the thread's transaction and stack, early properties and optional libraries. Not public
+ * API.
+ */
 @NullMarked
 package dev.holdfast.spring.support;
 

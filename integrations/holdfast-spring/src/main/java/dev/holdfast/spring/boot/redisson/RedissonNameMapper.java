@@ -1,5 +1,7 @@
 package dev.holdfast.spring.boot.redisson;
 
+import static dev.holdfast.spring.support.Libraries.property;
+
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
@@ -25,10 +27,10 @@ record RedissonNameMapper(String sampleKey) {
   /** Empty if the client has the default mapper, or its configuration cannot be read. */
   static Optional<RedissonNameMapper> of(@Nullable Object client) {
     try {
-      Object config = RedissonServer.get(client, "getConfig");
+      Object config = property(client, "getConfig");
       // Redisson 4 prefers the Config's mapper. Redisson 3 has only that of the topology.
       return Stream.of(config, RedissonServer.topologySettings(config))
-          .flatMap(settings -> Stream.ofNullable(RedissonServer.get(settings, "getNameMapper")))
+          .flatMap(settings -> Stream.ofNullable(property(settings, "getNameMapper")))
           .filter(mapper -> !isRedissons(mapper))
           .findFirst()
           .map(mapper -> new RedissonNameMapper(mapSample(mapper)));

@@ -1,17 +1,17 @@
 package dev.holdfast.spring.boot.redisson;
 
+import static dev.holdfast.spring.support.Libraries.property;
+
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreAddress;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * The Redis deployment that a {@code RedissonClient} connects to. Read by reflection, to avoid a
@@ -28,7 +28,8 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
 
   /**
    * One pair of getter names per topology: the first returns its settings from Redisson's Config,
-   * and the second returns the addresses from those settings.
+   * and the second returns the addresses from those settings. Some are not public, but their public
+   * alternatives, such as {@code useSingleServer()}, modify the configuration.
    */
   private static final List<List<String>> TOPOLOGIES =
       List.of(
@@ -41,17 +42,17 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
   /** Returns the client's Redis; empty for a mock or an unknown kind of configuration. */
   static Optional<RedissonServer> of(@Nullable Object client) {
     try {
-      Object config = get(client, "getConfig");
+      Object config = property(client, "getConfig");
       for (List<String> getters : TOPOLOGIES) {
-        Object settings = get(config, getters.get(0));
-        Object addresses = get(settings, getters.get(1));
+        Object settings = property(config, getters.get(0));
+        Object addresses = property(settings, getters.get(1));
         if (addresses != null) {
           Collection<?> all = addresses instanceof Collection<?> many ? many : List.of(addresses);
           return Optional.of(
               new RedissonServer(
                   all.stream().map(it -> endpoint(it.toString())).toList(),
-                  Objects.toString(get(settings, "getMasterName"), ""),
-                  get(settings, "getDatabase") instanceof Integer index ? index : 0));
+                  Objects.toString(property(settings, "getMasterName"), ""),
+                  property(settings, "getDatabase") instanceof Integer index ? index : 0));
         }
       }
     } catch (RuntimeException unreadable) {
@@ -64,7 +65,7 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
   /** The settings of the topology that a Redisson Config uses; null if it is unknown. */
   static @Nullable Object topologySettings(@Nullable Object config) {
     return TOPOLOGIES.stream()
-        .map(getters -> get(config, getters.get(0)))
+        .map(getters -> property(config, getters.get(0)))
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
@@ -106,17 +107,6 @@ record RedissonServer(List<Endpoint> nodes, String master, int database) {
   private static String comparisonKey(Endpoint node) {
     String host = node.host().toLowerCase(Locale.ROOT);
     return (host.matches("127\\.0\\.0\\.1|::1") ? "localhost" : host) + ":" + node.port();
-  }
-
-  static @Nullable Object get(@Nullable Object target, String getter) {
-    Method method = target == null ? null : ReflectionUtils.findMethod(target.getClass(), getter);
-    if (method == null) {
-      return null;
-    }
-    // Some getters are not public. Their public alternatives, such as useSingleServer(), cannot be
-    // used because they modify the configuration.
-    ReflectionUtils.makeAccessible(method);
-    return ReflectionUtils.invokeMethod(method, target);
   }
 
   @Override

@@ -1,11 +1,12 @@
 package dev.holdfast.spring.boot.sql;
 
+import static dev.holdfast.spring.support.Libraries.property;
+
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.util.PropertyElf;
 import dev.holdfast.spring.boot.sql.UnpooledDataSource.Login;
 import dev.holdfast.spring.boot.sql.UnpooledDataSource.Opener;
 import dev.holdfast.spring.boot.sql.UnpooledDataSource.Setup;
-import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.List;
 import java.util.Properties;
@@ -16,7 +17,6 @@ import org.apache.tomcat.jdbc.pool.PoolConfiguration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Copies the connection settings of the common pools. Each pool has its own class, which is loaded
@@ -165,15 +165,5 @@ final class PoolSettings {
               null,
               initSql.stream().map(Object::toString).toList()));
     }
-  }
-
-  /** Calls a getter; returns null if this version of the pool lacks it. */
-  private static @Nullable Object property(Object target, String getter) {
-    Method method = ReflectionUtils.findMethod(target.getClass(), getter);
-    if (method == null) {
-      return null;
-    }
-    ReflectionUtils.makeAccessible(method);
-    return ReflectionUtils.invokeMethod(method, target);
   }
 }

@@ -1,0 +1,26 @@
+package dev.holdfast.spring.support;
+
+import java.lang.reflect.Method;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Reaches optional libraries without linking to them. */
+public final class Libraries {
+
+  private Libraries() {}
+
+  public static boolean hasClass(String name) {
+    return ClassUtils.isPresent(name, Libraries.class.getClassLoader());
+  }
+
+  /** Calls a getter, even one that is not public. Null if this version of the library lacks it. */
+  public static @Nullable Object property(@Nullable Object target, String getter) {
+    Method method = target == null ? null : ReflectionUtils.findMethod(target.getClass(), getter);
+    if (method == null) {
+      return null;
+    }
+    ReflectionUtils.makeAccessible(method);
+    return ReflectionUtils.invokeMethod(method, target);
+  }
+}
