@@ -67,16 +67,12 @@ final class Attempts implements MethodInterceptor {
       checks.check(method, earlier);
     }
     LockedMethod locked = checks.parsed(method);
+    Duration hold = locked.options().atLeast().orElse(Duration.ZERO);
     // If another holder or a fallback takes over, the result is right as it is.
     boolean ownHold =
         locked.declaration().fallback() == null
             && !(earlier instanceof LockFailure)
-            && locked
-                    .options()
-                    .atLeast()
-                    .orElse(Duration.ZERO)
-                    .compareTo(Duration.ofNanos(System.nanoTime() - last.began))
-                > 0;
+            && hold.compareTo(Duration.ofNanos(System.nanoTime() - last.began)) > 0;
     Object result;
     try {
       result = proceed(call);

@@ -28,6 +28,8 @@ import dev.holdfast.spring.boot.store.StoreChoice.Store;
 import dev.holdfast.spring.boot.store.StoreOrigin;
 import dev.holdfast.spring.boot.store.StoreReport;
 import dev.holdfast.spring.fence.StoreMove;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Warning;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -210,7 +212,7 @@ public class HoldfastAutoConfiguration {
       Store previous = choice.previous(move);
       choice.checkDatabase(store, beans);
       if (choice.defaultsToLocalhost(store)) {
-        StoreReport.defaultedToLocalhost(store);
+        Reporter.LOG_ONLY.report(Warning.STORE_ON_LOCALHOST, StoreChoice.parse(store.url()));
       }
       String name = name(properties, environment);
       UnaryOperator<LockClientBuilder> settings =

@@ -8,9 +8,6 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
  */
 public final class TransactionManagerPostProcessor implements BeanPostProcessor {
 
-  /** Called by Spring. */
-  public TransactionManagerPostProcessor() {}
-
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
     if (OpenTransactions.SPRING_JDBC_PRESENT) {

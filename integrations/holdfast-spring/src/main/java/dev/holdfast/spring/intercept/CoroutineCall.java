@@ -28,7 +28,7 @@ public final class CoroutineCall {
 
   CoroutineCall(LifeCycle cycle) {
     this.cycle = cycle;
-    this.call = cycle.call;
+    this.call = cycle.call();
   }
 
   public LockClient client() {
@@ -69,12 +69,12 @@ public final class CoroutineCall {
   }
 
   public Object target() {
-    return Objects.requireNonNull(cycle.invocation.getThis());
+    return Objects.requireNonNull(cycle.invocation().getThis());
   }
 
   /** A copy of the arguments. The last one of a {@code suspend} function is its continuation. */
   public @Nullable Object[] arguments() {
-    return cycle.invocation.getArguments().clone();
+    return cycle.invocation().getArguments().clone();
   }
 
   /**
@@ -83,7 +83,8 @@ public final class CoroutineCall {
    * @param held the leases that the coroutine already holds, by lock name
    */
   public CoroutineCall narrow(Map<String, Lease> held) {
-    return new CoroutineCall(cycle.next(call.within(held, false), cycle.invocation));
+    LockedCall narrowed = call.within(held, false);
+    return new CoroutineCall(new LifeCycle(narrowed, cycle.invocation(), cycle.acquisition()));
   }
 
   /**
@@ -92,14 +93,14 @@ public final class CoroutineCall {
    * @param observation the parent of the wait's observation
    */
   public CompletableFuture<Lease> acquire(@Nullable Object observation) {
-    CompletableFuture<Lease> request = cycle.acquisition.acquireAsync();
-    var unused = cycle.acquisition.observe(request, observation);
+    CompletableFuture<Lease> request = cycle.acquisition().acquireAsync(call);
+    var unused = cycle.acquisition().observe(call, request, observation);
     return request;
   }
 
   /** Registers the call as in flight, until {@link #release}. */
   public void begin() {
-    cycle.holding.begin();
+    cycle.holding().begin();
   }
 
   /** Invokes the next advice or the function, with these arguments and this lease. */
@@ -110,7 +111,7 @@ public final class CoroutineCall {
     // Expose the invocation on this thread again. AspectJ advice reads it from a thread-local,
     // which Spring's proxy has cleared by the time that the coroutine gets here.
     return ExposeInvocationInterceptor.INSTANCE.invoke(
-        ((ProxyMethodInvocation) cycle.invocation).invocableClone(filled));
+        ((ProxyMethodInvocation) cycle.invocation()).invocableClone(filled));
   }
 
   /**
@@ -120,7 +121,7 @@ public final class CoroutineCall {
    *     started, so that the lock's minimum hold time must be cancelled
    */
   public CompletableFuture<Void> release(Lease lease, Executor blocking) {
-    return cycle.holding.releaseAsync(lease, null, blocking);
+    return cycle.holding().releaseAsync(lease, null, blocking);
   }
 
   /** Whether a busy lock leads to the fallback or skips the call. */

@@ -29,32 +29,13 @@ import org.springframework.aop.support.AopUtils;
  * <p>{@link #runBlocking} takes these steps on the caller's thread. {@link ReactiveCalls} and
  * {@link CoroutineCall} take them one after another without blocking, each on any thread.
  */
-final class LifeCycle {
-
-  /** What all executions share. */
-  record Services(GuardedCalls calls, Semaphores semaphores, Supplier<LockAcquirer> acquirer) {}
+record LifeCycle(
+    LockedCall call, MethodInvocation invocation, Acquisition acquisition, Holding holding) {
 
   private static final Logger LOGGER = System.getLogger(LifeCycle.class.getName());
 
-  final LockedCall call;
-  final MethodInvocation invocation;
-  final Acquisition acquisition;
-  final Holding holding;
-  private final LockedMethod method;
-  private final Services services;
-
-  LifeCycle(Services services, LockedCall call, MethodInvocation invocation) {
-    this.services = services;
-    this.call = call;
-    this.invocation = invocation;
-    this.method = call.method();
-    this.acquisition = new Acquisition(services, call);
-    this.holding = new Holding(services.calls(), call);
-  }
-
-  /** Starts another execution, such as the next subscription to the same publisher. */
-  LifeCycle next(LockedCall nextCall, MethodInvocation nextInvocation) {
-    return new LifeCycle(services, nextCall, nextInvocation);
+  LifeCycle(LockedCall call, MethodInvocation invocation, Acquisition acquisition) {
+    this(call, invocation, acquisition, new Holding(acquisition.calls(), call));
   }
 
   /** Runs a method that returns a value or a future. */
@@ -63,7 +44,7 @@ final class LifeCycle {
     if (call.namesToAcquire().isEmpty()) {
       return run(null);
     }
-    boolean returnsFuture = method.result() == ResultKind.STAGE;
+    boolean returnsFuture = call.method().result() == ResultKind.STAGE;
     Lease lease = acquire().orElse(null);
     if (lease == null) {
       Object busy = onBusy(() -> BusyLocks.notAcquired(call));
@@ -90,16 +71,16 @@ final class LifeCycle {
   /** An interrupt becomes unchecked, unless the method declares it. */
   private Optional<Lease> acquire() throws InterruptedException {
     try {
-      return acquisition.acquire();
+      return acquisition.acquire(call);
     } catch (InterruptedException interrupted) {
       if (Arrays.asList(invocation.getMethod().getExceptionTypes())
           .contains(InterruptedException.class)) {
         throw interrupted;
       }
       Thread.currentThread().interrupt();
-      CancellationException cancelled =
-          new CancellationException(
-              method.methodName() + ": interrupted while waiting for '" + call.name() + "'");
+      String message =
+          call.method().methodName() + ": interrupted while waiting for '" + call.name() + "'";
+      var cancelled = new CancellationException(message);
       cancelled.initCause(interrupted);
       throw cancelled;
     }
@@ -111,6 +92,7 @@ final class LifeCycle {
    * @param busy not called for a skipped call, because it may query the store
    */
   @Nullable Object onBusy(Supplier<LockNotAcquiredException> busy) throws Throwable {
+    LockedMethod method = call.method();
     Method fallback = method.declaration().fallback();
     if (fallback == null && method.options().skipIfBusy()) {
       LOGGER.log(Level.DEBUG, "{0} is skipped: ''{1}'' is busy", method.methodName(), call.name());
@@ -136,7 +118,7 @@ final class LifeCycle {
   @Nullable Object run(@Nullable Lease acquired) throws Throwable {
     try (ThreadScope scope = new ThreadScope(call, acquired)) {
       if (invocation instanceof ProxyMethodInvocation proxied) {
-        proxied.setArguments(method.withLease(proxied.getArguments(), scope.hold.lease()));
+        proxied.setArguments(call.method().withLease(proxied.getArguments(), scope.hold.lease()));
       }
       Object result = runFenced(scope.hold.members().iterator(), scope);
       scope.checkKept();
@@ -150,13 +132,13 @@ final class LifeCycle {
    * deadlock on them.
    */
   private @Nullable Object runFenced(Iterator<Lease> leases, ThreadScope scope) throws Throwable {
-    FencedMethod fenced = method.fenced();
+    FencedMethod fenced = call.method().fenced();
     return fenced == null || !leases.hasNext()
         ? invokeMethod(scope)
         : fenced.run(
             leases.next(),
             call.client().store(),
-            method.exclusive(),
+            call.method().exclusive(),
             call.waitFor(),
             call.keepsLocks(),
             () -> runFenced(leases, scope));

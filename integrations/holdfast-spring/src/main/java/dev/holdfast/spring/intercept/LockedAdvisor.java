@@ -26,12 +26,6 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
   private final transient IntSupplier order;
   private final transient Pointcut pointcut = new LockedPointcut();
 
-  /**
-   * Creates the advisor.
-   *
-   * @param interceptor the advice
-   * @param order supplies the advice order
-   */
   public LockedAdvisor(LockedInterceptor interceptor, IntSupplier order) {
     this.interceptor = interceptor;
     this.order = order;

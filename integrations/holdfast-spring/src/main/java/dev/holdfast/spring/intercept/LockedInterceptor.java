@@ -32,21 +32,12 @@ public final class LockedInterceptor
 
   private final ConfigurableListableBeanFactory beans;
   final LockedMethods methods;
-  final LifeCycle.Services services;
+  final Acquisition acquisition;
   private final Supplier<LockedSettings> settings;
   private final Supplier<ReleaseSettings> releaseSettings;
   private final Map<String, LockClient> clients = new ConcurrentHashMap<>();
 
-  /**
-   * Creates the interceptor. Clients and settings are looked up lazily.
-   *
-   * @param beans provides the clients
-   * @param methods parses annotations
-   * @param calls tracks the calls in flight
-   * @param settings the settings for all methods
-   * @param releaseSettings the default for when locks are released
-   * @param acquirer waits for locks
-   */
+  /** Clients and settings are looked up lazily. */
   public LockedInterceptor(
       ConfigurableListableBeanFactory beans,
       LockedMethods methods,
@@ -56,7 +47,7 @@ public final class LockedInterceptor
       Supplier<LockAcquirer> acquirer) {
     this.beans = beans;
     this.methods = methods;
-    this.services = new LifeCycle.Services(calls, new Semaphores(), acquirer);
+    this.acquisition = new Acquisition(calls, new Semaphores(), acquirer);
     this.settings = settings;
     this.releaseSettings = releaseSettings;
   }
@@ -111,7 +102,7 @@ public final class LockedInterceptor
 
   @Nullable Object start(LockedCall call, MethodInvocation invocation) throws Throwable {
     LockedMethod method = call.method();
-    LifeCycle cycle = new LifeCycle(services, call, invocation);
+    LifeCycle cycle = new LifeCycle(call, invocation, acquisition);
     return switch (method.result()) {
       case VALUE -> {
         Object result = cycle.runBlocking();
@@ -148,9 +139,9 @@ public final class LockedInterceptor
   @Override
   public void onApplicationEvent(ContextClosedEvent event) {
     if (event.getApplicationContext().getAutowireCapableBeanFactory() == beans) {
-      services.calls().closing = true;
+      acquisition.calls().closing = true;
     }
-    var unused = List.of(settings.get(), releaseSettings.get(), services.acquirer().get());
+    var unused = List.of(settings.get(), releaseSettings.get(), acquisition.acquirer().get());
     String[] names = beans.getBeanNamesForType(LockClient.class, false, false);
     for (String name : names) {
       if (beans.containsSingleton(name)) {

@@ -12,13 +12,7 @@ import java.util.concurrent.CompletableFuture;
  * Adapts a permit to {@link Lease}, so that {@code @Locked} calls can track and release it like a
  * lock. It has no members and no fencing token. The annotated method never sees it.
  */
-final class PermitLease implements Lease {
-
-  private final Permits permit;
-
-  PermitLease(Permits permit) {
-    this.permit = permit;
-  }
+record PermitLease(Permits permit) implements Lease {
 
   @Override
   public String name() {

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
+import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.reactive.CallersTransaction;
 import dev.holdfast.spring.reactive.LockedWork;
 import dev.holdfast.spring.report.Warning;
@@ -29,6 +30,8 @@ final class ReactiveCalls {
   static final String OBSERVATION_KEY = "micrometer.observation";
 
   private final LifeCycle cycle;
+  private final LockedCall call;
+  private final Holding holding;
   private final LockedWork work;
   // Set by run() or end(), whichever comes first. If end() wins, the method is never invoked.
   private final AtomicBoolean runOrEndCalled = new AtomicBoolean();
@@ -37,10 +40,12 @@ final class ReactiveCalls {
   private ReactiveCalls(LifeCycle template, ContextView context) {
     // Each subscription needs its own copy of the invocation.
     var invocation =
-        template.invocation instanceof ProxyMethodInvocation proxied
+        template.invocation() instanceof ProxyMethodInvocation proxied
             ? proxied.invocableClone(proxied.getArguments().clone())
-            : template.invocation;
-    cycle = template.next(template.call, invocation);
+            : template.invocation();
+    cycle = new LifeCycle(template.call(), invocation, template.acquisition());
+    call = cycle.call();
+    holding = cycle.holding();
     work = new LockedWork(context);
   }
 
@@ -49,11 +54,11 @@ final class ReactiveCalls {
     Flux<Object> locked =
         Flux.deferContextual(context -> new ReactiveCalls(template, context).execute(context));
     // Unlike next(), singleOrEmpty() emits the value only after the release.
-    return template.call.method().result() == ResultKind.MONO ? locked.singleOrEmpty() : locked;
+    return template.call().method().result() == ResultKind.MONO ? locked.singleOrEmpty() : locked;
   }
 
   private Flux<Object> execute(ContextView context) {
-    LockedMethod method = cycle.call.method();
+    LockedMethod method = call.method();
     if (method.expectsCommitBeforeRelease()
         && CallersTransaction.check(context, method.methodName())) {
       method.report(Warning.EARLY_REACTIVE_RELEASE);
@@ -62,7 +67,7 @@ final class ReactiveCalls {
     // just as the lock is granted still releases it. It comes from a callable, so that a
     // cancellation cannot occur between starting the request and registering its cleanup.
     return Flux.usingWhen(
-            Mono.fromCallable(cycle.acquisition::acquireAsync),
+            Mono.fromCallable(() -> cycle.acquisition().acquireAsync(call)),
             request -> granted(request, context).flatMapMany(this::run),
             request -> end(request, true),
             (request, failure) -> end(request, false),
@@ -71,17 +76,15 @@ final class ReactiveCalls {
         .onErrorResume(
             LockNotAcquiredException.class,
             // Once the method has begun, the exception is its own.
-            busy ->
-                cycle.holding.hasBegun()
-                    ? Mono.error(busy)
-                    : invoke(() -> cycle.onBusy(() -> busy)));
+            busy -> holding.hasBegun() ? Mono.error(busy) : invoke(() -> cycle.onBusy(() -> busy)));
   }
 
   private Mono<Lease> granted(CompletableFuture<Lease> request, ContextView context) {
     Object parent = context.getOrDefault(OBSERVATION_KEY, null);
     // Cancelling the subscription does not cancel the future; end() does that.
-    Mono<Lease> granted = Mono.fromFuture(() -> cycle.acquisition.observe(request, parent), true);
-    return cycle.call.method().result() == ResultKind.FLUX
+    Mono<Lease> granted =
+        Mono.fromFuture(() -> cycle.acquisition().observe(call, request, parent), true);
+    return call.method().result() == ResultKind.FLUX
         ? granted
         : granted.flatMap(lease -> Mono.fromFuture(work.deferDisconnect()).thenReturn(lease));
   }
@@ -92,7 +95,7 @@ final class ReactiveCalls {
       return Mono.empty();
     }
     try {
-      cycle.holding.begin();
+      holding.begin();
       return invoke(() -> cycle.run(lease));
     } finally {
       methodReturned.complete(null);
@@ -110,9 +113,7 @@ final class ReactiveCalls {
     Executor blocking = task -> Schedulers.boundedElastic().schedule(task);
     return Mono.fromFuture(methodReturned, true)
         .then(Mono.fromFuture(() -> work.end(completed), true))
-        .then(
-            Mono.fromFuture(
-                () -> cycle.holding.releaseAsync(request.join(), null, blocking), true));
+        .then(Mono.fromFuture(() -> holding.releaseAsync(request.join(), null, blocking), true));
   }
 
   /** The method or its fallback. */

@@ -13,6 +13,7 @@ import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /** Implements the methods of {@code Locks} that hand a lock to the current transaction. */
 public final class TransactionLocks {
@@ -28,21 +29,17 @@ public final class TransactionLocks {
       throw noTransaction(name, "was not acquired");
     }
     LockId key = new LockId(client, name, false);
+    String place = OpenTransactions.currentName();
     Grant grant = HeldLocks.find(key, true);
     if (grant == null) {
       KeptLocks kept = KeptLocks.ofCurrentTransaction();
       Lease acquired = lock.acquire(wait);
       kept.releaseAtEnd(acquired::close);
       grant = new Grant(acquired, true);
-      OpenTransactions.checkSnapshot(OpenTransactions.currentName(), OpenTransactions.reporter());
+      OpenTransactions.checkSnapshot(place, OpenTransactions.reporter());
     }
     KeptLocks.handOver(Map.of(key, grant), true, true);
-    PersistenceContexts.refresh(
-            OpenTransactions.currentName(),
-            new Object[0],
-            false,
-            false,
-            OpenTransactions.reporter())
+    PersistenceContexts.refresh(place, new Object[0], false, false, OpenTransactions.reporter())
         .run(true);
     return grant.lease();
   }
@@ -54,14 +51,13 @@ public final class TransactionLocks {
 
   /** See {@code Locks.unlockAfterTransaction}. */
   public static void unlock(DistributedLock lock) {
-    releaseAfterTransaction(
-        lock.currentLease()
-            .orElseThrow(
-                () ->
-                    new IllegalMonitorStateException(
-                        "Lock '%s' is not held by this thread: lock it before unlockAfterTransaction"
-                            .formatted(lock.name()))),
-        lock::unlock);
+    Optional<Lease> lease = lock.currentLease();
+    if (lease.isEmpty()) {
+      throw new IllegalMonitorStateException(
+          "Lock '%s' is not held by this thread: lock it before unlockAfterTransaction"
+              .formatted(lock.name()));
+    }
+    releaseAfterTransaction(lease.get(), lock::unlock);
   }
 
   private static void releaseAfterTransaction(Lease lease, Runnable release) {

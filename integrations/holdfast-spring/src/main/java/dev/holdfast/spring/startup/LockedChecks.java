@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
@@ -119,16 +120,14 @@ record LockedChecks(
       return Set.of();
     }
     Set<String> reported = new HashSet<>();
-    new SelfCalls(
-            type,
-            signatures,
-            (problem, detail) -> {
-              // The description of a self-invocation begins with the calling method.
-              String place = new Caller(type, detail.split(" ", 2)[0]).place();
-              refuseOrReport(fenced, problem, place, type.getName(), detail);
-              reported.add(detail);
-            })
-        .scanHierarchy(type);
+    BiConsumer<Warning, String> report =
+        (problem, detail) -> {
+          // The description of a self-invocation begins with the calling method.
+          String place = new Caller(type, detail.split(" ", 2)[0]).place();
+          refuseOrReport(fenced, problem, place, type.getName(), detail);
+          reported.add(detail);
+        };
+    new SelfCalls(type, signatures, report).scanHierarchy(type);
     return reported;
   }
 

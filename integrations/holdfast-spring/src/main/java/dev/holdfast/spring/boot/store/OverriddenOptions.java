@@ -60,8 +60,7 @@ public final class OverriddenOptions {
     // A bundle replaces both, even if it has only a key or only issuers.
     for (String option : List.of("ca", "cert")) {
       if (store.ssl() != null && options.containsKey(option)) {
-        Reporter.LOG_ONLY.report(
-            Warning.OVERRIDDEN_OPTION, "Spring's SSL configuration", option, "");
+        warn("Spring's SSL configuration", option, "");
       }
     }
   }
@@ -74,19 +73,21 @@ public final class OverriddenOptions {
     compare("jdbc.listen", jdbc.listen(), "listen");
     // Without the values, which may have passwords.
     if (differs(jdbc.listenUrl(), "listenUrl")) {
-      Reporter.LOG_ONLY.report(
-          Warning.OVERRIDDEN_OPTION, "holdfast.jdbc.listen-url", "listenUrl", "");
+      warn("holdfast.jdbc.listen-url", "listenUrl", "");
     }
   }
 
   private void compare(String property, @Nullable Object value, String option) {
     if (value != null && differs(value, option)) {
-      Reporter.LOG_ONLY.report(
-          Warning.OVERRIDDEN_OPTION,
+      warn(
           "holdfast." + property + "=" + text(value),
           option + "=" + options.get(option),
           option.equals("layout") || option.equals("prefix") ? NO_EXCLUSION : "");
     }
+  }
+
+  private static void warn(String property, String option, String consequence) {
+    Reporter.LOG_ONLY.report(Warning.OVERRIDDEN_OPTION, property, option, consequence);
   }
 
   private boolean differs(@Nullable Object value, String option) {

@@ -6,8 +6,6 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.boot.HoldfastReleaseProperties;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
-import dev.holdfast.spring.report.Reporter;
-import dev.holdfast.spring.report.Warning;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -60,10 +58,6 @@ public final class StoreReport {
             + " instance uses only that store",
         address.withoutSecrets(),
         prefix == null ? "the default prefix" : "prefix=" + prefix);
-  }
-
-  public static void defaultedToLocalhost(Store store) {
-    Reporter.LOG_ONLY.report(Warning.STORE_ON_LOCALHOST, StoreChoice.parse(store.url()));
   }
 
   public static void disabled() {
