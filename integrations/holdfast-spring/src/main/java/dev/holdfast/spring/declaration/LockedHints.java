@@ -42,7 +42,7 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
   }
 
   private static void register(ReflectionHints hints, Locked locked, Method method, Class<?> type) {
-    Method fallback = LockedMethods.fallback(locked, method, type);
+    Method fallback = AnnotationParser.fallback(locked, method, type);
     if (fallback != null) {
       hints.registerMethod(fallback, ExecutableMode.INVOKE);
     }
