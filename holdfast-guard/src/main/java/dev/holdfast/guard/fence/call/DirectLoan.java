@@ -13,10 +13,10 @@ public final class DirectLoan {
   private final TrackedConnection connection;
 
   /** Whether only the proxy has had the connection since its loan, and no transaction has ended. */
-  boolean intact;
+  private boolean intact;
 
   /** Whether the driver has yet to receive {@code setReadOnly(true)}. */
-  boolean flagPostponed;
+  private boolean flagPostponed;
 
   DirectLoan(TrackedConnection connection) {
     this.connection = connection;
@@ -25,6 +25,11 @@ public final class DirectLoan {
   /** Called if the proxy has received the connection from the data source itself. */
   public void begin() {
     intact = true;
+  }
+
+  /** A failed rollback may have left work open, so only an unused transaction keeps the loan. */
+  void onReplaced(FencedTransaction transaction) {
+    intact &= transaction.is(TransactionState.IDLE);
   }
 
   boolean isDirect(FencedCall call) throws SQLException {
@@ -44,6 +49,14 @@ public final class DirectLoan {
         && next.opener.fence() == null
         && isDirect(call)
         && (connection.sawBegin() || connection.target.getAutoCommit());
+  }
+
+  void postponeFlag() {
+    flagPostponed = true;
+  }
+
+  boolean isFlagPostponed() {
+    return flagPostponed;
   }
 
   /** Must precede each of the application's statements. */

@@ -69,8 +69,7 @@ public final class TrackedConnection {
   }
 
   void replaceTransaction() {
-    // A failed rollback may have left work open.
-    loan.intact &= transaction.is(TransactionState.IDLE);
+    loan.onReplaced(transaction);
     transaction = new FencedTransaction(this);
   }
 
@@ -219,7 +218,7 @@ public final class TrackedConnection {
   public void setReadOnly(boolean flag) throws SQLException {
     if (flag && !readOnly && loan.canPostpone()) {
       readOnly = true;
-      loan.flagPostponed = true;
+      loan.postponeFlag();
       return;
     }
     loan.sendPostponed();

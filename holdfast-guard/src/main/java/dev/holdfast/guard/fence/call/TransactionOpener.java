@@ -203,7 +203,7 @@ public final class TransactionOpener {
 
   private AccessIntent intent(FencedCall call, SqlKind next) {
     return new AccessIntent(
-        connection.isReadOnly() && !connection.loan.flagPostponed,
+        connection.isReadOnly() && !connection.loan.isFlagPostponed(),
         connection.router() != null,
         next.writes(),
         call.replicasOf(connection),

@@ -49,9 +49,7 @@ final class Ownership {
   private final Connection lent;
 
   private Found found = Found.UNKNOWN;
-
-  /** See {@link SourceKind#DIRECT}. */
-  boolean direct;
+  private boolean direct;
 
   Ownership(SqlRunner runner, TransactionMark mark, Connection lent) {
     this.runner = runner;
@@ -118,6 +116,16 @@ final class Ownership {
       found =
           SqlTransactions.status(connection) == Status.IN_TRANSACTION ? Found.WORK : Found.NOTHING;
     }
+  }
+
+  /** See {@link SourceKind#DIRECT}. */
+  boolean isDirect() {
+    return direct;
+  }
+
+  /** Called when the application can reach past the proxy. */
+  void expose() {
+    direct = false;
   }
 
   boolean foundWork() {

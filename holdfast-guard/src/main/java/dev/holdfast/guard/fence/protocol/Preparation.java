@@ -75,7 +75,7 @@ final class Preparation {
   /** Prepares the application's transaction right after the opening's last commit. */
   void beginWork(SqlBatch batch, TransactionLength length, List<Claim> lockRows) {
     boolean openEnded = length == TransactionLength.OPEN_ENDED;
-    if (openEnded && session.dialect.has(Trait.BEGIN_RESTARTS) && !session.ownership.direct) {
+    if (openEnded && session.dialect.has(Trait.BEGIN_RESTARTS) && !session.ownership.isDirect()) {
       // Otherwise a second borrower would not see a transaction that has only set a savepoint.
       session.ownership.start(batch, "");
     }
@@ -102,7 +102,7 @@ final class Preparation {
         idleTimeout = idleTimeoutFor(blockingRows(proof));
       }
     }
-    if (idleTimeout.isZero() && session.ownership.direct) {
+    if (idleTimeout.isZero() && session.ownership.isDirect()) {
       // The opening's timeout must not end a long read.
       restoreIdleTimeout();
     }

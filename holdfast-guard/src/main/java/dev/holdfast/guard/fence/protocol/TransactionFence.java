@@ -352,7 +352,7 @@ public final class TransactionFence implements AutoCloseable {
     boolean readsMark =
         timing == CheckTiming.COMMIT
             && kind.mayWrite()
-            && (!session.ownership.direct || session.mark.isInBatch());
+            && (!session.ownership.isDirect() || session.mark.isInBatch());
     try {
       SqlKind done = believes(kind, timing, readOnly) ? kind : askServer(kind);
       if (isUnconfirmed() && !confirm(done, timing)) {
@@ -467,7 +467,7 @@ public final class TransactionFence implements AutoCloseable {
 
   /** Called when the connection stops being {@linkplain SourceKind#DIRECT direct}. */
   public void expose() {
-    session.ownership.direct = false;
+    session.ownership.expose();
   }
 
   /** Whether a check or rollback has found that the transaction had ended beneath the proxy. */
