@@ -213,7 +213,7 @@ record AnnotationParser(
     return LockedMethods.describe(method, targetClass);
   }
 
-  private LockedDeclarationException invalid(String problem) {
+  private LockedDeclarationException invalid(@Nullable String problem) {
     return new LockedDeclarationException(methodName() + ": " + problem);
   }
 }

@@ -2,7 +2,14 @@ package dev.holdfast.spring.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -22,6 +29,30 @@ class WarningTest {
     for (Warning warning : Warning.values()) {
       assertThat(warning.format("a", "b", "c", "d", "e", "f")).doesNotContainPattern("\\{\\d");
     }
+  }
+
+  @Test
+  void everyTemplate_hasWordsOfItsOwn() {
+    assertThat(Warning.values()).allMatch(it -> it.template.matches(".*[a-z] [a-z].*"));
+  }
+
+  /** A reporter without a context would ignore the declared severity. */
+  @Test
+  void warningsWithoutAContext_onlyLog() throws IOException {
+    Pattern call = Pattern.compile("LOG_ONLY\\s*\\.report\\(\\s*(?:Warning\\.)?(\\w+)");
+    List<Warning> found = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(Path.of("../holdfast-spring/src/main/java"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        call.matcher(Files.readString(file))
+            .results()
+            .forEach(it -> found.add(Warning.valueOf(it.group(1))));
+      }
+    }
+    // Kotlin's withLock has no context. Annotated methods report this one with theirs.
+    assertThat(found)
+        .filteredOn(it -> it.rule.severity() != Rule.Severity.LOGS)
+        .as("warnings that need Reporter.of(beans) instead of LOG_ONLY")
+        .containsExactly(Warning.EARLY_REACTIVE_RELEASE);
   }
 
   @Test

@@ -50,6 +50,7 @@ import dev.holdfast.spi.TokenClock;
 import dev.holdfast.spi.fixture.SpiDependingOnEngine;
 import dev.holdfast.spring.fixture.SpringCycleA;
 import dev.holdfast.spring.fixture.SpringDependingOnEngine;
+import dev.holdfast.spring.fixture.SpringUsingInternals;
 import dev.holdfast.spring.fixture.nested.SpringCycleB;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.store.support.PauseWait;
@@ -228,6 +229,29 @@ enum ArchitectureRule {
           .dependOnClassesThat(
               internalClasses().and(not(belongToAnyOf(StoreLease.class, PauseWait.class)))),
       SpringDependingOnEngine.class),
+
+  ONLY_BYTECODE_USES_REPACKAGED_LIBRARIES(
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("dev.holdfast.spring.bytecode")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              "org.springframework.asm..",
+              "org.springframework.cglib..",
+              "org.springframework.objenesis.."),
+      SpringUsingInternals.class),
+
+  /** The fence also asks where an exception was created, but compares no class name. */
+  ONLY_CALLER_READS_THE_STACK(
+      noClasses()
+          .that()
+          .resideInAPackage(Layer.SPRING)
+          .and()
+          .haveNameNotMatching(".*\\.(support\\.Caller|fence\\.MethodCall)")
+          .should()
+          .dependOnClassesThat(belongToAnyOf(StackWalker.class, StackTraceElement.class)),
+      SpringUsingInternals.class),
 
   GUARDS_NEED_ONLY_THE_API(
       classes()
