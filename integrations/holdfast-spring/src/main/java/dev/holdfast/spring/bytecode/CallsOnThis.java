@@ -91,7 +91,7 @@ public final class CallsOnThis {
   }
 
   /** Reads a class file through the loader of {@code context}; null if that has none. */
-  private static @Nullable ClassReader read(Class<?> context, String internalName) {
+  static @Nullable ClassReader read(Class<?> context, String internalName) {
     try (InputStream bytes = context.getResourceAsStream("/" + internalName + ".class")) {
       return bytes == null ? null : new ClassReader(bytes);
     } catch (IOException failure) {
