@@ -106,7 +106,7 @@ public class LockedConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static LockedStartup holdfastLockedChecks(
       ConfigurableListableBeanFactory factory, LockedMethods methods) {
-    return new LockedStartup(factory, methods);
+    return new LockedStartup(factory, methods, Reporter.of(factory));
   }
 
   @Bean

@@ -12,17 +12,9 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /** Once all singletons exist, has each bean checked and its fenced methods prepared. */
-public final class LockedStartup implements SmartInitializingSingleton {
-
-  private final ConfigurableListableBeanFactory beans;
-  private final LockedMethods methods;
-  private final Reporter reporter;
-
-  public LockedStartup(ConfigurableListableBeanFactory beans, LockedMethods methods) {
-    this.beans = beans;
-    this.methods = methods;
-    this.reporter = Reporter.of(beans);
-  }
+public record LockedStartup(
+    ConfigurableListableBeanFactory beans, LockedMethods methods, Reporter reporter)
+    implements SmartInitializingSingleton {
 
   @Override
   public void afterSingletonsInstantiated() {
