@@ -63,7 +63,8 @@ public record Caller(Class<?> type, String method) {
   /** Whether a thread has called {@code System.exit}. */
   public static boolean isExiting(Thread thread) {
     return Stream.of(thread.getStackTrace())
-        .anyMatch(it -> it.getClassName().equals("java.lang.Shutdown"));
+        .filter(it -> it.getClassName().equals(Runtime.class.getName()))
+        .anyMatch(it -> it.getMethodName().equals("exit"));
   }
 
   /** Finds the innermost match. It skips two frames: its own, and that of the question above. */
