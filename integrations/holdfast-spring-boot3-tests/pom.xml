@@ -5,7 +5,8 @@
   <modelVersion>4.0.0</modelVersion>
 
   <!--
-    Runs compiled tests of the Boot 3 starter and the test starter on each line of Spring Boot 3.
+    Runs compiled tests of the Spring module and two starters on each line of Spring Boot 3.
+    The oldest line runs those that docs/internals/README.md lists for other libraries' internals.
     It has no parent, whose library versions would replace those that the line manages.
   -->
   <groupId>dev.holdfast</groupId>
@@ -27,6 +28,7 @@
     <spring-boot.version>3.5.16</spring-boot.version>
     <line.phase>none</line.phase>
     <line.tests>LinkageTest</line.tests>
+    <spring.module>${project.basedir}/../../holdfast-spring</spring.module>
     <starter>${project.basedir}/../../holdfast-spring-boot3-starter</starter>
     <test.starter>${project.basedir}/../../holdfast-spring-boot-starter-test</test.starter>
     <test.jdk>${java.home}</test.jdk>
@@ -145,6 +147,15 @@
       <groupId>io.r2dbc</groupId>
       <artifactId>r2dbc-spi</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.retry</groupId>
+      <artifactId>spring-retry</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.redisson</groupId>
+      <artifactId>redisson</artifactId>
+      <version>3.27.2</version>
+    </dependency>
   </dependencies>
 
   <build>
@@ -168,6 +179,21 @@
           </properties>
         </configuration>
         <executions>
+          <execution>
+            <id>spring</id>
+            <phase>${line.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <workingDirectory>${spring.module}</workingDirectory>
+              <testClassesDirectory>${spring.module}/target/test-classes</testClassesDirectory>
+              <test>
+                CachedRowsTest, CircularReferenceTest, ReferenceTrackerTest, RetriedCallsTest,
+                StaleSnapshotTest, UnproxiedMethodsTest
+              </test>
+            </configuration>
+          </execution>
           <execution>
             <id>starter</id>
             <phase>${line.phase}</phase>
@@ -203,7 +229,10 @@
                 <exclude>org.springframework.boot:spring-boot-actuator*</exclude>
                 <exclude>org.springframework:spring-web*</exclude>
               </classpathDependencyExcludes>
-              <test>MemoryLocksTest, TransactionalSpringBootTest, EntityWarningsTest</test>
+              <test>
+                EntityWarningsTest, MemoryLocksTest, MockedBeansTest, StrictTestTransactionTest,
+                TransactionalSpringBootTest
+              </test>
             </configuration>
           </execution>
         </executions>

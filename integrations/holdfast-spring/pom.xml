@@ -20,6 +20,7 @@
     <doclint.packages>dev.holdfast.spring,dev.holdfast.spring.boot</doclint.packages>
     <automatic.module.name>dev.holdfast.spring</automatic.module.name>
     <injected.time.skip>true</injected.time.skip>
+    <tests.private>false</tests.private>
   </properties>
 
   <dependencyManagement>

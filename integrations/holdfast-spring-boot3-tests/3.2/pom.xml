@@ -19,7 +19,12 @@
     <!-- The first release: later ones need fewer of our fallbacks for Lettuce and Hibernate. -->
     <spring-boot.version>3.2.0</spring-boot.version>
     <line.phase>test</line.phase>
-    <!-- Only this line has Hibernate before 6.6. -->
-    <line.tests>CollectionRefreshTest, EntityRefreshTest, FencingTest$PostgresqlJpa</line.tests>
+    <!-- Only this line has Hibernate before 6.6. It also has the oldest of other internals. -->
+    <line.tests>
+      CollectionRefreshTest, EntityRefreshTest, FencingTest$PostgresqlJpa, HibernateActivationTest,
+      DataSourcesTest#poolSettings*+poolsOnAnother*+credentialsAdapter*,
+      PausedJobsTest#twoInstances*, RedisClientTest#reactiveApplication*, RedissonBeanTest,
+      SpringRetryTest
+    </line.tests>
   </properties>
 </project>

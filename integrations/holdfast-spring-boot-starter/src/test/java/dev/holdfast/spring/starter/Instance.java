@@ -29,7 +29,7 @@ record Instance(ConfigurableApplicationContext context) implements AutoCloseable
     return start(builder(application, redis).web(WebApplicationType.NONE), properties);
   }
 
-  private static SpringApplicationBuilder builder(Class<?> application, RedisServer redis) {
+  static SpringApplicationBuilder builder(Class<?> application, RedisServer redis) {
     return new SpringApplicationBuilder(application)
         .bannerMode(Banner.Mode.OFF)
         .properties("spring.data.redis.host=" + redis.host())

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.springframework.boot.WebApplicationType.REACTIVE;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -18,9 +19,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.ApplicationContextFactory;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -124,6 +127,23 @@ class RedisClientTest {
     try (Instance instance = start(Reactive.class)) {
       assertWritesWith(LettuceConnectionFactory.class, instance);
       assertThat(log).contains("will use Lettuce, because the bean");
+    }
+  }
+
+  @Tag("slow")
+  @Test
+  void reactiveApplication_keepsLettuce(CapturedOutput log) {
+    // Boot's own environment for WebFlux, whose server this module lacks.
+    var environment = ApplicationContextFactory.DEFAULT.createEnvironment(REACTIVE);
+    environment.setActiveProfiles("any-redis-client");
+    var builder =
+        Instance.builder(Plain.class, redis)
+            .environment(environment)
+            .web(REACTIVE)
+            .contextFactory(ApplicationContextFactory.of(AnnotationConfigApplicationContext::new));
+    try (Instance instance = new Instance(builder.run())) {
+      assertWritesWith(LettuceConnectionFactory.class, instance);
+      assertThat(log).contains("will use Lettuce, because the application is reactive");
     }
   }
 

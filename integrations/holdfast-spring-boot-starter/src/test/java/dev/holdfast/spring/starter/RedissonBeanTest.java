@@ -228,6 +228,33 @@ class RedissonBeanTest {
     }
   }
 
+  @Test
+  @Tag("slow")
+  void replicatedServers_areComparedByNodesAndDatabase() {
+    // In this mode, Redisson 3 ignores a password in the address.
+    try (RedisServer node = RedisServer.start()) {
+      Config config = new Config().setNettyThreads(2);
+      config
+          .useReplicatedServers()
+          .addNodeAddress(node.uri())
+          .setReadMode(ReadMode.MASTER)
+          .setTimeout(60_000);
+      assertOnlyFirstIsShared(config, node.uri(), node.uri() + "?db=1");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void fixedPrimary_isComparedByAddressAndDatabase() {
+    Config config = new Config().setNettyThreads(2);
+    config
+        .useMasterSlaveServers()
+        .setMasterAddress(url(""))
+        .setReadMode(ReadMode.MASTER)
+        .setTimeout(60_000);
+    assertOnlyFirstIsShared(config, url(""), url("/1"));
+  }
+
   private void assertOnlyFirstIsShared(Config config, String same, String other) {
     RedissonClient client = Redisson.create(config);
     try {

@@ -1,0 +1,62 @@
+package dev.holdfast.spring.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.Mockito.mock;
+
+import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** A mock has no proxy, and its class may have no class file. Neither is a mistake. */
+@ExtendWith(OutputCaptureExtension.class)
+class MockedBeansTest {
+
+  interface Payments {
+    @Locked("a")
+    void pay();
+  }
+
+  static class Orders {
+    @Locked("a")
+    public void pay() {}
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {Payments.class, Orders.class})
+  void mock_causesNoWarning(Class<?> type, CapturedOutput log) {
+    replace(type, mock(type)).run(context -> assertThat(context).hasNotFailed());
+
+    assertThat(log).doesNotContain("cannot be checked");
+  }
+
+  @Test
+  void realObjectInItsPlace_isReported() {
+    replace(Orders.class, new Orders())
+        .run(context -> assertThat(context).getFailure().hasMessageContaining("and no proxy"));
+  }
+
+  /** Replaces a bean as {@code @MockitoBean} does, which Spring Boot 3.2 lacks. */
+  private static ApplicationContextRunner replace(Class<?> type, Object replacement) {
+    return new ApplicationContextRunner()
+        .withConfiguration(
+            AutoConfigurations.of(
+                MemoryLocksAutoConfiguration.class, HoldfastAutoConfiguration.class))
+        .withPropertyValues("holdfast.spring.strict=true")
+        .withInitializer(
+            context -> {
+              var beans = context.getBeanFactory();
+              ((BeanDefinitionRegistry) beans)
+                  .registerBeanDefinition("service", new RootBeanDefinition(type));
+              beans.registerSingleton("service", replacement);
+            });
+  }
+}
