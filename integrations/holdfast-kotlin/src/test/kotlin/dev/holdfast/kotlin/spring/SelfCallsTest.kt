@@ -257,6 +257,21 @@ class SelfCallsTest : ProgramFixture() {
             .isEqualTo(Outcome("item:7"))
     }
 
+    interface Buyer {
+        suspend fun buy(id: Long): Long
+    }
+
+    /** Kotlin resumes a final function by calling it again, on `this`. */
+    class FinalBuyer : Buyer {
+        @Locked("item:#{#id}")
+        override suspend fun buy(id: Long) = id + nextId()
+    }
+
+    @Test
+    fun `resuming a function is not reported`() {
+        assertThat(warningsDuring { start(client, FinalBuyer::class.java).close() }).isEmpty()
+    }
+
     open class Direct : Stock() {
         override fun enter() = buy(7, 1)
     }

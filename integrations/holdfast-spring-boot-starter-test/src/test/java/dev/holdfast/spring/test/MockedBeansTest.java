@@ -5,19 +5,20 @@ import static org.mockito.Mockito.mock;
 
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** A mock has no proxy, and its class may have no class file. Neither is a mistake. */
-@ExtendWith(OutputCaptureExtension.class)
 class MockedBeansTest {
 
   interface Payments {
@@ -30,18 +31,32 @@ class MockedBeansTest {
     public void pay() {}
   }
 
+  private final Logger logger = Logger.getLogger("dev.holdfast.spring.intercept.LockedChecks");
+  private final List<String> warnings = new ArrayList<>();
+
+  @BeforeEach
+  void captureWarnings() {
+    logger.setFilter(entry -> warnings.add(entry.getMessage()));
+  }
+
+  @AfterEach
+  void stopCapturing() {
+    logger.setFilter(null);
+  }
+
   @ParameterizedTest
   @ValueSource(classes = {Payments.class, Orders.class})
-  void mock_causesNoWarning(Class<?> type, CapturedOutput log) {
+  void mock_causesNoWarning(Class<?> type) {
     replace(type, mock(type)).run(context -> assertThat(context).hasNotFailed());
 
-    assertThat(log).doesNotContain("cannot be checked");
+    assertThat(warnings).isEmpty();
   }
 
   @Test
   void realObjectInItsPlace_isReported() {
-    replace(Orders.class, new Orders())
-        .run(context -> assertThat(context).getFailure().hasMessageContaining("and no proxy"));
+    replace(Orders.class, new Orders()).run(context -> assertThat(context).hasFailed());
+
+    assertThat(warnings).singleElement().asString().contains("and no proxy");
   }
 
   /** Replaces a bean as {@code @MockitoBean} does, which Spring Boot 3.2 lacks. */

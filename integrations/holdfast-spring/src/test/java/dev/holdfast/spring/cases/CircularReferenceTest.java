@@ -334,6 +334,32 @@ class CircularReferenceTest {
     }
   }
 
+  @Listener
+  static class AnnotatedHandler extends KeptByInterface {}
+
+  /** Finds its beans by an annotation on their class, which a subclass does not inherit. */
+  static class ContainerForClasses implements BeanPostProcessor {
+    final List<Handler> handlers = new ArrayList<>();
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+      if (bean.getClass().isAnnotationPresent(Listener.class)) {
+        handlers.add((Handler) bean);
+      }
+      return bean;
+    }
+  }
+
+  @Test
+  void postProcessorThatReadsTheClass_findsItsAnnotation() {
+    try (var context =
+        TestApplication.start(
+            STORE, Calls.class, ContainerForClasses.class, AnnotatedHandler.class)) {
+      context.getBean(ContainerForClasses.class).handlers.forEach(Handler::handle);
+      assertThat(context.getBean(Calls.class).locked).containsExactly(true);
+    }
+  }
+
   @Test
   void privateTriggerInACycle_stillCallsTheLockedMethod() {
     assertOneLockedCall(PrivateTrigger.class, Relay.class);
