@@ -335,7 +335,9 @@ class CircularReferenceTest {
   }
 
   @Listener
-  static class AnnotatedHandler extends KeptByInterface {}
+  static class AnnotatedHandler extends KeptByInterface {
+    private AnnotatedHandler() {}
+  }
 
   /** Finds its beans by an annotation on their class, which a subclass does not inherit. */
   static class ContainerForClasses implements BeanPostProcessor {
