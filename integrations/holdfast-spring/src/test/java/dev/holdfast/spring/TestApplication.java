@@ -25,11 +25,16 @@ public class TestApplication {
    * @param beans additional bean classes
    */
   public static AnnotationConfigApplicationContext start(String store, Class<?>... beans) {
+    return start(store, Map.of(), beans);
+  }
+
+  /** Also sets properties, such as those of strict mode. */
+  public static AnnotationConfigApplicationContext start(
+      String store, Map<String, Object> properties, Class<?>... beans) {
     AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
-    context
-        .getEnvironment()
-        .getPropertySources()
-        .addFirst(new MapPropertySource("test", Map.of("store", store, "region", "eu")));
+    var sources = context.getEnvironment().getPropertySources();
+    sources.addFirst(new MapPropertySource("test", Map.of("store", store, "region", "eu")));
+    sources.addFirst(new MapPropertySource("properties", properties));
     context.register(TestApplication.class);
     context.register(beans);
     context.refresh();

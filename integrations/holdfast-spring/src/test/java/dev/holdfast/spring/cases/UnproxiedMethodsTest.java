@@ -1,12 +1,15 @@
 package dev.holdfast.spring.cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.Lease;
 import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.TestApplication;
 import dev.holdfast.spring.Warnings;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.BeanFactory;
@@ -117,6 +120,24 @@ class UnproxiedMethodsTest {
           .anyMatch(it -> it.contains("BypassesProxy.staticMethod() is @Locked and static"))
           .anyMatch(it -> it.contains("Early") && it.contains("no proxy"))
           .noneMatch(it -> it.contains("Typed"));
+    }
+  }
+
+  @Test
+  void strictMode_failsStartup() {
+    Map<String, Object> strict = Map.of("holdfast.spring.strict", true);
+    assertThatThrownBy(() -> TestApplication.start(STORE, strict, Base.class))
+        .isInstanceOf(LockedDeclarationException.class)
+        .hasMessageContaining("add Base.baseCaller to holdfast.spring.strict-exempt");
+  }
+
+  @Test
+  void exemptPlace_isSilent_evenInStrictMode() {
+    Map<String, Object> exempt =
+        Map.of("holdfast.spring.strict", true, "holdfast.spring.strict-exempt", "Base.baseCaller");
+    try (Warnings warnings = new Warnings("intercept.LockedChecks")) {
+      TestApplication.start(STORE, exempt, Base.class).close();
+      assertThat(warnings.texts()).isEmpty();
     }
   }
 
