@@ -29,7 +29,11 @@ class CallStepsTest {
   }
 
   private final String store = "memory://" + UUID.randomUUID();
-  @AutoClose private final ConfigurableApplicationContext context = TestApplication.start(store);
+
+  @AutoClose
+  private final ConfigurableApplicationContext context =
+      TestApplication.start(store, Service.class);
+
   @AutoClose private final LockClient other = LockClient.connect(store);
   private final LockedInterceptor interceptor = context.getBean(LockedInterceptor.class);
 
