@@ -68,7 +68,8 @@ public interface StoreLease {
 
   /**
    * Declares that only the acquiring thread will close this lease. A cycle of waits through it can
-   * then be reported as a deadlock.
+   * then be reported as a deadlock, and that thread's {@code lock()} throws instead of waiting for
+   * it forever.
    */
   default void markThreadOwned() {}
 

@@ -89,6 +89,7 @@ public final class LeaseHandle implements Lease, StoreLease {
           "A lease can't be closed in the past: " + DurationText.of(time));
     }
     long nanos = Waits.checkedNanos(time);
+    lease.setThreadOwned(false); // A timer can close it now.
     return !hasEnded() && setDeadline(nanos);
   }
 
@@ -234,7 +235,7 @@ public final class LeaseHandle implements Lease, StoreLease {
 
   @Override
   public void markThreadOwned() {
-    lease.markThreadOwned();
+    lease.setThreadOwned(true);
   }
 
   @Override

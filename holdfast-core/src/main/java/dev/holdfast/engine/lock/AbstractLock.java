@@ -35,6 +35,9 @@ public abstract class AbstractLock implements DistributedLock, ClientHandle {
       long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
       throws InterruptedException;
 
+  /** See {@link ThreadOwnership#checkEndlessWait}. */
+  protected abstract void checkEndlessWait();
+
   @Override
   public LockClient owner() {
     return client.asLockClient();
@@ -117,6 +120,7 @@ public abstract class AbstractLock implements DistributedLock, ClientHandle {
   /** Throws unless the lock is acquired, because the caller gets no result to check. */
   private void lockWithoutTimeout(Optional<Duration> leaseTime, boolean interruptible)
       throws InterruptedException {
+    checkEndlessWait();
     if (!lockForThread(Waits.MAX.toNanos(), leaseTime, interruptible)) {
       throw new LockNotAcquiredException(
           "Lock '" + name() + "' was not granted. Try again.", name(), client.store(), null);

@@ -122,6 +122,11 @@ public final class EngineLock extends AbstractLock {
     return await(spec, interruptible).state() == Waiter.State.GRANTED;
   }
 
+  @Override
+  protected void checkEndlessWait() {
+    ownership.checkEndlessWait();
+  }
+
   private boolean extendOrUndoReentry(Duration leaseTime) {
     boolean extended = false;
     try {

@@ -245,7 +245,8 @@ public final class ThreadOwnership {
             + " owns '"
             + resource.name()
             + "' through lock() and would wait for itself: acquire() is not reentrant. Use"
-            + " lock(), or acquire before locking.",
+            + " lock(), or acquire before locking. Around @Locked or a template call, lock with"
+            + " HoldfastTemplate.getLock.",
         resource.name(),
         client.store(),
         null);
@@ -276,10 +277,32 @@ public final class ThreadOwnership {
     }
   }
 
-  private void warnIfOwnHandle(AcquireSpec spec) {
+  /** Throws if only the calling thread could end the handle that its untimed wait would await. */
+  public void checkEndlessWait() {
+    EngineLease lease = blockingHandle();
+    if (lease != null && lease.isThreadOwned() && !lease.hasLeaseTime()) {
+      throw new ReentrantWaitException(
+          "Thread "
+              + Thread.currentThread().getName()
+              + " holds '"
+              + resource.name()
+              + "' through @Locked, HoldfastTemplate or its transaction, and lock() would wait for"
+              + " it forever. Use HoldfastTemplate.getLock, which is reentrant with them.",
+          resource.name(),
+          client.store(),
+          null);
+    }
+  }
+
+  /** A valid handle of the calling thread that excludes this mode; null if there is none. */
+  private @Nullable EngineLease blockingHandle() {
     LocalQueue queue = client.queue(resource);
-    EngineLease lease = queue == null ? null : queue.blockingHandle(spec);
-    if (lease != null && lease.held(client.nanos())) {
+    EngineLease lease = queue == null ? null : queue.blockingHandle(Thread.currentThread(), mode);
+    return lease != null && lease.held(client.nanos()) ? lease : null;
+  }
+
+  private void warnIfOwnHandle(AcquireSpec spec) {
+    if (blockingHandle() != null) {
       LOGGER.log(
           Level.WARNING,
           "Thread {0} cannot acquire ''{1}'' until its own handle to that lock is closed",

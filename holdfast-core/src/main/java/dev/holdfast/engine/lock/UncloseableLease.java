@@ -117,6 +117,13 @@ public record UncloseableLease(Lease lease, String howToRelease) implements Leas
   }
 
   @Override
+  public void markThreadOwned() {
+    if (lease instanceof StoreLease storeLease) {
+      storeLease.markThreadOwned();
+    }
+  }
+
+  @Override
   public Optional<String> storeKind() {
     return lease.storeKind();
   }

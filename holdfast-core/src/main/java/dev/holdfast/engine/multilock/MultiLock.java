@@ -148,6 +148,11 @@ public final class MultiLock extends AbstractLock {
     return threadOwned || lockForThread(leftNanos, leaseTime, interruptible);
   }
 
+  @Override
+  protected void checkEndlessWait() {
+    members.forEach(member -> member.ownership().checkEndlessWait());
+  }
+
   /** Extends the lease times concurrently; false if a lease has ended. */
   private static boolean extend(List<EngineLock> reentered, Duration leaseTime) {
     List<Optional<LeaseExtension>> extensions =

@@ -323,8 +323,8 @@ public final class EngineLease {
         : Optional.empty();
   }
 
-  public void markThreadOwned() {
-    markedThreadOwned = true;
+  public void setThreadOwned(boolean owned) {
+    markedThreadOwned = owned;
   }
 
   /** Whether only the acquiring thread releases this lease. */

@@ -361,8 +361,8 @@ public final class LocalQueue {
    * Returns the calling thread's own open handle if that would block this acquisition; otherwise
    * null.
    */
-  public @Nullable EngineLease blockingHandle(AcquireSpec spec) {
-    return read(() -> lockState().blockingHandle(spec));
+  public @Nullable EngineLease blockingHandle(Thread caller, LockMode mode) {
+    return read(() -> lockState().blockingHandle(caller, mode));
   }
 
   /** Removes a hold that has ended, without an unlock. */

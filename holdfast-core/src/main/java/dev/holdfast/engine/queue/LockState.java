@@ -216,12 +216,12 @@ final class LockState {
    * Returns the calling thread's own open handle if that would block this acquisition; otherwise
    * null.
    */
-  @Nullable EngineLease blockingHandle(AcquireSpec spec) {
+  @Nullable EngineLease blockingHandle(Thread caller, LockMode mode) {
     EngineLease lease = exclusive.current();
-    if (lease != null && lease.spec().isHandleOf(spec.caller())) {
+    if (lease != null && lease.spec().isHandleOf(caller)) {
       return lease;
     }
-    return shared == null || stateFor(spec) == shared ? null : shared.handleOf(spec.caller());
+    return shared == null || mode == LockMode.READ ? null : shared.handleOf(caller);
   }
 
   /**
