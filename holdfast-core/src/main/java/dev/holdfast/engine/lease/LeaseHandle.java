@@ -3,6 +3,7 @@ package dev.holdfast.engine.lease;
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.LeaseExtension;
 import dev.holdfast.engine.queue.MinimumHold;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.session.CallbackFutures;
@@ -15,6 +16,7 @@ import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.spi.Token;
+import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -24,7 +26,7 @@ import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /** A lease as the application sees it: any thread may use and close it. */
-public final class LeaseHandle implements Lease, StoreLease {
+public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
 
   private static final AtomicReferenceFieldUpdater<LeaseHandle, @Nullable CloseDeadline>
       CLOSE_DEADLINE =
@@ -236,6 +238,21 @@ public final class LeaseHandle implements Lease, StoreLease {
   @Override
   public void markThreadOwned() {
     lease.setThreadOwned(true);
+  }
+
+  @Override
+  public void extend(Duration leaseTime) {
+    var unused = LeaseExtension.start(lease, Waits.checkedLeaseTime(leaseTime)).await();
+  }
+
+  @Override
+  public boolean hasLeaseTimeEnded() {
+    return lease.hasLeaseTimeEnded(client.nanos());
+  }
+
+  @Override
+  public void closeAlone() {
+    close();
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.session.LimitedLog;
 import dev.holdfast.spi.StoreLease;
+import dev.holdfast.store.support.ManagedLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -20,7 +21,8 @@ import java.util.concurrent.CompletionStage;
  * @param lease the wrapped lease
  * @param howToRelease the end of the error message for an attempt to close it
  */
-public record UncloseableLease(Lease lease, String howToRelease) implements Lease, StoreLease {
+public record UncloseableLease(Lease lease, String howToRelease)
+    implements Lease, StoreLease, ManagedLease {
 
   private static final Logger LOGGER = System.getLogger(UncloseableLease.class.getName());
 
@@ -121,6 +123,21 @@ public record UncloseableLease(Lease lease, String howToRelease) implements Leas
     if (lease instanceof StoreLease storeLease) {
       storeLease.markThreadOwned();
     }
+  }
+
+  @Override
+  public void extend(Duration leaseTime) {
+    ((ManagedLease) lease).extend(leaseTime);
+  }
+
+  @Override
+  public boolean hasLeaseTimeEnded() {
+    return ((ManagedLease) lease).hasLeaseTimeEnded();
+  }
+
+  @Override
+  public void closeAlone() {
+    ((ManagedLease) lease).closeAlone();
   }
 
   @Override

@@ -405,7 +405,7 @@ public final class EngineLease {
     }
   }
 
-  boolean hasLeaseTimeEnded(long nowNanos) {
+  public boolean hasLeaseTimeEnded(long nowNanos) {
     return untilDeadlineNanos(nowNanos) <= 0;
   }
 

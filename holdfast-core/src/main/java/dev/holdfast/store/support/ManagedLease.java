@@ -1,0 +1,22 @@
+package dev.holdfast.store.support;
+
+import java.time.Duration;
+
+/**
+ * What an integration needs to make the lease of a single lock reentrant. The members of a
+ * multi-lock's lease implement it too. Only the thread that has acquired the lease may call these.
+ */
+public interface ManagedLease {
+
+  /**
+   * Makes a lease time last at least this long from now, as a reentrant {@code lock} does. Sends
+   * nothing for a renewed lease. The lease may have ended when this returns.
+   */
+  void extend(Duration leaseTime);
+
+  /** Whether the lease has a lease time, and that has run out. */
+  boolean hasLeaseTimeEnded();
+
+  /** Releases this lock, but no other member of its multi-lock. */
+  void closeAlone();
+}
