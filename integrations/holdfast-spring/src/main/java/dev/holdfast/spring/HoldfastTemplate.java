@@ -2,17 +2,23 @@ package dev.holdfast.spring;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.intercept.LockedInterceptor;
+import dev.holdfast.spring.intercept.Locking;
+import dev.holdfast.spring.intercept.NoLocking;
+import dev.holdfast.spring.intercept.StoreLocking;
 import dev.holdfast.spring.intercept.TemplateCall;
+import dev.holdfast.spring.intercept.TemplateLock;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -27,15 +33,70 @@ import org.springframework.transaction.support.TransactionTemplate;
  * <p>The prefix, defaults and exceptions are those of the annotation, and nested calls of either
  * kind are reentrant. {@link Locks#currentLease()} returns the lease. The lock is released when the
  * work returns, so use the annotation for a future, a publisher or a coroutine.
+ *
+ * <p>For code that calls {@code tryLock} and {@code unlock}, use {@link #getLock}.
  */
 @Lazy // Hibernate is observed only in applications that use this bean.
 public class HoldfastTemplate {
-  /** Null if Holdfast is disabled. */
-  private final @Nullable LockedInterceptor interceptor;
+  private final Locking locking;
 
+  /** There is no interceptor if Holdfast is disabled. */
+  @Autowired
   HoldfastTemplate(Optional<LockedInterceptor> interceptor) {
-    this.interceptor = interceptor.orElse(null);
+    this(interceptor.<Locking>map(StoreLocking::new).orElseGet(NoLocking::disabled));
     PersistenceContexts.observeIf(interceptor::isPresent);
+  }
+
+  /** The test starter calls this by reflection, which keeps it out of the public API. */
+  HoldfastTemplate(Locking locking) {
+    this.locking = locking;
+  }
+
+  /**
+   * Returns a lock for code that calls {@code tryLock} and {@code unlock}. Inside a transaction,
+   * its release waits for the commit. See {@link HoldfastLock} for its limits.
+   *
+   * @param name as plain text; not blank
+   * @return the lock, not yet acquired
+   */
+  public HoldfastLock getLock(String name) {
+    return newLock(name, Locked.Mode.EXCLUSIVE, /* fair= */ false);
+  }
+
+  /**
+   * {@return the lock of {@link #getLock}, with FIFO order across processes}
+   *
+   * @param name as plain text; not blank
+   */
+  public HoldfastLock getFairLock(String name) {
+    return newLock(name, Locked.Mode.EXCLUSIVE, /* fair= */ true);
+  }
+
+  /**
+   * {@return a read and a write lock that behave as that of {@link #getLock}}
+   *
+   * @param name as plain text; not blank
+   */
+  public HoldfastReadWriteLock getReadWriteLock(String name) {
+    return new ReadAndWrite(newLock(name, Locked.Mode.READ, /* fair= */ false), getLock(name));
+  }
+
+  private record ReadAndWrite(HoldfastLock readLock, HoldfastLock writeLock)
+      implements HoldfastReadWriteLock {}
+
+  /**
+   * Returns a lock that acquires all the given locks or none, in the order of their names. It is
+   * fair if one of them is.
+   *
+   * @param locks at least one lock of this template; either all or none of them are read locks
+   * @return the lock, not yet acquired
+   */
+  public HoldfastLock getMultiLock(HoldfastLock... locks) {
+    return TemplateLock.combine(locking, Arrays.asList(locks));
+  }
+
+  private HoldfastLock newLock(String name, Locked.Mode mode, boolean fair) {
+    return new TemplateLock(locking, checked(Collections.singleton(name)), mode, fair);
   }
 
   /**
@@ -54,11 +115,15 @@ public class HoldfastTemplate {
    * @param names at least one name
    */
   public Call lock(Collection<String> names) {
+    List<String> copy = checked(names);
+    return new Call(() -> new TemplateCall(locking, copy));
+  }
+
+  private static List<String> checked(Collection<String> names) {
     if (names.isEmpty() || names.stream().anyMatch(name -> name == null || name.isBlank())) {
       throw new IllegalArgumentException("A call needs a lock name, and none may be null or blank");
     }
-    List<String> copy = List.copyOf(names);
-    return new Call(() -> new TemplateCall(interceptor, copy));
+    return List.copyOf(names);
   }
 
   /** Work that returns a {@code T}, or throws the checked exception {@code E}. */
@@ -105,6 +170,15 @@ public class HoldfastTemplate {
      */
     public Call lease(Duration time) {
       return with(it -> it.options().lease(checked("lease", time)));
+    }
+
+    /**
+     * {@return this call with {@link Locked#atMost}, which is an alias for {@link #lease}}
+     *
+     * @param time the maximum hold time
+     */
+    public Call atMost(Duration time) {
+      return with(it -> it.options().lease(checked("atMost", time)));
     }
 
     /**

@@ -48,6 +48,7 @@ class LoggerNamesTest {
             "fence.FencedTransaction",
             "fence.Fencing",
             "fence.StartupProbe",
+            "held.ExplicitHolds",
             "intercept.BusyLocks",
             "intercept.DeferredWork",
             "intercept.GuardedCalls",

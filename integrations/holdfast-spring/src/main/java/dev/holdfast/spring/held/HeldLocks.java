@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.spring.declaration.LockedMethod;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,7 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calling thread's running {@code @Locked} methods and transactions, and the locks they hold.
+ * The calling thread's running {@code @Locked} methods, transactions and explicit holds, and the
+ * locks they hold.
  */
 public final class HeldLocks {
 
@@ -24,12 +26,17 @@ public final class HeldLocks {
   /** The lease of a single lock, and the mode in which it was acquired. */
   public record Grant(Lease lease, boolean exclusive) {}
 
-  /** A running call or a transaction. Scopes need not end in the reverse order of their start. */
+  /** Something that holds locks. Scopes need not end in the reverse order of their start. */
   interface Scope {
 
     /** The locks that later calls on this thread can reenter. */
     default Map<LockId, Grant> grants() {
       return Map.of();
+    }
+
+    /** Receives the duty to resume a release when this scope no longer holds these locks. */
+    default void inherit(List<LockId> keys, PendingRelease release) {
+      throw new IllegalStateException("This scope holds no locks");
     }
 
     /** Lets a scope end on another thread, which cannot {@link HeldLocks#exit} it. */
@@ -38,8 +45,14 @@ public final class HeldLocks {
     }
   }
 
-  /** A running call, its lease, and the grant of each of its names, in their order. */
-  public record Hold(LockedMethod method, Lease lease, Map<LockId, Grant> grants) implements Scope {
+  /**
+   * A running call, its lease, and the grant of each of its names, in their order.
+   *
+   * @param inherited the releases of locks that were unlocked while the call used them
+   */
+  public record Hold(
+      LockedMethod method, Lease lease, Map<LockId, Grant> grants, List<Runnable> inherited)
+      implements Scope {
 
     /** Combines the leases that the call reenters with the one that it has acquired, if any. */
     public static Hold of(LockedCall call, @Nullable Lease acquired) {
@@ -61,11 +74,21 @@ public final class HeldLocks {
           acquired != null && call.reentered().isEmpty()
               ? acquired
               : CombinedLease.of(call.name(), List.copyOf(members.values()));
-      return new Hold(call.method(), lease, grants);
+      return new Hold(call.method(), lease, grants, new ArrayList<>());
     }
 
     public List<Lease> members() {
       return grants.values().stream().map(Grant::lease).toList();
+    }
+
+    @Override
+    public void inherit(List<LockId> keys, PendingRelease release) {
+      inherited.add(() -> release.releaseUnused(keys));
+    }
+
+    /** Called after {@link HeldLocks#exit}. */
+    public void releaseInherited() {
+      PendingRelease.runAll(inherited);
     }
   }
 
@@ -114,6 +137,20 @@ public final class HeldLocks {
     return holders(Hold.class, key).findAny().isPresent();
   }
 
+  /** Whether a running call or an explicit hold has the lock, and not just a transaction. */
+  public static boolean isInUse(LockId key) {
+    return holders(Scope.class, key).anyMatch(it -> !(it instanceof KeptLocks));
+  }
+
+  /** The name of a lock that is no longer {@link #isInUse in use}, but still held. */
+  public static Optional<String> lockKeptOnlyByTransaction() {
+    return scopes(KeptLocks.class)
+        .flatMap(it -> it.grants().keySet().stream())
+        .filter(key -> !isInUse(key))
+        .map(LockId::name)
+        .findFirst();
+  }
+
   static boolean isKept(LockId key) {
     return holders(KeptLocks.class, key).findAny().isPresent();
   }
@@ -127,6 +164,11 @@ public final class HeldLocks {
   public static Map<String, Lease> find(LockedCall call) {
     Map<String, Lease> found = new HashMap<>();
     for (String name : call.names()) {
+      // A fenced call must fail under a lost lock, also if it is retried: with a new token, it
+      // could store what the enclosing code read before the loss.
+      if (call.method().fenced() == null) {
+        ExplicitHolds.endIfLost(call.lockId(name));
+      }
       Grant grant = find(call.lockId(name), call.method().exclusive());
       if (grant != null) {
         found.put(name, grant.lease());
@@ -145,7 +187,8 @@ public final class HeldLocks {
               + key.name()
               + "': this thread holds the read lock and would wait for itself to acquire the"
               + " write lock; use mode WRITE in the "
-              + (isKept(key) ? "transaction's first call" : "outer method"),
+              + (isKept(key) ? "transaction's first call" : "outer method")
+              + ", or writeLock() with getReadWriteLock",
           key.name(),
           key.client().store(),
           null);

@@ -96,7 +96,7 @@ public final class KeptLocks implements HeldLocks.Scope {
    * outermost of them runs {@code release} when it ends, and this returns true.
    */
   public static boolean takeOver(LockedCall call, Lease lease, Runnable release) {
-    List<LockId> keys = call.namesToAcquire().stream().map(call::lockId).toList();
+    List<LockId> keys = call.idsToAcquire();
     KeptLocks transaction =
         HeldLocks.scopes(KeptLocks.class)
             .filter(it -> keys.stream().anyMatch(it.grants::containsKey))
@@ -132,6 +132,11 @@ public final class KeptLocks implements HeldLocks.Scope {
   /** Prevents the commit if the lease is lost by then. */
   public void requireAtCommit(Lease lease) {
     requiredAtCommit.add(lease);
+  }
+
+  @Override
+  public void inherit(List<LockId> keys, PendingRelease release) {
+    releaseAtEnd(() -> release.releaseUnused(keys));
   }
 
   public void releaseAtEnd(Runnable release) {

@@ -51,6 +51,14 @@ public record LockedCall(
         : names.stream().filter(name -> !reentered.containsKey(name)).toList();
   }
 
+  public List<LockId> ids() {
+    return names.stream().map(this::lockId).toList();
+  }
+
+  public List<LockId> idsToAcquire() {
+    return namesToAcquire().stream().map(this::lockId).toList();
+  }
+
   /** The lock of {@link #namesToAcquire}. Not for a method that uses permits. */
   public DistributedLock lock() {
     return lockWithMinimumHold().orElseGet(() -> method.lock(client, namesToAcquire()));

@@ -7,10 +7,12 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.ResultKind;
+import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.intercept.GuardedCalls.RunningCall;
+import dev.holdfast.store.support.ManagedLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -57,9 +59,17 @@ final class Holding {
     return running != null;
   }
 
-  /** Releases the lease now, unless this call or a nested call has handed it to a transaction. */
+  /** Releases the lease now, unless a transaction keeps it or the thread has yet to unlock it. */
   void releaseUnlessKept(Lease lease, @Nullable Throwable failure) {
-    if (!KeptLocks.takeOver(call, lease, () -> release(lease, null))) {
+    Runnable later = () -> release(lease, null);
+    Runnable afterTransaction =
+        () -> {
+          if (!ExplicitHolds.takeOver(call.idsToAcquire(), lease, later, this::releaseMember)) {
+            later.run();
+          }
+        };
+    if (!KeptLocks.takeOver(call, lease, afterTransaction)
+        && !ExplicitHolds.takeOver(call.idsToAcquire(), lease, later, this::releaseMember)) {
       RunningCall begun = running;
       if (begun != null) {
         OpenTransactions.checkRelease(call, begun.startNanos(), begun.elapsed());
@@ -82,6 +92,17 @@ final class Holding {
       onReleaseFailure(releaseFailure, failure);
     } finally {
       end();
+    }
+  }
+
+  /** Releases one lock of a multi-lock. A lease that cannot do that keeps it until the last. */
+  private void releaseMember(Lease member) {
+    try {
+      if (member instanceof ManagedLease managed) {
+        managed.closeAlone();
+      }
+    } catch (RuntimeException releaseFailure) {
+      onReleaseFailure(releaseFailure, null);
     }
   }
 
@@ -109,7 +130,8 @@ final class Holding {
         .whenComplete((released, problem) -> end());
   }
 
-  private void end() {
+  /** Stops shutdown from waiting for the call. Idempotent. */
+  void end() {
     RunningCall begun = running;
     if (begun != null) {
       calls.end(begun);

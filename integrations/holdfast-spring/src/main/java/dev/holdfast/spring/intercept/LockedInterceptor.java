@@ -81,16 +81,30 @@ public final class LockedInterceptor
    * Like {@link #resolve}, for a call that startup has not checked, and that may name no client.
    */
   LockedCall resolveTemplate(LockedMethod method, @Nullable LockClient client, List<String> names) {
-    method.checkMinimumHold(settings.get().defaultWait());
+    method.checkMinimumHold(defaultWait());
     return resolve(method, client == null ? client("") : client, names);
+  }
+
+  /** Like {@link #describe}, with the default client. */
+  LockedCall describeTemplate(LockedMethod method, List<String> names) {
+    return describe(method, client(""), names);
+  }
+
+  /** Applies the settings, and ignores what the thread holds. */
+  private LockedCall describe(LockedMethod method, LockClient client, List<String> names) {
+    String prefix = settings.get().keyPrefix();
+    List<String> fullNames = names.stream().map(it -> prefix + it).distinct().sorted().toList();
+    Duration wait = method.options().waitFor().orElse(defaultWait());
+    return new LockedCall(method, client, fullNames, Map.of(), wait, false);
+  }
+
+  Duration defaultWait() {
+    return settings.get().defaultWait();
   }
 
   /** Applies the settings. A blocking call also reenters the locks that its thread holds. */
   private LockedCall resolve(LockedMethod method, LockClient client, List<String> names) {
-    String prefix = settings.get().keyPrefix();
-    List<String> fullNames = names.stream().map(it -> prefix + it).distinct().sorted().toList();
-    Duration wait = method.options().waitFor().orElse(settings.get().defaultWait());
-    LockedCall call = new LockedCall(method, client, fullNames, Map.of(), wait, false);
+    LockedCall call = describe(method, client, names);
     Release defaultRelease = releaseSettings.get().defaultRelease();
     if (method.result() != ResultKind.VALUE) {
       OpenTransactions.checkAsynchronous(method, defaultRelease);

@@ -1,11 +1,8 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.declaration.LockOptions;
-import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.fence.FencedMethod.Body;
-import dev.holdfast.spring.support.Caller;
 import java.lang.reflect.Method;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.List;
@@ -22,17 +19,16 @@ import org.springframework.util.ClassUtils;
 public final class TemplateCall implements MethodInvocation {
   private static final Method RUN = ClassUtils.getMethod(Body.class, "run");
 
-  private final @Nullable LockedInterceptor interceptor;
-  private final List<String> names;
+  private final Locking locking;
+  final List<String> names;
   private final LockOptions.Builder builder = new LockOptions.Builder();
   private @Nullable LockClient client;
   private @Nullable TransactionTemplate transaction;
   private Body work = () -> null;
   private boolean ran;
 
-  /** Without an interceptor, Holdfast is disabled, and unfenced work runs without a lock. */
-  public TemplateCall(@Nullable LockedInterceptor interceptor, List<String> names) {
-    this.interceptor = interceptor;
+  public TemplateCall(Locking locking, List<String> names) {
+    this.locking = locking;
     this.names = names;
   }
 
@@ -54,27 +50,21 @@ public final class TemplateCall implements MethodInvocation {
       Body work, @Nullable Body ifBusy) throws E {
     this.work = work;
     builder.skipIfBusy(ifBusy != null);
-    LockOptions options = builder.build();
-    if (interceptor == null && options.fenced()) {
-      throw new LockedDeclarationException("A call cannot be fenced: Holdfast is disabled");
-    }
     try {
-      Object result = interceptor == null ? proceed() : runLocked(interceptor, options);
+      Object result = locking.run(this, builder.build());
       return (T) (ran || ifBusy == null ? result : ifBusy.run());
     } catch (Throwable failure) {
       throw (E) failure;
     }
   }
 
-  private @Nullable Object runLocked(LockedInterceptor locks, LockOptions options)
-      throws Throwable {
-    Caller caller = Caller.ofTemplate().orElseGet(() -> new Caller(TemplateCall.class, "execute"));
-    if (options.permits() > 0) {
-      LockedMethod.rejectWithPermits(names.size() > 1, "names", caller.place());
-    }
-    Integer propagation = transaction == null ? null : transaction.getPropagationBehavior();
-    LockedMethod method = locks.methods.templateCall(caller, options, propagation);
-    return locks.start(locks.resolveTemplate(method, client, names), this);
+  @Nullable LockClient client() {
+    return client;
+  }
+
+  /** That of the work's own transaction; null if the call declares none. */
+  @Nullable Integer propagation() {
+    return transaction == null ? null : transaction.getPropagationBehavior();
   }
 
   @Override

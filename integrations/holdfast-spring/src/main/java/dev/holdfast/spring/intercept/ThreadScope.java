@@ -11,8 +11,10 @@ import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
+import java.lang.ref.SoftReference;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,10 +52,10 @@ final class ThreadScope implements AutoCloseable {
       return method.result() == ResultKind.VALUE || method.result() == ResultKind.STAGE;
     }
     // A reentrant call reloads them in two cases. (1) A lock is held only by a transaction, not by
-    // a running call: the acquiring code may not have reloaded them. (2) This method is fenced
+    // running code: the acquiring code may not have reloaded them. (2) This method is fenced
     // (its commits check the fencing token) and the outer call is not: an earlier holder can still
     // commit until this call records its token in the database.
-    return !call.names().stream().map(call::lockId).allMatch(HeldLocks::isHeldByRunningCall)
+    return !call.ids().stream().allMatch(HeldLocks::isInUse)
         || (method.fenced() != null
             && !call.reentered().values().stream()
                 .allMatch(lease -> FencedMethod.isFenced(lease, method.exclusive())));
@@ -61,11 +63,26 @@ final class ThreadScope implements AutoCloseable {
 
   /** Reloads the thread's cached entities, if they may be stale. */
   AfterCall refreshEntities(@Nullable Object[] args) {
-    boolean blocking = method.result() == ResultKind.VALUE;
+    return refreshEntities(args, /* endsAtReturn= */ method.result() == ResultKind.VALUE);
+  }
+
+  private AfterCall refreshEntities(@Nullable Object[] args, boolean endsAtReturn) {
     return refresh
         ? PersistenceContexts.refresh(
-            method.methodName(), args, method.suspendsTransaction(), blocking, method.reporter())
+            method.methodName(),
+            args,
+            method.suspendsTransaction(),
+            endsAtReturn,
+            method.reporter())
         : returned -> {};
+  }
+
+  /** Like {@link #refreshEntities}, for work that begins after this scope, and may never end. */
+  Runnable refreshEntitiesUntilUnlock() {
+    // Soft, or a lock that is never unlocked would retain its persistence context. Without the
+    // action, that context merely continues to verify its entities.
+    var afterCall = new SoftReference<>(refreshEntities(new Object[0], /* endsAtReturn= */ false));
+    return () -> Optional.ofNullable(afterCall.get()).ifPresent(it -> it.run(true));
   }
 
   /** Throws if a lock that a transaction keeps is lost. Its release would report that too late. */
@@ -79,5 +96,6 @@ final class ThreadScope implements AutoCloseable {
     if (interrupt != null) {
       interrupt.end();
     }
+    hold.releaseInherited();
   }
 }

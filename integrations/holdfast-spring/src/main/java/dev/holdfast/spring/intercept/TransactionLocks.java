@@ -3,6 +3,8 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.spi.StoreLease;
+import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
@@ -11,6 +13,7 @@ import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -30,11 +33,20 @@ public final class TransactionLocks {
     }
     LockId key = new LockId(client, name, false);
     String place = OpenTransactions.currentName();
+    ExplicitHolds.endIfLost(key);
     Grant grant = HeldLocks.find(key, true);
     if (grant == null) {
       KeptLocks kept = KeptLocks.ofCurrentTransaction();
       Lease acquired = lock.acquire(wait);
-      kept.releaseAtEnd(acquired::close);
+      kept.releaseAtEnd(
+          () -> {
+            if (!ExplicitHolds.takeOver(List.of(key), acquired, acquired::close, Lease::close)) {
+              acquired.close();
+            }
+          });
+      if (acquired instanceof StoreLease stored) {
+        stored.markThreadOwned();
+      }
       grant = new Grant(acquired, true);
       OpenTransactions.checkSnapshot(place, OpenTransactions.reporter());
     }

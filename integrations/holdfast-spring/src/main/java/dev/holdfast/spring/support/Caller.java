@@ -1,7 +1,7 @@
 package dev.holdfast.spring.support;
 
-import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -28,12 +28,16 @@ public record Caller(Class<?> type, String method) {
       Pattern.compile(
           "dev\\.holdfast\\.(engine.*|guard\\.jdbc|kotlin|shedlock|spring\\.intercept)\\.[^.]*");
 
-  private static final String TEMPLATE_CALL = "dev.holdfast.spring.intercept.TemplateCall";
+  private static final Set<String> TEMPLATE =
+      Set.of(
+          "dev.holdfast.spring.HoldfastTemplate$Call",
+          "dev.holdfast.spring.intercept.StoreLocking",
+          "dev.holdfast.spring.intercept.TemplateCall",
+          "dev.holdfast.spring.intercept.TemplateLock");
 
-  /** The method that calls the template. */
+  /** The method that calls the template, or one of its locks. */
   public static Optional<Caller> ofTemplate() {
-    var own = List.of(TEMPLATE_CALL, "dev.holdfast.spring.HoldfastTemplate$Call");
-    return find(it -> !it.startsWith("java.") && !own.contains(it));
+    return find(it -> !it.startsWith("java.") && !TEMPLATE.contains(it));
   }
 
   /** The method that releases a lock, unless Holdfast manages that lock. */

@@ -1,0 +1,332 @@
+package dev.holdfast.spring.held;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
+import dev.holdfast.NotHeldException;
+import dev.holdfast.spring.held.HeldLocks.Grant;
+import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.store.support.ManagedLease;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The holds that one thread has taken through {@code HoldfastLock}. Unlike a call, a hold may end
+ * in any order, or never: code may let its lease time run out, or skip the unlock after a loss. So
+ * a lost hold is ended here, before it can outlive its request in a thread pool. Confined to the
+ * thread.
+ */
+public final class ExplicitHolds implements HeldLocks.Scope {
+
+  private static final Logger LOGGER = System.getLogger(ExplicitHolds.class.getName());
+
+  /** A thread with more holds than this evicts lost ones. It remembers as many losses. */
+  static final int LOST_MAX = 64;
+
+  /** The holds from equal {@code lock} calls. They end together if one of their locks is lost. */
+  private static final class Group {
+    final List<LockId> keys;
+    final boolean exclusive;
+
+    /** By lock, because the members of a multi-lock can be unlocked one by one. Never zero. */
+    final Map<LockId, Long> counts = new LinkedHashMap<>();
+
+    Group(List<LockId> keys, boolean exclusive) {
+      this.keys = keys;
+      this.exclusive = exclusive;
+    }
+  }
+
+  /** A lock that has holds, and what must happen after the last. */
+  private static final class Entry {
+    final List<Group> groups = new ArrayList<>(1);
+    @Nullable Refresh refresh;
+    @Nullable PendingRelease release;
+  }
+
+  /** Keeps a refresh of entities in force while one of its locks has a hold. */
+  private static final class Refresh {
+    final Runnable end;
+    int locks;
+
+    Refresh(Runnable end) {
+      this.end = end;
+    }
+  }
+
+  // These two have the same keys.
+  private final Map<LockId, Grant> grants = new HashMap<>();
+  private final Map<LockId, Entry> entries = new HashMap<>();
+
+  private final Set<Group> evictionOrder = new LinkedHashSet<>();
+
+  /** The locks whose holds a loss has ended, for the exception of a later unlock. */
+  private final Map<LockId, LossReason> losses = new LinkedHashMap<>();
+
+  private ExplicitHolds() {}
+
+  private static @Nullable ExplicitHolds current() {
+    return HeldLocks.scopes(ExplicitHolds.class).findFirst().orElse(null);
+  }
+
+  /**
+   * Adds a hold of each of the call's locks.
+   *
+   * @param endRefresh runs when the locks that had no hold before have none again
+   */
+  public static void add(LockedCall call, Map<LockId, Grant> grants, Runnable endRefresh) {
+    ExplicitHolds holds = current();
+    if (holds == null) {
+      holds = new ExplicitHolds();
+      HeldLocks.enter(holds);
+    }
+    holds.add(call.ids(), call.method().exclusive(), grants, new Refresh(endRefresh));
+    holds.evictLost();
+  }
+
+  private void add(List<LockId> keys, boolean exclusive, Map<LockId, Grant> held, Refresh refresh) {
+    Group group = find(keys.get(0), keys, exclusive);
+    if (group == null || !group.keys.equals(keys)) {
+      group = new Group(keys, exclusive);
+      evictionOrder.add(group);
+    }
+    grants.putAll(held);
+    for (LockId key : keys) {
+      Entry entry = entries.computeIfAbsent(key, it -> new Entry());
+      if (entry.refresh == null) {
+        entry.refresh = refresh;
+        refresh.locks++;
+      }
+      if (group.counts.merge(key, 1L, Long::sum) == 1) {
+        entry.groups.add(group);
+      }
+    }
+  }
+
+  /** A lock's group in this mode: that of the same locks if there is one, and else the newest. */
+  private @Nullable Group find(LockId key, List<LockId> keys, boolean exclusive) {
+    Entry entry = entries.get(key);
+    Group found = null;
+    for (Group group : entry == null ? List.<Group>of() : entry.groups) {
+      if (group.exclusive == exclusive && (found == null || !found.keys.equals(keys))) {
+        found = group;
+      }
+    }
+    return found;
+  }
+
+  /** The group that an unlock would use for each of the call's locks that has a hold. */
+  private Map<LockId, Group> groupsOf(LockedCall call) {
+    List<LockId> keys = call.ids();
+    Map<LockId, Group> groups = new LinkedHashMap<>();
+    for (LockId key : keys) {
+      Group group = find(key, keys, call.method().exclusive());
+      if (group != null) {
+        groups.put(key, group);
+      }
+    }
+    return groups;
+  }
+
+  /**
+   * Returns the grants that {@link #remove} would give up.
+   *
+   * @throws IllegalMonitorStateException unless each of the call's locks has a hold in its mode
+   */
+  public static Map<LockId, Grant> require(LockedCall call) {
+    ExplicitHolds holds = Objects.requireNonNullElseGet(current(), ExplicitHolds::new);
+    Map<LockId, Group> groups = holds.groupsOf(call);
+    Map<LockId, Grant> found = new LinkedHashMap<>();
+    for (LockId key : call.ids()) {
+      if (!groups.containsKey(key)) {
+        throw holds.failureOfUnlock(call, key);
+      }
+      found.put(key, holds.grant(key));
+    }
+    return found;
+  }
+
+  private IllegalMonitorStateException failureOfUnlock(LockedCall call, LockId missing) {
+    LossReason reason = losses.get(missing);
+    if (reason != null) {
+      call.ids().forEach(losses::remove);
+      exitIfEmpty();
+      return lost(missing, reason);
+    }
+    String message =
+        ("Unlock of '%s': thread %s has not locked it%s through getLock, or has already unlocked"
+                + " it. Call unlock() only after lock() or a successful tryLock()")
+            .formatted(
+                missing.name(),
+                Thread.currentThread().getName(),
+                call.method().exclusive() ? "" : " for reading");
+    return new NotHeldException(message, missing.name(), missing.client().store());
+  }
+
+  /** Ends one hold of each of the call's locks, and releases those that nothing else holds. */
+  public static void remove(LockedCall call) {
+    ExplicitHolds holds = Objects.requireNonNull(current());
+    holds.groupsOf(call).forEach(holds::decrement);
+    holds.finish(call.ids());
+  }
+
+  private void decrement(LockId key, Group group) {
+    if (group.counts.computeIfPresent(key, (it, count) -> count > 1 ? count - 1 : null) == null) {
+      entry(key).groups.remove(group);
+    }
+    if (group.counts.isEmpty()) {
+      evictionOrder.remove(group);
+    }
+  }
+
+  /** Forgets those of the locks that have no hold left, and resumes their releases. */
+  private void finish(List<LockId> keys) {
+    List<Runnable> steps = new ArrayList<>();
+    Map<PendingRelease, List<LockId>> releases = new LinkedHashMap<>();
+    for (LockId key : keys) {
+      Entry entry = entry(key);
+      if (entry.groups.isEmpty()) {
+        entries.remove(key);
+        grants.remove(key);
+        if (entry.refresh != null && --entry.refresh.locks == 0) {
+          steps.add(entry.refresh.end);
+        }
+        if (entry.release != null) {
+          releases.computeIfAbsent(entry.release, it -> new ArrayList<>()).add(key);
+        }
+      }
+    }
+    exitIfEmpty();
+    releases.forEach((release, free) -> steps.add(() -> release.releaseUnused(free)));
+    PendingRelease.runAll(steps);
+  }
+
+  private void exitIfEmpty() {
+    if (entries.isEmpty() && losses.isEmpty()) {
+      HeldLocks.exit(this);
+    }
+  }
+
+  /** Whether each of the call's locks has a hold in its mode, and a valid lease. */
+  public static boolean isHeld(LockedCall call) {
+    ExplicitHolds holds = current();
+    return holds != null
+        && holds.groupsOf(call).size() == call.names().size()
+        && call.ids().stream().allMatch(key -> holds.grant(key).lease().isHeld());
+  }
+
+  /** Like {@link #isHeld}, but ends the holds of a lost lock, whose unlock may now be skipped. */
+  public static boolean observeHeld(LockedCall call) {
+    ExplicitHolds holds = current();
+    if (holds == null) {
+      return false;
+    }
+    for (LockId key : call.ids()) {
+      if (holds.entries.containsKey(key) && !holds.grant(key).lease().isHeld()) {
+        holds.endLost(key);
+      }
+    }
+    return holds.groupsOf(call).size() == call.names().size();
+  }
+
+  /**
+   * Ends the holds of a lost lock, so that the caller acquires it again instead of reentering it.
+   *
+   * @throws LockLostException unless the lease time has run out, which the holder had to expect
+   */
+  public static void endIfLost(LockId key) {
+    ExplicitHolds holds = current();
+    Grant grant = holds == null ? null : holds.grants.get(key);
+    if (holds != null && grant != null && !grant.lease().isHeld()) {
+      LossReason reason = holds.endLost(key);
+      if (!(grant.lease() instanceof ManagedLease managed && managed.hasLeaseTimeEnded())) {
+        throw lost(key, reason);
+      }
+    }
+  }
+
+  private LossReason endLost(LockId lostKey) {
+    LossReason reason = grant(lostKey).lease().lossReason().orElse(LossReason.EXPIRED);
+    Set<LockId> affected = new LinkedHashSet<>();
+    for (Group group : List.copyOf(entry(lostKey).groups)) {
+      group.counts.keySet().forEach(key -> entry(key).groups.remove(group));
+      affected.addAll(group.counts.keySet());
+      evictionOrder.remove(group);
+    }
+    affected.forEach(key -> losses.put(key, reason));
+    while (losses.size() > LOST_MAX) {
+      losses.remove(losses.keySet().iterator().next());
+    }
+    try {
+      finish(List.copyOf(affected));
+    } catch (RuntimeException failure) {
+      LOGGER.log(Level.DEBUG, "The release of a lost lock has failed, as expected", failure);
+    }
+    return reason;
+  }
+
+  /** Checks two groups for each new one, so that lost holds cannot accumulate. */
+  private void evictLost() {
+    for (int i = 0; i < 2 && evictionOrder.size() > LOST_MAX; i++) {
+      Group oldest = evictionOrder.iterator().next();
+      evictionOrder.remove(oldest);
+      evictionOrder.add(oldest);
+      oldest.counts.keySet().stream()
+          .filter(key -> grant(key).lease().lossReason().isPresent())
+          .findFirst()
+          .ifPresent(this::endLost);
+    }
+  }
+
+  private static LockLostException lost(LockId key, LossReason reason) {
+    String message =
+        "Lock '%s' was lost (%s) before thread %s unlocked it, so its work may be unprotected"
+            .formatted(key.name(), reason, Thread.currentThread().getName());
+    return new LockLostException(message, key.name(), key.client().store(), reason);
+  }
+
+  /**
+   * Called instead of releasing a lease. If one of its locks has a hold, this returns true, and
+   * each lock is released when the thread no longer holds it.
+   *
+   * @param releaseAll releases the lease, with its remaining locks
+   * @param releaseMember releases one lock of a multi-lock before the others
+   */
+  public static boolean takeOver(
+      List<LockId> keys, Lease lease, Runnable releaseAll, Consumer<Lease> releaseMember) {
+    ExplicitHolds holds = current();
+    if (holds == null || keys.stream().noneMatch(holds.entries::containsKey)) {
+      return false;
+    }
+    new PendingRelease(keys, lease, releaseAll, releaseMember).releaseUnused(keys);
+    return true;
+  }
+
+  @Override
+  public void inherit(List<LockId> keys, PendingRelease release) {
+    keys.forEach(key -> entry(key).release = release);
+  }
+
+  @Override
+  public Map<LockId, Grant> grants() {
+    return grants;
+  }
+
+  private Grant grant(LockId key) {
+    return Objects.requireNonNull(grants.get(key));
+  }
+
+  private Entry entry(LockId key) {
+    return Objects.requireNonNull(entries.get(key));
+  }
+}
