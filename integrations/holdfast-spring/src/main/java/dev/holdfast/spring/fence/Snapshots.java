@@ -33,6 +33,11 @@ public final class Snapshots {
             .allMatch(it -> it != null && !it.tracked().transaction().hasRunStatements());
   }
 
+  /** Whether one of the transaction's connections lacks the proxy that tracks its statements. */
+  public static boolean hasUntrackedConnection() {
+    return boundConnections().stream().anyMatch(it -> FencedConnection.of(it) == null);
+  }
+
   /** Whether the isolation level is above READ COMMITTED. May cost a round trip. */
   public static boolean isolationKeepsSnapshot() {
     return boundConnections().stream().anyMatch(CallConnections::isolationKeepsSnapshot);

@@ -7,6 +7,7 @@ import dev.holdfast.spring.fence.Snapshots;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Libraries;
+import dev.holdfast.spring.support.Switches;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
 import java.util.Objects;
@@ -29,6 +30,12 @@ public final class OpenTransactions {
           + " locked method writes, give it @Transactional(propagation = REQUIRES_NEW), and remove"
           + " any release = AFTER_TRANSACTION. A template call declares that propagation through"
           + " inTransaction";
+
+  private static final String TRACKING_ADVICE =
+      ". A lock before the transaction's first statement is safe, but Holdfast cannot see this"
+          + " connection's statements. To let it, set "
+          + Switches.FENCED_TEMPLATE
+          + "=true, which gives data source beans a proxy";
 
   private OpenTransactions() {}
 
@@ -171,7 +178,8 @@ public final class OpenTransactions {
     if (declared != null
         || (reporter.needsCheck(Warning.STALE_SNAPSHOT, caller)
             && Snapshots.isolationKeepsSnapshot())) {
-      reporter.report(Warning.STALE_SNAPSHOT, caller);
+      boolean untracked = SPRING_JDBC_PRESENT && Snapshots.hasUntrackedConnection();
+      reporter.report(Warning.STALE_SNAPSHOT, caller, untracked ? TRACKING_ADVICE : "");
     }
   }
 }

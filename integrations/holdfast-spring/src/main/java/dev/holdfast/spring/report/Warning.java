@@ -125,11 +125,10 @@ public enum Warning {
   EARLY_UNLOCK(
       new Rule("intercept.OpenTransactions", ONCE_PER_PLACE, FAILS_COMMIT),
       "{0} releases a lock before its transaction is committed ({2}): the next holder may not see"
-          + " what was written. Acquire the lock outside the transaction, with HoldfastTemplate, which"
-          + " adds any holdfast.key-prefix; the full name must stay the same. Or run the transaction"
-          + " at READ_COMMITTED, and lock with Locks.acquireForTransaction(client, name, wait) in"
-          + " place of {1}. That also rereads JPA entities and clears MyBatis''s session cache. A"
-          + " lock that protects no rows needs neither change"),
+          + " what was written. In place of {1}, use a lock from HoldfastTemplate.getLock, whose"
+          + " unlock waits for the commit. It adds any holdfast.key-prefix; the full name must stay"
+          + " the same. Lock before the transaction''s first statement, or run it at READ_COMMITTED."
+          + " A lock that protects no rows needs no change"),
   RELEASE_IN_CALLBACK(
       new Rule("intercept.OpenTransactions", ONCE_PER_PLACE, LOGS),
       "{0} has a commit callback whose lock is released before its writes are committed. {1}"),
@@ -143,9 +142,9 @@ public enum Warning {
       "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that has"
           + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
           + " wrote. Acquire the lock outside the transaction, or give the caller"
-          + " @Transactional(isolation = READ_COMMITTED). With JPA or MyBatis, also replace a direct"
-          + " lock or acquire call with Locks.acquireForTransaction, which rereads entities and"
-          + " clears the session cache"),
+          + " @Transactional(isolation = READ_COMMITTED). With JPA or MyBatis, also replace a lock or"
+          + " acquire call of LockClient with HoldfastTemplate.getLock, which rereads entities and"
+          + " clears the session cache{1}"),
 
   // Kotlin. Correct programs can cause these, so they do not fail in strict mode.
 

@@ -146,7 +146,7 @@ class EarlyReleaseTest extends CallsFixture {
     start();
     make(Mistake.UNLOCK);
     assertThat(locks()).isSameAs(other);
-    assertThat(log.lines()).singleElement().asString().contains("in place of lock and unlock");
+    assertThat(log.lines()).singleElement().asString().contains("In place of lock and unlock");
   }
 
   @Test
