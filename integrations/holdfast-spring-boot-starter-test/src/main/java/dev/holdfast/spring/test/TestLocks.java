@@ -6,19 +6,49 @@ import dev.holdfast.LockView;
 import dev.holdfast.LossReason;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
+import dev.holdfast.spring.HoldfastTemplate;
+import dev.holdfast.spring.intercept.Locking;
+import dev.holdfast.spring.intercept.NoLocking;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
+import org.springframework.beans.BeanUtils;
 
-/** Makes the code under test lose its lock, and ends minimum holds between tests. */
+/**
+ * Provides a template for unit tests, makes the code under test lose its lock, and ends minimum
+ * holds between tests.
+ */
 public final class TestLocks {
 
   private static final Duration RELEASE_WAIT = Duration.ofSeconds(30);
   private static final int LISTED_NAMES_MAX = 20;
 
   private TestLocks() {}
+
+  /**
+   * Returns a template for a unit test, which needs no application context and no server. It runs
+   * all work at once, including that of fenced calls, and need not be closed.
+   *
+   * <p>It takes no real lock: threads do not exclude each other, nothing is fenced, and {@code
+   * Locks.currentLease()} is empty. A lock from {@code getLock} counts its holds, so an unlock
+   * without a hold fails.
+   *
+   * @param busyNames the locks that are busy, without any key prefix. A call for one of them ends
+   *     as if its wait had elapsed, and {@code lock()} throws {@code LockNotAcquiredException}
+   * @return a new template
+   */
+  public static HoldfastTemplate template(String... busyNames) {
+    try {
+      return BeanUtils.instantiateClass(
+          HoldfastTemplate.class.getDeclaredConstructor(Locking.class),
+          NoLocking.forTests(List.of(busyNames)));
+    } catch (NoSuchMethodException mismatch) {
+      throw new IllegalStateException(
+          "The test starter must have the same version as holdfast-spring", mismatch);
+    }
+  }
 
   /**
    * Revokes every lease of a lock or semaphore. When this method returns, the leases are lost with
