@@ -19,7 +19,18 @@ public final class LogCapture extends Handler implements BeforeEachCallback, Aft
 
   /** Takes the class's name within {@code dev.holdfast.spring}. */
   public LogCapture(String name) {
-    logger = Logger.getLogger("dev.holdfast.spring." + name);
+    this(Logger.getLogger("dev.holdfast.spring." + name));
+  }
+
+  private LogCapture(Logger logger) {
+    this.logger = logger;
+  }
+
+  /** Captures the warnings and errors of every Holdfast class. */
+  public static LogCapture ofAllWarnings() {
+    LogCapture capture = new LogCapture(Logger.getLogger("dev.holdfast"));
+    capture.setFilter(record -> record.getLevel().intValue() >= Level.WARNING.intValue());
+    return capture;
   }
 
   public List<String> lines() {
@@ -39,7 +50,9 @@ public final class LogCapture extends Handler implements BeforeEachCallback, Aft
 
   @Override
   public void publish(LogRecord record) {
-    lines.add(record.getLevel() + " " + new SimpleFormatter().formatMessage(record));
+    if (isLoggable(record)) {
+      lines.add(record.getLevel() + " " + new SimpleFormatter().formatMessage(record));
+    }
   }
 
   @Override

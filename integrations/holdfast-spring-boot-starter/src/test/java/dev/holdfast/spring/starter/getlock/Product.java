@@ -1,0 +1,10 @@
+package dev.holdfast.spring.starter.getlock;
+
+import jakarta.persistence.Entity;
+import jakarta.persistence.Id;
+
+@Entity(name = "product")
+class Product {
+  @Id String id;
+  int sold;
+}

@@ -1,0 +1,242 @@
+package dev.holdfast.spring.starter.getlock;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.guard.testing.Database;
+import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.HoldfastTemplate;
+import dev.holdfast.spring.Locked;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import java.util.List;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.apache.ibatis.annotations.Param;
+import org.apache.ibatis.annotations.Select;
+import org.apache.ibatis.annotations.Update;
+import org.apache.ibatis.mapping.Environment;
+import org.apache.ibatis.session.Configuration;
+import org.apache.ibatis.session.SqlSessionFactoryBuilder;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.mybatis.spring.SqlSessionTemplate;
+import org.mybatis.spring.transaction.SpringManagedTransactionFactory;
+import org.springframework.boot.Banner;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.annotation.ImportCandidates;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ReflectionUtils;
+
+/** A Spring Boot application that counts the sales of each product. Its id names its lock. */
+final class Shop implements AutoCloseable {
+
+  static final String STRICT = "holdfast.spring.strict=true";
+  static final String FENCING = "holdfast.fencing.template=true";
+  static final String TABLE =
+      "CREATE TABLE IF NOT EXISTS product (id VARCHAR(40) PRIMARY KEY, sold INT NOT NULL)";
+
+  enum Access {
+    JPA,
+    MYBATIS
+  }
+
+  interface Products {
+    @Select("SELECT sold FROM product WHERE id = #{id}")
+    int sold(String id);
+
+    @Update("UPDATE product SET sold = #{sold} WHERE id = #{id}")
+    void store(@Param("id") String id, @Param("sold") int sold);
+  }
+
+  @EnableAutoConfiguration
+  static class Application {
+    @Bean
+    PersistenceManagedTypes types() {
+      return PersistenceManagedTypes.of(Product.class.getName());
+    }
+
+    @Bean
+    Products products(DataSource source) {
+      var mybatis =
+          new Configuration(new Environment("shop", new SpringManagedTransactionFactory(), source));
+      mybatis.addMapper(Products.class);
+      return new SqlSessionTemplate(new SqlSessionFactoryBuilder().build(mybatis))
+          .getMapper(Products.class);
+    }
+  }
+
+  /** Not in every shop, because a fenced method alone gives the data source its proxy. */
+  static class Methods {
+    @Locked(name = "#{#id}", waitFor = "60s")
+    public void locked(String id, Runnable work) {
+      work.run();
+    }
+
+    @Locked(name = "#{#id}", waitFor = "60s", fenced = true)
+    @Transactional
+    public void fenced(String id, Runnable work) {
+      work.run();
+    }
+  }
+
+  final HoldfastTemplate holdfast;
+  private final ConfigurableApplicationContext context;
+  private final Access access;
+  private final JdbcTemplate committed;
+
+  /** Starts an instance with its data at the JDBC URL, and with further beans. */
+  Shop(String url, Access access, List<Class<?>> beans, String... properties) {
+    this.access = access;
+    committed = Database.jdbc(url);
+    committed.execute(TABLE);
+    context =
+        new SpringApplicationBuilder(Application.class)
+            .sources(beans.toArray(Class<?>[]::new))
+            .web(WebApplicationType.NONE)
+            .bannerMode(Banner.Mode.OFF)
+            .registerShutdownHook(false)
+            .properties(
+                "spring.datasource.url=" + url,
+                "spring.datasource.hikari.minimum-idle=0",
+                "holdfast.jdbc.initialize-schema=always",
+                "logging.level.root=warn")
+            .properties(properties)
+            .run(exclusions(access));
+    holdfast = bean(HoldfastTemplate.class);
+  }
+
+  Shop(String url, Access access, String... properties) {
+    this(url, access, List.of(), properties);
+  }
+
+  /** Most of the time to start would go to libraries that only other tests use. */
+  private static String exclusions(Access access) {
+    Pattern needed =
+        Pattern.compile(
+            "dev\\.holdfast\\..*|.*\\.(Aop|PropertyPlaceholder|ConfigurationProperties|DataSource"
+                + "|DataSourceTransactionManager|Transaction|TransactionManagerCustomization"
+                + (access == Access.JPA ? "|HibernateJpa" : "")
+                + ")AutoConfiguration");
+    return ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
+        .filter(needed.asMatchPredicate().negate())
+        .collect(joining(",", "--spring.autoconfigure.exclude=", ""));
+  }
+
+  <T> T bean(Class<T> type) {
+    return context.getBean(type);
+  }
+
+  String newProduct() {
+    String id = UUID.randomUUID().toString();
+    committed.update("INSERT INTO product VALUES (?, 0)", id);
+    return id;
+  }
+
+  /** The committed count, as a connection outside the application sees it. */
+  int stored(String id) {
+    return committed.queryForObject("SELECT sold FROM product WHERE id = ?", Integer.class, id);
+  }
+
+  EntityManager entities() {
+    return SharedEntityManagerCreator.createSharedEntityManager(bean(EntityManagerFactory.class));
+  }
+
+  /** Reads the count, which also puts it into the persistence context or the session cache. */
+  int read(String id) {
+    return access == Access.JPA
+        ? entities().find(Product.class, id).sold
+        : bean(Products.class).sold(id);
+  }
+
+  /** Reads, adds one and writes. Only a lock keeps this from losing updates. */
+  void sell(String id) {
+    if (access == Access.JPA) {
+      entities().find(Product.class, id).sold++;
+    } else {
+      bean(Products.class).store(id, read(id) + 1);
+    }
+  }
+
+  void sellUnderLock(String id) {
+    withLock(id, () -> sell(id));
+  }
+
+  /** Redisson's idiom. */
+  void withLock(String name, ThrowingCallable work) {
+    HoldfastLock lock = holdfast.getLock(name);
+    run(() -> assertThat(lock.tryLock(60, SECONDS)).as("tryLock").isTrue());
+    try {
+      run(work);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void transaction(ThrowingCallable work) {
+    transaction(Isolation.DEFAULT, work);
+  }
+
+  void transaction(Isolation isolation, ThrowingCallable work) {
+    execute(Propagation.REQUIRED, isolation, work);
+  }
+
+  void requiresNew(ThrowingCallable work) {
+    execute(Propagation.REQUIRES_NEW, Isolation.DEFAULT, work);
+  }
+
+  private void execute(Propagation propagation, Isolation isolation, ThrowingCallable work) {
+    var template = new TransactionTemplate(bean(PlatformTransactionManager.class));
+    template.setPropagationBehavior(propagation.value());
+    template.setIsolationLevel(isolation.value());
+    template.executeWithoutResult(status -> run(work));
+  }
+
+  /** Binds one persistence context for a whole request, as Spring's interceptor does. */
+  void openInView(ThrowingCallable request) {
+    EntityManagerFactory factory = bean(EntityManagerFactory.class);
+    try (EntityManager shared = factory.createEntityManager()) {
+      TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(shared));
+      run(request);
+    } finally {
+      TransactionSynchronizationManager.unbindResource(factory);
+    }
+  }
+
+  private static void run(ThrowingCallable work) {
+    try {
+      work.call();
+    } catch (Throwable failure) {
+      ReflectionUtils.rethrowRuntimeException(failure);
+    }
+  }
+
+  /** Skips what a failed start has left null, so that the servers before it are still stopped. */
+  static void closeAll(AutoCloseable... resources) throws Exception {
+    for (AutoCloseable resource : resources) {
+      if (resource != null) {
+        resource.close();
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    context.close();
+  }
+}
