@@ -304,7 +304,8 @@
       <properties>
         <excludedGroups>full</excludedGroups>
         <surefire.includes>
-          **/boot3/*Test, ActuatorTest, CounterTest, OpenInViewTest, RedissonBeanTest
+          **/boot3/*Test, ActuatorTest, CounterTest, GetLockPostgresqlTest, OpenInViewTest,
+          RedissonBeanTest
         </surefire.includes>
       </properties>
     </profile>
@@ -319,8 +320,8 @@
       </activation>
       <properties>
         <test>
-          **/boot3/*Test, **/starter/*Test, **/calls/*Test, **/jpa/*Test, !PausedJobsTest,
-          CallersTransactionTest$Postgresql*, EquivalenceTest$PostgresqlJpa,
+          **/boot3/*Test, **/starter/*Test, **/calls/*Test, **/getlock/*Test, **/jpa/*Test,
+          !PausedJobsTest, CallersTransactionTest$Postgresql*, EquivalenceTest$PostgresqlJpa,
           FencingTest$Postgresql*, SqlStoreTest$Postgresql, GeneratedEquivalencePostgresqlTest,
           DataSourceBeansTest, DataSourcesTest, FencingStartupTest, LateWorkTest, MigrationsTest,
           ReportedOutcomeTest, RoutingTest, SqlOperationTest, SqlStartupTest, TenantProviderTest
