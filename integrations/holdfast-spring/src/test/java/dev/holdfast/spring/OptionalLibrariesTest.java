@@ -30,10 +30,14 @@ class OptionalLibrariesTest {
         context.registerBean(LockClient.class, () -> LockClient.connect("memory:"));
         context.register(Application.class, Job.class);
         context.refresh();
-        return context
-            .getBean(HoldfastTemplate.class)
-            .lock("outer")
-            .call(context.getBean(Job.class)::run);
+        HoldfastTemplate holdfast = context.getBean(HoldfastTemplate.class);
+        HoldfastLock lock = holdfast.getLock("job");
+        lock.lock();
+        try {
+          return holdfast.lock("outer").call(context.getBean(Job.class)::run);
+        } finally {
+          lock.unlock();
+        }
       }
     }
   }

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.starter.calls;
 
 import static java.time.Duration.ZERO;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +11,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
@@ -190,6 +192,35 @@ class HoldfastTemplateTest extends CallsFixture {
     assertThatThrownBy(() -> holdfast.lock("a").fenced().run(this::sell))
         .hasMessageContaining("disabled");
     assertThat(sales()).isZero();
+  }
+
+  @Test
+  void holdfastDisabled_getLockOnlyCountsHolds() {
+    start("holdfast.enabled=false");
+    HoldfastLock lock = holdfast.getLock("a");
+    assertThat(lock.tryLock() && lock.isHeldByCurrentThread()).isTrue();
+    assertThat(held()).isEmpty();
+    lock.unlock();
+    assertThatThrownBy(lock::unlock).isInstanceOf(IllegalMonitorStateException.class);
+  }
+
+  @Test
+  void getLock_hasThePrefix_andItsWaitIsObserved() throws Exception {
+    List<String> waits = new ArrayList<>();
+    context.registerBean(
+        LockAcquirer.class,
+        () ->
+            (client, lock, wait) -> {
+              waits.add(lock.name() + " " + wait);
+              return lock.tryAcquire(wait);
+            });
+    start("holdfast.key-prefix=shop:");
+    HoldfastLock lock = holdfast.getLock("a");
+    assertThat(lock.tryLock(5, SECONDS)).isTrue();
+    assertThat(holdfast.lock("a").call(this::held)).containsExactly("shop:a");
+    lock.unlock();
+    assertThat(held()).isEmpty();
+    assertThat(waits).containsExactly("shop:a PT5S");
   }
 
   @Test

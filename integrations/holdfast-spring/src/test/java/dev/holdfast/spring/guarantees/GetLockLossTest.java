@@ -1,0 +1,140 @@
+package dev.holdfast.spring.guarantees;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockFailure;
+import dev.holdfast.LockLostException;
+import dev.holdfast.NotHeldException;
+import dev.holdfast.spring.HoldfastLock;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A lost lock of {@code getLock} protects no later work, and does not burden its thread. */
+@SuppressWarnings("LockNotBeforeTry") // The order of locks and unlocks is under test.
+class GetLockLossTest extends GetLockFixture {
+
+  private static void assertLost(Runnable work) {
+    assertThatThrownBy(work::run).isInstanceOf(LockLostException.class);
+  }
+
+  private Runnable guardedUnlock(HoldfastLock lock) {
+    return () -> {
+      if (lock.isLocked() && lock.isHeldByCurrentThread()) {
+        lock.unlock();
+      }
+    };
+  }
+
+  @Test
+  void lossBeforeTheCommit_rollsBack_howeverTheLockIsUnlocked() {
+    HoldfastLock a = get("a");
+    Runnable lose = () -> lose("a");
+    Runnable swallowed = () -> assertLost(a::unlock);
+
+    assertLost(transaction(a::lock, this::deposit, a::unlock, lose));
+    assertLost(transaction(a::lock, this::deposit, lose, swallowed));
+    assertLost(transaction(a::lock, this::deposit, lose, guardedUnlock(a)));
+    assertLost(steps(a::lock, transaction(this::deposit, a::unlock, lose)));
+    assertLost(steps(a::lock, transaction(this::deposit, lose, swallowed)));
+
+    assertThat(committed()).isZero();
+    transaction(a::lock, this::deposit, a::unlock).run();
+    assertThat(committed()).isOne();
+  }
+
+  @Test
+  void unlockAfterALoss_throwsOnce_andLeavesTheNextHolderAlone() throws Exception {
+    get("a").lock();
+    lose("a");
+    try (Lease next = other.lock("a").acquire()) {
+      assertThat(get("a").isHeldByCurrentThread()).isFalse();
+      assertLost(get("a")::unlock);
+      assertThatThrownBy(get("a")::unlock).isInstanceOf(NotHeldException.class);
+      assertThat(next.isHeld() && isLocked("a")).isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"annotation", "template", "transaction"})
+  void callUnderALostLock_failsOnce_andThenAcquiresAgain(String kind) {
+    get("a").lock();
+    lose("a");
+
+    assertLost(() -> call(kind, "a", LockFixture::mustNotRun));
+
+    call(kind, "a", locked("a"));
+    assertLost(get("a")::unlock);
+  }
+
+  @Test
+  void lockUnderALostCall_fails() {
+    Runnable refused = () -> assertLost(get("a")::lock);
+
+    assertLost(() -> lock("a").run(steps(this::loseLock, refused)));
+
+    assertThat(get("a").isHeldByCurrentThread()).isFalse();
+  }
+
+  @Test
+  void fencedCallUnderAnExpiredLock_storesNothing_evenIfItIsRetried() {
+    get("a").lock(50, MILLISECONDS);
+    awaitEnd("a");
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThatThrownBy(() -> lock("a").fenced().run(transaction(this::deposit)))
+          .isInstanceOf(LockFailure.class);
+    }
+
+    assertThat(committed()).isZero();
+    assertLost(get("a")::unlock);
+  }
+
+  @Test
+  void skippedUnlock_leavesNothingBehind() {
+    HoldfastLock both = multi(List.of("a", "b"));
+    get("b").lock();
+    both.lock();
+    lose("a");
+
+    steps(guardedUnlock(both), guardedUnlock(both)).run();
+    assertLost(both::unlock);
+
+    steps(locked("b"), get("b")::unlock, free("b"), both::lock, both::unlock).run();
+  }
+
+  @Test
+  void leaseTimeThatRanOut_letsTheThreadAcquireAgain() throws Exception {
+    assertThat(get("a").tryLock(1_000, 50, MILLISECONDS)).isTrue();
+    awaitEnd("a");
+
+    try (Lease unused = other.lock("a").acquire()) {
+      assertThat(get("a").tryLock()).isFalse();
+    }
+    steps(get("a")::lock, locked("a"), get("a")::unlock, free("a")).run();
+    assertLost(get("a")::unlock);
+  }
+
+  @Test
+  void lostHolds_areEvicted_butValidOnesAreNot() throws Exception {
+    Callable<Long> remembered =
+        () -> {
+          List<String> names = IntStream.range(0, 300).mapToObj(it -> "lost" + it).toList();
+          get("a").lock();
+          names.forEach(name -> steps(get(name)::lock, () -> lose(name)).run());
+          steps(locked("a"), get("a")::unlock).run();
+          return names.stream()
+              .filter(name -> catchThrowable(get(name)::unlock) instanceof LockLostException)
+              .count();
+        };
+
+    assertThat(onOtherThread(remembered)).isBetween(64L, 128L);
+  }
+}
