@@ -3,6 +3,7 @@ package dev.holdfast.verification.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -194,21 +195,21 @@ class RecipesTest {
 
   @Test
   void separateTransactions_underACallerThatHasRead_loseNoUpdate() throws Exception {
-    AtomicInteger ported = new AtomicInteger();
-
     runConcurrently(
         (app, i) ->
             afterReadingTheAccount(
-                app,
-                () -> {
-                  app.bean(NestedCharges.class).chargeSeparately(1, 1);
-                  if (app.bean(PortedCharges.class).tryCharge(1, 1)) {
-                    ported.incrementAndGet();
-                  }
-                }));
+                app, () -> app.bean(NestedCharges.class).chargeSeparately(1, 1)));
 
-    assertThat(ported).hasPositiveValue();
-    assertThat(balances()).containsExactly(BALANCE - CALLS - ported.get(), BALANCE);
+    assertThat(balances()).containsExactly(BALANCE - CALLS, BALANCE);
+  }
+
+  @Test
+  void portedTryLock_sellsExactlyTheStock() throws Exception {
+    var sold =
+        callConcurrently((app, i) -> assertDoesNotThrow(() -> app.bean(PortedSales.class).sell(1)));
+
+    assertThat(sold).filteredOn(yes -> yes).hasSize(5);
+    assertThat(column("SELECT stock FROM product")).containsExactly(0L);
   }
 
   @Test
