@@ -192,7 +192,7 @@ public interface DistributedLock extends Lock {
    * @throws LockLostException once, if the calling thread lost the lock and has not observed the
    *     loss: the enclosing critical section is no longer protected
    * @throws ReentrantWaitException if the thread holds the lock through Spring's {@code @Locked} or
-   *     {@code HoldfastTemplate}, without a lease time, and would wait for itself forever
+   *     {@code HoldfastTemplate}, and nothing else could end that lease
    * @throws StoreUnavailableException after 30 seconds without contact with the store
    */
   @Override

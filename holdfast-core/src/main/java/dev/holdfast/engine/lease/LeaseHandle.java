@@ -91,7 +91,7 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
           "A lease can't be closed in the past: " + DurationText.of(time));
     }
     long nanos = Waits.checkedNanos(time);
-    lease.setThreadOwned(false); // A timer can close it now.
+    markExposed();
     return !hasEnded() && setDeadline(nanos);
   }
 
@@ -237,7 +237,7 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
 
   @Override
   public void markThreadOwned() {
-    lease.setThreadOwned(true);
+    lease.markThreadOwned();
   }
 
   @Override
@@ -248,6 +248,11 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   @Override
   public boolean hasLeaseTimeEnded() {
     return lease.hasLeaseTimeEnded(client.nanos());
+  }
+
+  @Override
+  public void markExposed() {
+    lease.markExposed();
   }
 
   @Override

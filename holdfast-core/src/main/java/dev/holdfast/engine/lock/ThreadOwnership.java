@@ -280,7 +280,7 @@ public final class ThreadOwnership {
   /** Throws if only the calling thread could end the handle that its untimed wait would await. */
   public void checkEndlessWait() {
     EngineLease lease = blockingHandle();
-    if (lease != null && lease.isThreadOwned() && !lease.hasLeaseTime()) {
+    if (lease != null && lease.outlastsAnyWaitOfItsThread()) {
       throw new ReentrantWaitException(
           "Thread "
               + Thread.currentThread().getName()

@@ -136,6 +136,11 @@ public record UncloseableLease(Lease lease, String howToRelease)
   }
 
   @Override
+  public void markExposed() {
+    ((ManagedLease) lease).markExposed();
+  }
+
+  @Override
   public void closeAlone() {
     ((ManagedLease) lease).closeAlone();
   }

@@ -73,6 +73,7 @@ public final class EngineLease {
   private volatile @Nullable CompletableFuture<?> releaseBlocked;
   // Written by the acquiring thread, and read for activity reports.
   private volatile boolean markedThreadOwned;
+  private volatile boolean exposed;
 
   private EngineLease(StoreRequest request, AcquireSpec spec, int handoffs, long acquiredNanos) {
     this.request = request;
@@ -323,8 +324,18 @@ public final class EngineLease {
         : Optional.empty();
   }
 
-  public void setThreadOwned(boolean owned) {
-    markedThreadOwned = owned;
+  public void markThreadOwned() {
+    markedThreadOwned = true;
+  }
+
+  /** Records that a timer or another thread may close this handle, even if it is thread-owned. */
+  public void markExposed() {
+    exposed = true;
+  }
+
+  /** Whether the lease is renewed for as long as its acquiring thread is blocked. */
+  public boolean outlastsAnyWaitOfItsThread() {
+    return isThreadOwned() && !exposed && !hasLeaseTime();
   }
 
   /** Whether only the acquiring thread releases this lease. */

@@ -17,6 +17,12 @@ public interface ManagedLease {
   /** Whether the lease has a lease time, and that has run out. */
   boolean hasLeaseTimeEnded();
 
+  /**
+   * Declares that the application has the lease, and so could close it on another thread. The
+   * acquiring thread's {@code lock()} then waits for it, instead of throwing.
+   */
+  void markExposed();
+
   /** Releases this lock, but no other member of its multi-lock. */
   void closeAlone();
 }

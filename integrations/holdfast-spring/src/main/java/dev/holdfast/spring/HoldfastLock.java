@@ -46,9 +46,8 @@ public interface HoldfastLock extends Lock {
   /**
    * Acquires the lock, which is renewed until it is released. An interrupt does not end the wait.
    *
-   * <p>The wait has no limit, unless the thread's transaction keeps a lock that the thread has
-   * already unlocked. Such a lock can cause a deadlock that the code does not show, so the wait
-   * then ends after 30 seconds, or after the default wait if that is longer.
+   * <p>Outside a transaction, the wait has no limit. Inside one, it ends after 50 seconds, or after
+   * the default wait if that is longer, because locks that last until the commit can deadlock.
    *
    * @throws dev.holdfast.LockNotAcquiredException if the wait ends
    */

@@ -13,6 +13,7 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -147,13 +148,13 @@ public record LockedMethod(
    * Returns the arguments with the lease filled in, if the method has a {@code Lease} parameter and
    * the caller passed null.
    */
-  public @Nullable Object[] withLease(@Nullable Object[] args, dev.holdfast.Lease held) {
+  public @Nullable Object[] withLease(@Nullable Object[] args, Supplier<dev.holdfast.Lease> held) {
     int leaseParameter = declaration.leaseParameter;
     if (leaseParameter < 0 || args[leaseParameter] != null) {
       return args;
     }
     @Nullable Object[] filled = args.clone();
-    filled[leaseParameter] = held;
+    filled[leaseParameter] = held.get();
     return filled;
   }
 }

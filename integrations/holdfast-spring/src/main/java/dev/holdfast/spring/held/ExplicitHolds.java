@@ -31,7 +31,11 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   private static final Logger LOGGER = System.getLogger(ExplicitHolds.class.getName());
 
   /** A thread with more holds than this evicts lost ones. It remembers as many losses. */
-  static final int LOST_MAX = 64;
+  private static final int LOST_MAX = 64;
+
+  private static final String FENCED_CALL_ADVICE =
+      ". Its fenced calls fail until it unlocks. If the lock is from an earlier task, that code lacks"
+          + " an unlock() in a finally block";
 
   /** The holds from equal {@code lock} calls. They end together if one of their locks is lost. */
   private static final class Group {
@@ -64,14 +68,17 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     }
   }
 
+  /** Why a lock's holds have ended, and whether the thread has used that lock since. */
+  private record Loss(LossReason reason, boolean observed) {}
+
   // These two have the same keys.
   private final Map<LockId, Grant> grants = new HashMap<>();
   private final Map<LockId, Entry> entries = new HashMap<>();
 
   private final Set<Group> evictionOrder = new LinkedHashSet<>();
 
-  /** The locks whose holds a loss has ended, for the exception of a later unlock. */
-  private final Map<LockId, LossReason> losses = new LinkedHashMap<>();
+  /** For the exception of a later unlock or fenced call. Oldest first. */
+  private final Map<LockId, Loss> losses = new LinkedHashMap<>();
 
   private ExplicitHolds() {}
 
@@ -157,11 +164,11 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   }
 
   private IllegalMonitorStateException failureOfUnlock(LockedCall call, LockId missing) {
-    LossReason reason = losses.get(missing);
-    if (reason != null) {
+    Loss loss = losses.get(missing);
+    if (loss != null) {
       call.ids().forEach(losses::remove);
       exitIfEmpty();
-      return lost(missing, reason);
+      return lost(missing, loss.reason, "");
     }
     String message =
         ("Unlock of '%s': thread %s has not locked it%s through getLock, or has already unlocked"
@@ -217,53 +224,95 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     }
   }
 
-  /** Whether each of the call's locks has a hold in its mode, and a valid lease. */
-  public static boolean isHeld(LockedCall call) {
+  /** Whether each of the call's locks has a hold in its mode. Their leases may be lost. */
+  public static boolean hasHolds(LockedCall call) {
     ExplicitHolds holds = current();
-    return holds != null
-        && holds.groupsOf(call).size() == call.names().size()
-        && call.ids().stream().allMatch(key -> holds.grant(key).lease().isHeld());
+    return holds != null && holds.groupsOf(call).size() == call.names().size();
   }
 
-  /** Like {@link #isHeld}, but ends the holds of a lost lock, whose unlock may now be skipped. */
-  public static boolean observeHeld(LockedCall call) {
+  /** The leases of those of the call's locks that have a hold in any mode. */
+  public static List<Lease> leasesOf(LockedCall call) {
+    ExplicitHolds holds = current();
+    return holds == null
+        ? List.of()
+        : call.ids().stream().filter(holds.grants::containsKey).map(holds::lease).toList();
+  }
+
+  /**
+   * Ends the holds of the call's lost locks. The thread learns of the loss, and may skip its
+   * unlock.
+   *
+   * @return the lost leases that still had a hold
+   */
+  public static List<Lease> observeLosses(LockedCall call) {
     ExplicitHolds holds = current();
     if (holds == null) {
-      return false;
+      return List.of();
     }
+    List<Lease> lost = new ArrayList<>();
     for (LockId key : call.ids()) {
-      if (holds.entries.containsKey(key) && !holds.grant(key).lease().isHeld()) {
+      if (holds.isLost(key)) {
+        lost.add(holds.lease(key));
         holds.endLost(key);
       }
     }
-    return holds.groupsOf(call).size() == call.names().size();
+    markObserved(call);
+    return lost;
+  }
+
+  /** Records that the thread uses the call's locks anew, so that their losses are in the past. */
+  public static void markObserved(LockedCall call) {
+    ExplicitHolds holds = current();
+    if (holds != null) {
+      for (LockId key : call.ids()) {
+        holds.losses.computeIfPresent(key, (it, loss) -> new Loss(loss.reason, true));
+      }
+    }
   }
 
   /**
    * Ends the holds of a lost lock, so that the caller acquires it again instead of reentering it.
    *
-   * @throws LockLostException unless the lease time has run out, which the holder had to expect
+   * @throws LockLostException once, unless the lease time has run out. A fenced call gets it until
+   *     the loss is observed: with a new token, it could store what was read before the loss
    */
-  public static void endIfLost(LockId key) {
+  public static void checkReentry(LockId key, boolean fenced) {
     ExplicitHolds holds = current();
-    Grant grant = holds == null ? null : holds.grants.get(key);
-    if (holds != null && grant != null && !grant.lease().isHeld()) {
+    if (holds == null) {
+      return;
+    }
+    if (holds.isLost(key)) {
+      boolean expected = hasLeaseTimeEnded(holds.lease(key));
       LossReason reason = holds.endLost(key);
-      if (!(grant.lease() instanceof ManagedLease managed && managed.hasLeaseTimeEnded())) {
-        throw lost(key, reason);
+      if (!expected && !fenced) {
+        throw lost(key, reason, "");
       }
+    }
+    Loss loss = holds.losses.get(key);
+    if (fenced && loss != null && !loss.observed && !holds.grants.containsKey(key)) {
+      throw lost(key, loss.reason, FENCED_CALL_ADVICE);
     }
   }
 
+  /** Whether the lease has ended as its holder had to expect. */
+  public static boolean hasLeaseTimeEnded(Lease lease) {
+    return lease instanceof ManagedLease managed && managed.hasLeaseTimeEnded();
+  }
+
+  private boolean isLost(LockId key) {
+    return grants.containsKey(key) && !lease(key).isHeld();
+  }
+
   private LossReason endLost(LockId lostKey) {
-    LossReason reason = grant(lostKey).lease().lossReason().orElse(LossReason.EXPIRED);
+    LossReason reason = lease(lostKey).lossReason().orElse(LossReason.EXPIRED);
     Set<LockId> affected = new LinkedHashSet<>();
     for (Group group : List.copyOf(entry(lostKey).groups)) {
       group.counts.keySet().forEach(key -> entry(key).groups.remove(group));
       affected.addAll(group.counts.keySet());
       evictionOrder.remove(group);
     }
-    affected.forEach(key -> losses.put(key, reason));
+    losses.keySet().removeAll(affected);
+    affected.forEach(key -> losses.put(key, new Loss(reason, false)));
     while (losses.size() > LOST_MAX) {
       losses.remove(losses.keySet().iterator().next());
     }
@@ -282,16 +331,16 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       evictionOrder.remove(oldest);
       evictionOrder.add(oldest);
       oldest.counts.keySet().stream()
-          .filter(key -> grant(key).lease().lossReason().isPresent())
+          .filter(key -> lease(key).lossReason().isPresent())
           .findFirst()
           .ifPresent(this::endLost);
     }
   }
 
-  private static LockLostException lost(LockId key, LossReason reason) {
+  private static LockLostException lost(LockId key, LossReason reason, String advice) {
     String message =
-        "Lock '%s' was lost (%s) before thread %s unlocked it, so its work may be unprotected"
-            .formatted(key.name(), reason, Thread.currentThread().getName());
+        "Lock '%s' was lost (%s) before thread %s unlocked it, so its work may be unprotected%s"
+            .formatted(key.name(), reason, Thread.currentThread().getName(), advice);
     return new LockLostException(message, key.name(), key.client().store(), reason);
   }
 
@@ -324,6 +373,10 @@ public final class ExplicitHolds implements HeldLocks.Scope {
 
   private Grant grant(LockId key) {
     return Objects.requireNonNull(grants.get(key));
+  }
+
+  private Lease lease(LockId key) {
+    return grant(key).lease();
   }
 
   private Entry entry(LockId key) {

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.spring.declaration.LockedMethod;
+import dev.holdfast.store.support.ManagedLease;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -81,6 +82,16 @@ public final class HeldLocks {
       return grants.values().stream().map(Grant::lease).toList();
     }
 
+    /** Returns the lease for the application, which may close it on any thread. */
+    public Lease exposeLease() {
+      for (Lease member : members()) {
+        if (member instanceof ManagedLease managed) {
+          managed.markExposed();
+        }
+      }
+      return lease;
+    }
+
     @Override
     public void inherit(List<LockId> keys, PendingRelease release) {
       inherited.add(() -> release.releaseUnused(keys));
@@ -130,7 +141,10 @@ public final class HeldLocks {
    * @return the lease; empty if the thread holds none
    */
   public static Optional<Lease> current() {
-    return scopes(Hold.class).filter(it -> !it.method().usesPermits()).map(Hold::lease).findFirst();
+    return scopes(Hold.class)
+        .filter(it -> !it.method().usesPermits())
+        .findFirst()
+        .map(Hold::exposeLease);
   }
 
   public static boolean isHeldByRunningCall(LockId key) {
@@ -140,15 +154,6 @@ public final class HeldLocks {
   /** Whether a running call or an explicit hold has the lock, and not just a transaction. */
   public static boolean isInUse(LockId key) {
     return holders(Scope.class, key).anyMatch(it -> !(it instanceof KeptLocks));
-  }
-
-  /** The name of a lock that is no longer {@link #isInUse in use}, but still held. */
-  public static Optional<String> lockKeptOnlyByTransaction() {
-    return scopes(KeptLocks.class)
-        .flatMap(it -> it.grants().keySet().stream())
-        .filter(key -> !isInUse(key))
-        .map(LockId::name)
-        .findFirst();
   }
 
   static boolean isKept(LockId key) {
@@ -164,11 +169,7 @@ public final class HeldLocks {
   public static Map<String, Lease> find(LockedCall call) {
     Map<String, Lease> found = new HashMap<>();
     for (String name : call.names()) {
-      // A fenced call must fail under a lost lock, also if it is retried: with a new token, it
-      // could store what the enclosing code read before the loss.
-      if (call.method().fenced() == null) {
-        ExplicitHolds.endIfLost(call.lockId(name));
-      }
+      ExplicitHolds.checkReentry(call.lockId(name), call.method().fenced() != null);
       Grant grant = find(call.lockId(name), call.method().exclusive());
       if (grant != null) {
         found.put(name, grant.lease());

@@ -107,7 +107,7 @@ public final class CoroutineCall {
   public @Nullable Object proceed(@Nullable Object[] arguments, @Nullable Lease lease)
       throws Throwable {
     @Nullable Object[] filled =
-        lease == null ? arguments : call.method().withLease(arguments, lease);
+        lease == null ? arguments : call.method().withLease(arguments, () -> lease);
     // Expose the invocation on this thread again. AspectJ advice reads it from a thread-local,
     // which Spring's proxy has cleared by the time that the coroutine gets here.
     return ExposeInvocationInterceptor.INSTANCE.invoke(

@@ -118,7 +118,8 @@ record LifeCycle(
   @Nullable Object run(@Nullable Lease acquired) throws Throwable {
     try (ThreadScope scope = new ThreadScope(call, acquired)) {
       if (invocation instanceof ProxyMethodInvocation proxied) {
-        proxied.setArguments(call.method().withLease(proxied.getArguments(), scope.hold.lease()));
+        proxied.setArguments(
+            call.method().withLease(proxied.getArguments(), scope.hold::exposeLease));
       }
       Object result = runFenced(scope.hold.members().iterator(), scope);
       scope.checkKept();

@@ -26,14 +26,14 @@ public final class NoLocking implements Locking {
 
   private record Key(String name, Mode mode) {}
 
-  private final boolean acceptsFencing;
+  private final boolean unitTest;
   private final Set<String> busy;
 
   @SuppressWarnings("ThreadLocalUsage") // Each template has its own locks.
   private final ThreadLocal<Map<Key, Integer>> holds = ThreadLocal.withInitial(LinkedHashMap::new);
 
-  private NoLocking(boolean acceptsFencing, Set<String> busy) {
-    this.acceptsFencing = acceptsFencing;
+  private NoLocking(boolean unitTest, Set<String> busy) {
+    this.unitTest = unitTest;
     this.busy = busy;
   }
 
@@ -48,7 +48,7 @@ public final class NoLocking implements Locking {
 
   @Override
   public @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable {
-    if (options.fenced() && !acceptsFencing) {
+    if (options.fenced() && !unitTest) {
       throw new LockedDeclarationException("A call cannot be fenced: Holdfast is disabled");
     }
     return isFree(call.names, /* required= */ !options.skipIfBusy()) ? call.proceed() : null;
@@ -92,7 +92,8 @@ public final class NoLocking implements Locking {
 
   @Override
   public boolean isLocked(TemplateLock lock) {
-    return !isFree(lock.names(), /* required= */ false) || isHeldByCurrentThread(lock);
+    return !isFree(lock.names(), /* required= */ false)
+        || (unitTest && isHeldByCurrentThread(lock));
   }
 
   private static List<Key> keys(TemplateLock lock) {

@@ -1,12 +1,12 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.held.ExplicitHolds;
-import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
@@ -17,6 +17,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +28,8 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
 
   private static final Caller UNKNOWN_CALLER = new Caller(TemplateCall.class, "execute");
 
-  /** A short default wait must not make {@code lock()} fail under ordinary contention. */
-  private static final Duration MIN_DEADLOCK_TIMEOUT = Duration.ofSeconds(30);
+  /** That of a row lock in MySQL. It outlasts the default TTL of a crashed holder's session. */
+  private static final Duration MIN_WAIT_IN_TRANSACTION = Duration.ofSeconds(50);
 
   @Override
   public @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable {
@@ -49,50 +50,64 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
     Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
     LockedMethod method = interceptor.methods.templateCall(caller, options.build(), null);
     LockedCall call = interceptor.resolveTemplate(method, null, lock.names());
-    if (call.namesToAcquire().isEmpty()) {
-      addHold(call, null);
-      return true;
-    }
-    Lease lease = interceptor.acquisition.acquire(call).orElse(null);
-    if (lease == null) {
-      if (wait.isEmpty()) {
+    ExplicitHolds.markObserved(call);
+    Lease lease = null;
+    if (!call.namesToAcquire().isEmpty()) {
+      lease = interceptor.acquisition.acquire(call).orElse(null);
+      if (lease == null && wait.isEmpty()) {
         throw untimedLockFailure(call);
+      } else if (lease == null) {
+        return false;
       }
-      return false;
     }
-    Holding holding = new Holding(interceptor.acquisition.calls(), call);
     try {
-      holding.beginBlocking(lease);
-      lease.onLost(holding::end); // A lost lock may never be unlocked.
-      addHold(call, lease);
-    } catch (Throwable failure) {
-      holding.releaseUnlessKept(lease, failure);
-      throw failure;
+      addHoldAndPassOn(call, lease);
+      return true;
+    } catch (LockLostException lost) {
+      // If a reentered hold has just expired, the next attempt ends it and acquires the lock.
+      if (ExplicitHolds.leasesOf(call).stream().anyMatch(ExplicitHolds::hasLeaseTimeEnded)) {
+        return acquire(lock, wait, leaseTime);
+      }
+      throw lost;
     }
-    holding.releaseUnlessKept(lease, null);
-    return true;
   }
 
-  /** A deadlock through a lock that only the transaction keeps is ours, so it must time out. */
+  /**
+   * Kept locks can deadlock with each other or with rows, although the code holds one at a time.
+   */
   private Duration waitOfUntimedLock() {
-    return HeldLocks.lockKeptOnlyByTransaction().isPresent()
-        ? Collections.max(List.of(MIN_DEADLOCK_TIMEOUT, interceptor.defaultWait()))
+    return OpenTransactions.isOpenOrInCallback()
+        ? Collections.max(List.of(MIN_WAIT_IN_TRANSACTION, interceptor.defaultWait()))
         : ChronoUnit.FOREVER.getDuration();
   }
 
   private static LockNotAcquiredException untimedLockFailure(LockedCall call) {
     LockNotAcquiredException busy = BusyLocks.notAcquired(call);
-    String kept = HeldLocks.lockKeptOnlyByTransaction().orElse(null);
-    if (kept == null) {
-      return busy;
-    }
     String message =
-        ("%s. lock() has stopped waiting, because this thread's transaction keeps '%s' until it"
-                + " ends, which can cause a deadlock. Acquire locks in one order, or together with"
-                + " getMultiLock")
-            .formatted(busy.getMessage(), kept);
+        busy.getMessage()
+            + ". Inside a transaction, lock() has this timeout, because locks that are kept until"
+            + " the commit can deadlock. Acquire them in one order, or together with getMultiLock."
+            + " For a longer wait, use tryLock";
     return new LockNotAcquiredException(
         message, busy.lockName(), busy.store(), busy.view().orElse(null));
+  }
+
+  /** Takes the steps of {@link LifeCycle#runBlocking} that follow the acquisition. */
+  private void addHoldAndPassOn(LockedCall call, @Nullable Lease acquired) {
+    if (acquired == null) {
+      addHold(call, null);
+      return;
+    }
+    Holding holding = new Holding(interceptor.acquisition.calls(), call);
+    try {
+      holding.beginBlocking(acquired);
+      acquired.onLost(holding::end); // A lost lock may never be unlocked.
+      addHold(call, acquired);
+    } catch (Throwable failure) {
+      holding.releaseUnlessKept(acquired, failure);
+      throw failure;
+    }
+    holding.releaseUnlessKept(acquired, null);
   }
 
   private static void addHold(LockedCall call, @Nullable Lease acquired) {
@@ -111,10 +126,10 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
   public void unlock(TemplateLock lock) {
     LockedCall call = describe(lock);
     var grants = ExplicitHolds.require(call);
-    // The lock may have been acquired before this transaction began.
-    boolean keep = OpenTransactions.keepsLocks(call, Release.AFTER_TRANSACTION);
     try {
-      KeptLocks.handOver(grants, keep, /* failOnLoss= */ true);
+      // The lock may have been acquired before this transaction began.
+      KeptLocks.handOver(grants, isKept(call), /* failOnLoss= */ true);
+      grants.values().forEach(it -> it.lease().requireRemaining(Duration.ZERO));
     } finally {
       ExplicitHolds.remove(call);
     }
@@ -122,18 +137,36 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
 
   @Override
   public boolean isHeldByCurrentThread(TemplateLock lock) {
-    return ExplicitHolds.observeHeld(describe(lock));
+    LockedCall call = describe(lock);
+    preventCommit(call, ExplicitHolds.observeLosses(call).stream());
+    return ExplicitHolds.hasHolds(call);
   }
 
   @Override
   public boolean isLocked(TemplateLock lock) {
     LockedCall call = describe(lock);
-    boolean locked = ExplicitHolds.isHeld(call) || call.lock().isLocked();
+    boolean locked =
+        (ExplicitHolds.hasHolds(call)
+                && ExplicitHolds.leasesOf(call).stream().anyMatch(Lease::isHeld))
+            || call.lock().isLocked();
     if (!locked) {
-      // Code that tests isLocked() && isHeldByCurrentThread() now skips its unlock.
-      var unused = ExplicitHolds.observeHeld(call);
+      // Code that tests isLocked() && isHeldByCurrentThread() now skips its unlock. But code that
+      // never unlocks also asks this, to learn whether its lease time is over.
+      List<Lease> lost = ExplicitHolds.observeLosses(call);
+      preventCommit(call, lost.stream().filter(it -> !ExplicitHolds.hasLeaseTimeEnded(it)));
     }
     return locked;
+  }
+
+  /** Does for a skipped unlock what the unlock of these lost leases would have done. */
+  private static void preventCommit(LockedCall call, Stream<Lease> lost) {
+    if (isKept(call)) {
+      lost.forEach(it -> KeptLocks.ofCurrentTransaction().requireAtCommit(it));
+    }
+  }
+
+  private static boolean isKept(LockedCall call) {
+    return OpenTransactions.keepsLocks(call, Release.AFTER_TRANSACTION);
   }
 
   /** Resolves only the client and the names, for a method that acquires nothing. */

@@ -5,6 +5,7 @@ import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.HeldLocks.Hold;
 import dev.holdfast.spring.held.KeptLocks;
@@ -28,12 +29,14 @@ final class ThreadScope implements AutoCloseable {
   private final boolean refresh;
   private final @Nullable InterruptOnLoss interrupt;
   private final List<Lease> kept;
+  private final List<Lease> explicit;
 
   /** Enters the scope. The lease is null if enclosing calls or transactions hold all the names. */
   ThreadScope(LockedCall call, @Nullable Lease acquired) {
     method = call.method();
     refresh = call.options().refreshEntities() && mayHaveStaleEntities(call, acquired);
     hold = Hold.of(call, acquired);
+    explicit = ExplicitHolds.leasesOf(call);
     OnLost onLost = call.options().onLost();
     interrupt = onLost == OnLost.INTERRUPT ? new InterruptOnLoss(call, acquired) : null;
     HeldLocks.enter(hold);
@@ -85,9 +88,15 @@ final class ThreadScope implements AutoCloseable {
     return () -> Optional.ofNullable(afterCall.get()).ifPresent(it -> it.run(true));
   }
 
-  /** Throws if a lock that a transaction keeps is lost. Its release would report that too late. */
+  /**
+   * Throws if a lock that a transaction or an explicit hold keeps is lost. Its release would report
+   * that too late, or never.
+   */
   void checkKept() {
     kept.forEach(it -> it.requireRemaining(Duration.ZERO));
+    if (method.fenced() == null && method.options().onLost() != OnLost.LOG) {
+      explicit.forEach(it -> it.requireRemaining(Duration.ZERO));
+    }
   }
 
   @Override

@@ -33,7 +33,7 @@ public final class TransactionLocks {
     }
     LockId key = new LockId(client, name, false);
     String place = OpenTransactions.currentName();
-    ExplicitHolds.endIfLost(key);
+    ExplicitHolds.checkReentry(key, /* fenced= */ false);
     Grant grant = HeldLocks.find(key, true);
     if (grant == null) {
       KeptLocks kept = KeptLocks.ofCurrentTransaction();

@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.holdfast.Lease;
-import dev.holdfast.LockFailure;
 import dev.holdfast.LockLostException;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.spring.HoldfastLock;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -44,6 +47,8 @@ class GetLockLossTest extends GetLockFixture {
     assertLost(transaction(a::lock, this::deposit, lose, guardedUnlock(a)));
     assertLost(steps(a::lock, transaction(this::deposit, a::unlock, lose)));
     assertLost(steps(a::lock, transaction(this::deposit, lose, swallowed)));
+    assertLost(steps(a::lock, transaction(this::deposit, lose, guardedUnlock(a))));
+    assertLost(steps(a::lock, transaction(this::deposit, lose, a::isHeldByCurrentThread)));
 
     assertThat(committed()).isZero();
     transaction(a::lock, this::deposit, a::unlock).run();
@@ -88,13 +93,62 @@ class GetLockLossTest extends GetLockFixture {
     get("a").lock(50, MILLISECONDS);
     awaitEnd("a");
 
-    for (int attempt = 0; attempt < 2; attempt++) {
-      assertThatThrownBy(() -> lock("a").fenced().run(transaction(this::deposit)))
-          .isInstanceOf(LockFailure.class);
-    }
+    Runnable fenced = () -> lock("a").fenced().run(transaction(this::deposit));
+
+    assertLost(fenced);
+    lock("a").run(locked("a"));
+    assertLost(fenced);
 
     assertThat(committed()).isZero();
     assertLost(get("a")::unlock);
+    fenced.run();
+    assertThat(committed()).isOne();
+  }
+
+  @Test
+  void lossDuringAReentry_isReported_althoughTheOuterHoldNeverEnds() {
+    HoldfastLock a = get("a");
+    assertLost(steps(a::lock, a::lock, () -> lose("a"), a::unlock));
+    assertLost(a::unlock);
+
+    a.lock();
+    assertLost(() -> lock("a").run(() -> lose("a")));
+    assertLost(a::unlock);
+  }
+
+  @Test
+  void expiredLockOfAnEarlierTask_doesNotFailTheNextTransaction() throws Exception {
+    HoldfastLock a = get("a");
+    assertThat(a.tryLock(1_000, 50, MILLISECONDS)).isTrue();
+    awaitEnd("a");
+    until(() -> !isLocked("a"));
+
+    transaction(a::isLocked, a::lock, this::deposit, a::unlock).run();
+    lock("a").fenced().run(transaction(this::deposit));
+
+    assertThat(committed()).isEqualTo(2);
+    assertLost(a::unlock);
+  }
+
+  @Test
+  void reentryAtTheEndOfALeaseTime_neverThrows() throws Exception {
+    Callable<Integer> acquisitions =
+        () -> {
+          Set<Optional<Long>> tokens = new HashSet<>();
+          get("a").lock(2, MILLISECONDS);
+          for (int i = 0; i < 300; i++) {
+            // Lock again within a few microseconds of the expiry.
+            Duration early = Duration.ofNanos(i * 500L);
+            tokens.add(token("a"));
+            while (client.lock("a").remaining().compareTo(early) > 0) {
+              Thread.onSpinWait();
+            }
+            get("a").lock(2, MILLISECONDS);
+          }
+          return tokens.size();
+        };
+
+    assertThat(onOtherThread(acquisitions)).isGreaterThan(1);
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** A lock of {@code getLock} lasts until the end of each transaction that has used it. */
 @SuppressWarnings("LockNotBeforeTry") // The order of locks and unlocks is under test.
@@ -103,38 +104,50 @@ class GetLockTransactionTest extends GetLockFixture {
     return failures;
   }
 
+  private static Consumer<HoldfastLock> tryLock(long millis) {
+    return lock -> {
+      try {
+        if (!lock.tryLock(millis, MILLISECONDS)) {
+          failWork();
+        }
+      } catch (InterruptedException interrupted) {
+        throw new AssertionError(interrupted);
+      }
+    };
+  }
+
   @Test
   void oppositeOrders_endWithTheWaitOfTryLock() throws Exception {
-    Consumer<HoldfastLock> tryLock =
-        lock -> {
-          try {
-            if (!lock.tryLock(200, MILLISECONDS)) {
-              failWork();
-            }
-          } catch (InterruptedException interrupted) {
-            throw new AssertionError(interrupted);
-          }
-        };
-
-    assertThat(failures(inOppositeOrders(tryLock)))
+    assertThat(failures(inOppositeOrders(tryLock(200))))
         .isNotEmpty()
         .allSatisfy(it -> assertThat(it).hasMessage("work failed"));
   }
 
   @Test
   @Tag("slow")
-  void oppositeOrders_areReported_andEndAlsoWithoutAWaitTime() throws Exception {
-    List<Future<Throwable>> threads = inOppositeOrders(Lock::lock);
+  void oppositeOrders_areReportedAsADeadlock() throws Exception {
+    List<Future<Throwable>> threads = inOppositeOrders(tryLock(60_000));
+    try {
+      until(() -> !client.cycles().isEmpty());
 
-    until(() -> !client.cycles().isEmpty());
-    assertThat(client.cycles()).extracting(LockCycle::title).containsExactly("deadlock of 2 locks");
+      assertThat(client.cycles())
+          .extracting(LockCycle::title)
+          .containsExactly("deadlock of 2 locks");
+    } finally {
+      threads.forEach(it -> it.cancel(true));
+    }
+  }
 
-    assertThat(failures(threads))
+  @Test
+  @Tag("full")
+  @Timeout(120)
+  void oppositeOrders_endAlsoWithoutAWaitTime() throws Exception {
+    assertThat(failures(inOppositeOrders(Lock::lock)))
         .isNotEmpty()
         .allSatisfy(
             it ->
                 assertThat(it)
                     .isInstanceOf(LockNotAcquiredException.class)
-                    .hasMessageContainingAll("within 30", "transaction keeps", "getMultiLock"));
+                    .hasMessageContainingAll("within 50", "deadlock", "getMultiLock"));
   }
 }

@@ -90,11 +90,16 @@ class OwnLockWaitTest extends GetLockFixture {
     exclusive.run();
 
     Lease handle = client.lock("a").acquire();
+    steps(() -> closeOnceThisThreadWaits(handle), exclusive).run();
+    lock("a").run(steps(() -> closeOnceThisThreadWaits(lease()), exclusive));
+    lock("a", "b").run(steps(() -> closeOnceThisThreadWaits(lease()), exclusive));
+
+    assertThat(acquired).hasValue(9);
+  }
+
+  private static void closeOnceThisThreadWaits(Lease lease) {
     Thread waiter = Thread.currentThread();
     Runnable awaitWaiter = () -> until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
-    new Thread(steps(awaitWaiter, handle::close)).start();
-    exclusive.run();
-
-    assertThat(acquired).hasValue(7);
+    new Thread(steps(awaitWaiter, lease::close)).start();
   }
 }
