@@ -337,7 +337,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     }
   }
 
-  private static LockLostException lost(LockId key, LossReason reason, String advice) {
+  public static LockLostException lost(LockId key, LossReason reason, String advice) {
     String message =
         "Lock '%s' was lost (%s) before thread %s unlocked it, so its work may be unprotected%s"
             .formatted(key.name(), reason, Thread.currentThread().getName(), advice);

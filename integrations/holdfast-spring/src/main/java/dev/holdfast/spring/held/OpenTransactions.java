@@ -32,10 +32,13 @@ public final class OpenTransactions {
           + " inTransaction";
 
   private static final String TRACKING_ADVICE =
-      ". A lock before the transaction's first statement is safe, but Holdfast cannot see this"
-          + " connection's statements. To let it, set "
+      "If it has not, the lock is safe: set "
           + Switches.FENCED_TEMPLATE
-          + "=true, which gives data source beans a proxy";
+          + "=true, so that Holdfast can see the statements of data source beans. If it has read, acquire";
+
+  private static final String REFRESH_ADVICE =
+      ". With JPA or MyBatis, also take the lock from HoldfastTemplate.getLock, which rereads"
+          + " entities and clears the session cache";
 
   private OpenTransactions() {}
 
@@ -103,7 +106,7 @@ public final class OpenTransactions {
       // Skip the snapshot warning for permits: their holders run concurrently anyway, so even a
       // fresh snapshot could miss another holder's writes.
       if (!method.usesPermits()) {
-        checkSnapshot(method.methodName(), method.reporter());
+        checkSnapshot(method.methodName(), method.reporter(), /* refreshes= */ true);
       }
     } else if (method.isJudgedAtRelease() && ThreadTransaction.isOpen()) {
       ObservedTransaction.current(method.reporter());
@@ -165,8 +168,12 @@ public final class OpenTransactions {
     }
   }
 
-  /** Warns if the open transaction may not see what the lock's previous holder has written. */
-  public static void checkSnapshot(String caller, Reporter reporter) {
+  /**
+   * Warns if the open transaction may not see what the lock's previous holder has written.
+   *
+   * @param refreshes whether this way of locking refreshes the caches of JPA and MyBatis
+   */
+  public static void checkSnapshot(String caller, Reporter reporter, boolean refreshes) {
     Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
     if ((declared == null
             ? !SPRING_JDBC_PRESENT
@@ -179,7 +186,11 @@ public final class OpenTransactions {
         || (reporter.needsCheck(Warning.STALE_SNAPSHOT, caller)
             && Snapshots.isolationKeepsSnapshot())) {
       boolean untracked = SPRING_JDBC_PRESENT && Snapshots.hasUntrackedConnection();
-      reporter.report(Warning.STALE_SNAPSHOT, caller, untracked ? TRACKING_ADVICE : "");
+      reporter.report(
+          Warning.STALE_SNAPSHOT,
+          caller,
+          untracked ? TRACKING_ADVICE : "Acquire",
+          refreshes ? "" : REFRESH_ADVICE);
     }
   }
 }

@@ -130,6 +130,9 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
       // The lock may have been acquired before this transaction began.
       KeptLocks.handOver(grants, isKept(call), /* failOnLoss= */ true);
       grants.values().forEach(it -> it.lease().requireRemaining(Duration.ZERO));
+    } catch (LockLostException lost) {
+      // The lease's own message is meant for work that has yet to start.
+      throw ExplicitHolds.lost(call.lockId(lost.lockName()), lost.reason(), "");
     } finally {
       ExplicitHolds.remove(call);
     }

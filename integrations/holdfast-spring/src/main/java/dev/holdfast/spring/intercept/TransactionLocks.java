@@ -48,7 +48,7 @@ public final class TransactionLocks {
         stored.markThreadOwned();
       }
       grant = new Grant(acquired, true);
-      OpenTransactions.checkSnapshot(place, OpenTransactions.reporter());
+      OpenTransactions.checkSnapshot(place, OpenTransactions.reporter(), /* refreshes= */ true);
     }
     KeptLocks.handOver(Map.of(key, grant), true, true);
     PersistenceContexts.refresh(place, new Object[0], false, false, OpenTransactions.reporter())
@@ -85,7 +85,8 @@ public final class TransactionLocks {
     KeptLocks kept = KeptLocks.ofCurrentTransaction();
     kept.releaseAtEnd(release);
     kept.requireAtCommit(lease);
-    OpenTransactions.checkSnapshot(OpenTransactions.currentName(), OpenTransactions.reporter());
+    OpenTransactions.checkSnapshot(
+        OpenTransactions.currentName(), OpenTransactions.reporter(), /* refreshes= */ false);
   }
 
   private static IllegalStateException noTransaction(String name, String outcome) {

@@ -40,7 +40,8 @@ class GetLockLossTest extends GetLockFixture {
   void lossBeforeTheCommit_rollsBack_howeverTheLockIsUnlocked() {
     HoldfastLock a = get("a");
     Runnable lose = () -> lose("a");
-    Runnable swallowed = () -> assertLost(a::unlock);
+    Runnable swallowed =
+        () -> assertThatThrownBy(a::unlock).hasMessageContainingAll("'a' was lost", "unlocked it");
 
     assertLost(transaction(a::lock, this::deposit, a::unlock, lose));
     assertLost(transaction(a::lock, this::deposit, lose, swallowed));
