@@ -53,6 +53,7 @@ import dev.holdfast.spring.fixture.SpringDependingOnEngine;
 import dev.holdfast.spring.fixture.SpringUsingInternals;
 import dev.holdfast.spring.fixture.nested.SpringCycleB;
 import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.PauseWait;
 import dev.holdfast.tck.fixture.ContractDependingOnStore;
 import java.util.Map;
@@ -224,10 +225,11 @@ enum ArchitectureRule {
           .resideInAPackage(Layer.SPRING)
           .and(not(Exemptions.of(Exemptions.MAY_USE_STORE_INTERNALS)))
           .should()
-          // To tell deadlock reports that a method's lease stays on its thread, and to postpone
-          // jobs.
+          // To tell deadlock reports that a method's lease stays on its thread, to make it
+          // reentrant for getLock, and to postpone jobs.
           .dependOnClassesThat(
-              internalClasses().and(not(belongToAnyOf(StoreLease.class, PauseWait.class)))),
+              internalClasses()
+                  .and(not(belongToAnyOf(StoreLease.class, ManagedLease.class, PauseWait.class)))),
       SpringDependingOnEngine.class),
 
   ONLY_BYTECODE_USES_REPACKAGED_LIBRARIES(

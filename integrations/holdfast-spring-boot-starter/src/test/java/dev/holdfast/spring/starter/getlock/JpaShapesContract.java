@@ -33,7 +33,7 @@ abstract class JpaShapesContract extends ShapesContract {
     shop.transaction(
         () -> {
           for (String other : others) {
-            Product product = new Product();
+            ShopProduct product = new ShopProduct();
             product.id = other;
             shop.entities().persist(product);
           }
@@ -107,11 +107,11 @@ abstract class JpaShapesContract extends ShapesContract {
     assertThat(shop.stored(id)).isEqualTo(1);
   }
 
-  private void afterFirstLockAndARivalsSale(Consumer<Product> rest) {
+  private void afterFirstLockAndARivalsSale(Consumer<ShopProduct> rest) {
     shop.openInView(
         () -> {
           loadMany();
-          Product loaded = shop.entities().find(Product.class, id);
+          ShopProduct loaded = shop.entities().find(ShopProduct.class, id);
           shop.withLock("first", () -> {});
           onAnotherThread(() -> shop.transaction(() -> shop.sellUnderLock(id)));
           rest.accept(loaded);
@@ -119,7 +119,7 @@ abstract class JpaShapesContract extends ShapesContract {
   }
 
   private void loadMany() {
-    var query = shop.entities().createQuery("FROM product WHERE id IN :ids", Product.class);
+    var query = shop.entities().createQuery("FROM product WHERE id IN :ids", ShopProduct.class);
     assertThat(query.setParameter("ids", others).getResultList()).hasSize(MANY);
     shop.read(id);
   }

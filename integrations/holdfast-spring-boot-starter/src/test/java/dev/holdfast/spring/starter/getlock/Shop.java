@@ -68,7 +68,7 @@ final class Shop implements AutoCloseable {
   static class Application {
     @Bean
     PersistenceManagedTypes types() {
-      return PersistenceManagedTypes.of(Product.class.getName());
+      return PersistenceManagedTypes.of(ShopProduct.class.getName());
     }
 
     @Bean
@@ -160,14 +160,14 @@ final class Shop implements AutoCloseable {
   /** Reads the count, which also puts it into the persistence context or the session cache. */
   int read(String id) {
     return access == Access.JPA
-        ? entities().find(Product.class, id).sold
+        ? entities().find(ShopProduct.class, id).sold
         : bean(Products.class).sold(id);
   }
 
   /** Reads, adds one and writes. Only a lock keeps this from losing updates. */
   void sell(String id) {
     if (access == Access.JPA) {
-      entities().find(Product.class, id).sold++;
+      entities().find(ShopProduct.class, id).sold++;
     } else {
       bean(Products.class).store(id, read(id) + 1);
     }

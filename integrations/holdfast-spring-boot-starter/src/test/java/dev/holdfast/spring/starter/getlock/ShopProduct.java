@@ -4,7 +4,7 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 
 @Entity(name = "product")
-class Product {
+class ShopProduct {
   @Id String id;
   int sold;
 }
