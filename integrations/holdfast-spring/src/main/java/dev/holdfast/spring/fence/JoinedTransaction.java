@@ -114,7 +114,8 @@ final class JoinedTransaction implements TransactionSynchronization {
     }
     return connection.target.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED
         ? "its caller's transaction has already run a statement at REPEATABLE READ or SERIALIZABLE,"
-            + " so its snapshot may be older than the lock. "
+            + " so its snapshot may be older than the lock. If the thread held the lock before, move"
+            + " that statement into the fenced call. "
             + Snapshots.ADVICE
             + ". In a @Transactional test, add holdfast-spring-boot-starter-test"
         : null;

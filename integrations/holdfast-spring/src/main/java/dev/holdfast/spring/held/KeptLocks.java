@@ -143,6 +143,20 @@ public final class KeptLocks implements HeldLocks.Scope {
     releases.push(release);
   }
 
+  private static void checkBeforeCommit(Lease lease) {
+    try {
+      lease.requireRemaining(Duration.ZERO);
+    } catch (LockLostException lost) {
+      // The lease's own message is meant for work that has yet to start.
+      String advice =
+          ExplicitHolds.hasLeaseTimeEnded(lease) ? ". A lease time must last until the commit" : "";
+      String message =
+          "Lock '%s' was lost (%s) before the commit, so its transaction is rolled back%s"
+              .formatted(lost.lockName(), lost.reason(), advice);
+      throw new LockLostException(message, lost.lockName(), lost.store(), lost.reason());
+    }
+  }
+
   void end(boolean rolledBack) {
     ended = true;
     HeldLocks.exit(this);
@@ -197,7 +211,7 @@ public final class KeptLocks implements HeldLocks.Scope {
 
     @Override
     public void beforeCommit(boolean readOnly) {
-      locks.requiredAtCommit.forEach(lease -> lease.requireRemaining(Duration.ZERO));
+      locks.requiredAtCommit.forEach(KeptLocks::checkBeforeCommit);
     }
 
     @Override

@@ -141,7 +141,7 @@ public enum Warning {
       new Rule("intercept.OpenTransactions", ONCE_PER_PLACE, FAILS_COMMIT),
       "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that has"
           + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
-          + " wrote. {1} the lock outside the transaction, or give the caller"
+          + " wrote. {1} the lock before its first statement or outside it, or give the caller"
           + " @Transactional(isolation = READ_COMMITTED){2}"),
 
   // Kotlin. Correct programs can cause these, so they do not fail in strict mode.

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.guarantees;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -54,6 +55,17 @@ class GetLockLossTest extends GetLockFixture {
     assertThat(committed()).isZero();
     transaction(a::lock, this::deposit, a::unlock).run();
     assertThat(committed()).isOne();
+  }
+
+  @Test
+  void leaseTimeThatEndsBeforeTheCommit_rollsBack_andIsNamed() {
+    Runnable work = steps(() -> get("a").lock(1, SECONDS), this::deposit, () -> awaitEnd("a"));
+
+    assertThatThrownBy(transaction(work)::run)
+        .hasMessageContainingAll("rolled back", "lease time must last until the commit");
+
+    assertThat(committed()).isZero();
+    assertLost(get("a")::unlock);
   }
 
   @Test
