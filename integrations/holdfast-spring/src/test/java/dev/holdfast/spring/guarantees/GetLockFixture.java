@@ -3,6 +3,7 @@ package dev.holdfast.spring.guarantees;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.Lease;
 import dev.holdfast.LockView;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.spring.HoldfastLock;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeAll;
 
 /** An application for the tests of {@code HoldfastTemplate.getLock}. */
@@ -23,6 +25,11 @@ abstract class GetLockFixture extends DatabaseFixture {
     @Locked(names = "#{#names}", waitFor = "0", release = Locked.Release.AFTER_METHOD)
     public void run(List<String> names, Runnable work) {
       work.run();
+    }
+
+    @Locked("a")
+    public void runWithLease(Lease lease, Consumer<Lease> work) {
+      work.accept(lease);
     }
   }
 
@@ -90,6 +97,7 @@ abstract class GetLockFixture extends DatabaseFixture {
 
   void awaitEnd(String name) {
     until(() -> client.status().held().stream().noneMatch(it -> it.name().equals(name)));
+    until(() -> !isLocked(name));
   }
 
   static <T> T onOtherThread(Callable<T> work) throws Exception {

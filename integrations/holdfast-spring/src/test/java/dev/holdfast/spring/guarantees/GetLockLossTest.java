@@ -134,7 +134,6 @@ class GetLockLossTest extends GetLockFixture {
     HoldfastLock a = get("a");
     assertThat(a.tryLock(1_000, 50, MILLISECONDS)).isTrue();
     awaitEnd("a");
-    until(() -> !isLocked("a"));
 
     transaction(a::isLocked, a::lock, this::deposit, a::unlock).run();
     lock("a").fenced().run(transaction(this::deposit));

@@ -93,8 +93,11 @@ class OwnLockWaitTest extends GetLockFixture {
     steps(() -> closeOnceThisThreadWaits(handle), exclusive).run();
     lock("a").run(steps(() -> closeOnceThisThreadWaits(lease()), exclusive));
     lock("a", "b").run(steps(() -> closeOnceThisThreadWaits(lease()), exclusive));
+    context
+        .getBean(Service.class)
+        .runWithLease(null, it -> steps(() -> closeOnceThisThreadWaits(it), exclusive).run());
 
-    assertThat(acquired).hasValue(9);
+    assertThat(acquired).hasValue(10);
   }
 
   private static void closeOnceThisThreadWaits(Lease lease) {
