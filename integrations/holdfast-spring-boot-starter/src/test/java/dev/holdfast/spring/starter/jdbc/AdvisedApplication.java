@@ -15,6 +15,7 @@ import jakarta.persistence.Id;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -55,6 +56,7 @@ final class AdvisedApplication implements AutoCloseable {
     UNLOCK,
     CLOSE,
     FOR_TRANSACTION,
+    GET_LOCK,
     FENCED,
     /** The lock is kept until the transaction ends. */
     KEEP,
@@ -441,7 +443,11 @@ final class AdvisedApplication implements AutoCloseable {
       DistributedLock lock = lock();
       Runnable release;
       try {
-        if (has(Trait.UNLOCK)) {
+        if (has(Trait.GET_LOCK)) {
+          Lock kept = context.getBean(HoldfastTemplate.class).getLock("counter");
+          kept.lockInterruptibly();
+          release = kept::unlock;
+        } else if (has(Trait.UNLOCK)) {
           lock.lockInterruptibly();
           release = has(Trait.KEEP) ? () -> Locks.unlockAfterTransaction(lock) : lock::unlock;
         } else if (has(Trait.CLOSE)) {

@@ -58,7 +58,12 @@ class TransactionAdviceTest {
   private static final String CALLS = "LOCKED, TEMPLATE, TEMPLATE NO_TRANSACTION";
   private static final Remedy OUTSIDE =
       new Remedy("Acquire the lock outside the transaction", "OUTSIDE");
-  private static final Remedy TEMPLATE_OUTSIDE = new Remedy(OUTSIDE.words, "TEMPLATE OUTSIDE");
+  private static final Remedy TEMPLATE_OUTSIDE = new Remedy("or outside it", "TEMPLATE OUTSIDE");
+  private static final Remedy FIRST = new Remedy("before its first statement", "LOCKS_FIRST");
+  private static final Remedy GET_LOCK_FIRST =
+      new Remedy("Lock before the transaction's first statement", "GET_LOCK LOCKS_FIRST");
+  private static final Remedy GET_LOCK =
+      new Remedy("HoldfastTemplate.getLock", "GET_LOCK READ_COMMITTED");
   private static final Remedy KEEP =
       new Remedy(
           "release = AFTER_TRANSACTION and run the caller at READ_COMMITTED",
@@ -79,16 +84,12 @@ class TransactionAdviceTest {
       List.of(
           new Mistake(CALLS, "", Loss.ALWAYS, OUTSIDE, KEEP, SEPARATE),
           new Mistake("FUTURE", "", Loss.ALWAYS, OUTSIDE),
+          new Mistake("UNLOCK, CLOSE", "", Loss.ALWAYS, GET_LOCK, GET_LOCK_FIRST),
           new Mistake(
-              "UNLOCK, CLOSE",
-              "",
-              Loss.ALWAYS,
-              TEMPLATE_OUTSIDE,
-              acquireForTransaction("READ_COMMITTED, and lock with Locks.acquireForTransaction")),
-          new Mistake(
-              CALLS + ", FOR_TRANSACTION",
+              CALLS + ", FOR_TRANSACTION, GET_LOCK",
               "KEEP REPEATABLE_READ",
               Loss.ON_MYSQL,
+              FIRST,
               TEMPLATE_OUTSIDE,
               ISOLATION),
           new Mistake(
@@ -97,7 +98,7 @@ class TransactionAdviceTest {
               Loss.ON_MYSQL,
               TEMPLATE_OUTSIDE,
               new Remedy(ISOLATION.words, "-JPA READ_COMMITTED"),
-              acquireForTransaction("with Locks.acquireForTransaction, which rereads")),
+              GET_LOCK),
           new Mistake(
               "UNLOCK, CLOSE, FOR_TRANSACTION",
               "KEEP NO_CALLER",
@@ -148,17 +149,8 @@ class TransactionAdviceTest {
 
   private static final List<Mistake> WITH_MYBATIS =
       List.of(
-          new Mistake(
-              "UNLOCK, CLOSE",
-              "MYBATIS",
-              Loss.ALWAYS,
-              TEMPLATE_OUTSIDE,
-              acquireForTransaction("clears MyBatis's session cache")),
-          new Mistake(
-              "UNLOCK, CLOSE",
-              "MYBATIS KEEP REPEATABLE_READ",
-              Loss.ON_MYSQL,
-              acquireForTransaction("With JPA or MyBatis, also replace")),
+          new Mistake("UNLOCK, CLOSE", "MYBATIS", Loss.ALWAYS, GET_LOCK, GET_LOCK_FIRST),
+          new Mistake("UNLOCK, CLOSE", "MYBATIS KEEP REPEATABLE_READ", Loss.ON_MYSQL, GET_LOCK),
           new Mistake(
               "UNLOCK, CLOSE",
               "MYBATIS KEEP NO_CALLER",
