@@ -30,12 +30,8 @@ public final class ExplicitHolds implements HeldLocks.Scope {
 
   private static final Logger LOGGER = System.getLogger(ExplicitHolds.class.getName());
 
-  /** A thread with more holds than this evicts lost ones. It remembers as many losses. */
-  private static final int LOST_MAX = 64;
-
-  private static final String FENCED_CALL_ADVICE =
-      ". Its fenced calls fail until it unlocks. If the lock is from an earlier task, that code lacks"
-          + " an unlock() in a finally block";
+  /** A thread with more groups of holds than this evicts lost ones. */
+  private static final int EVICTION_THRESHOLD = 64;
 
   /** The holds from equal {@code lock} calls. They end together if one of their locks is lost. */
   private static final class Group {
@@ -68,17 +64,12 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     }
   }
 
-  /** Why a lock's holds have ended, and whether the thread has used that lock since. */
-  private record Loss(LossReason reason, boolean observed) {}
-
   // These two have the same keys.
   private final Map<LockId, Grant> grants = new HashMap<>();
   private final Map<LockId, Entry> entries = new HashMap<>();
 
   private final Set<Group> evictionOrder = new LinkedHashSet<>();
-
-  /** For the exception of a later unlock or fenced call. Oldest first. */
-  private final Map<LockId, Loss> losses = new LinkedHashMap<>();
+  private final RecentLosses losses = new RecentLosses();
 
   private ExplicitHolds() {}
 
@@ -164,11 +155,11 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   }
 
   private IllegalMonitorStateException failureOfUnlock(LockedCall call, LockId missing) {
-    Loss loss = losses.get(missing);
-    if (loss != null) {
-      call.ids().forEach(losses::remove);
+    LockLostException lost = losses.failureOfUnlock(missing);
+    if (lost != null) {
+      losses.forget(call.ids());
       exitIfEmpty();
-      return lost(missing, loss.reason, "");
+      return lost;
     }
     String message =
         ("Unlock of '%s': thread %s has not locked it%s through getLock, or has already unlocked"
@@ -260,13 +251,11 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     return lost;
   }
 
-  /** Records that the thread uses the call's locks anew, so that their losses are in the past. */
+  /** Lets fenced calls acquire these locks again, because the thread has locked or queried them. */
   public static void markObserved(LockedCall call) {
     ExplicitHolds holds = current();
     if (holds != null) {
-      for (LockId key : call.ids()) {
-        holds.losses.computeIfPresent(key, (it, loss) -> new Loss(loss.reason, true));
-      }
+      call.ids().forEach(holds.losses::markObserved);
     }
   }
 
@@ -285,12 +274,11 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       boolean expected = hasLeaseTimeEnded(holds.lease(key));
       LossReason reason = holds.endLost(key);
       if (!expected && !fenced) {
-        throw lost(key, reason, "");
+        throw RecentLosses.failure(key, reason);
       }
     }
-    Loss loss = holds.losses.get(key);
-    if (fenced && loss != null && !loss.observed && !holds.grants.containsKey(key)) {
-      throw lost(key, loss.reason, FENCED_CALL_ADVICE);
+    if (fenced && !holds.grants.containsKey(key)) {
+      holds.losses.checkFencedCall(key);
     }
   }
 
@@ -311,22 +299,18 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       affected.addAll(group.counts.keySet());
       evictionOrder.remove(group);
     }
-    losses.keySet().removeAll(affected);
-    affected.forEach(key -> losses.put(key, new Loss(reason, false)));
-    while (losses.size() > LOST_MAX) {
-      losses.remove(losses.keySet().iterator().next());
-    }
+    losses.add(affected, lostKey, reason);
     try {
       finish(List.copyOf(affected));
     } catch (RuntimeException failure) {
-      LOGGER.log(Level.DEBUG, "The release of a lost lock has failed, as expected", failure);
+      LOGGER.log(Level.DEBUG, "A release after a loss has failed", failure);
     }
     return reason;
   }
 
   /** Checks two groups for each new one, so that lost holds cannot accumulate. */
   private void evictLost() {
-    for (int i = 0; i < 2 && evictionOrder.size() > LOST_MAX; i++) {
+    for (int i = 0; i < 2 && evictionOrder.size() > EVICTION_THRESHOLD; i++) {
       Group oldest = evictionOrder.iterator().next();
       evictionOrder.remove(oldest);
       evictionOrder.add(oldest);
@@ -337,28 +321,25 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     }
   }
 
-  public static LockLostException lost(LockId key, LossReason reason, String advice) {
-    String message =
-        "Lock '%s' was lost (%s) before thread %s unlocked it, so its work may be unprotected%s"
-            .formatted(key.name(), reason, Thread.currentThread().getName(), advice);
-    return new LockLostException(message, key.name(), key.client().store(), reason);
-  }
-
   /**
-   * Called instead of releasing a lease. If one of its locks has a hold, this returns true, and
-   * each lock is released when the thread no longer holds it.
+   * Releases a lease now, or, if one of its locks has a hold, each lock when the thread no longer
+   * holds it.
    *
    * @param releaseAll releases the lease, with its remaining locks
    * @param releaseMember releases one lock of a multi-lock before the others
    */
-  public static boolean takeOver(
+  public static void releaseWhenUnlocked(
       List<LockId> keys, Lease lease, Runnable releaseAll, Consumer<Lease> releaseMember) {
-    ExplicitHolds holds = current();
-    if (holds == null || keys.stream().noneMatch(holds.entries::containsKey)) {
-      return false;
+    if (holdsAny(keys)) {
+      new PendingRelease(keys, lease, releaseAll, releaseMember).releaseUnused(keys);
+    } else {
+      releaseAll.run();
     }
-    new PendingRelease(keys, lease, releaseAll, releaseMember).releaseUnused(keys);
-    return true;
+  }
+
+  public static boolean holdsAny(List<LockId> keys) {
+    ExplicitHolds holds = current();
+    return holds != null && keys.stream().anyMatch(holds.entries::containsKey);
   }
 
   @Override

@@ -147,9 +147,12 @@ public final class KeptLocks implements HeldLocks.Scope {
     try {
       lease.requireRemaining(Duration.ZERO);
     } catch (LockLostException lost) {
+      boolean timeEnded = ExplicitHolds.hasLeaseTimeEnded(lease);
+      if (!timeEnded && lease.lossReason().isEmpty()) {
+        throw lost; // It may be released, or only unconfirmed.
+      }
       // The lease's own message is meant for work that has yet to start.
-      String advice =
-          ExplicitHolds.hasLeaseTimeEnded(lease) ? ". A lease time must last until the commit" : "";
+      String advice = timeEnded ? ". A lease time must last until the commit" : "";
       String message =
           "Lock '%s' was lost (%s) before the commit, so its transaction is rolled back%s"
               .formatted(lost.lockName(), lost.reason(), advice);

@@ -32,9 +32,9 @@ public final class OpenTransactions {
           + " inTransaction";
 
   private static final String TRACKING_ADVICE =
-      "If it has not, the lock is safe: set "
+      "If the lock precedes its first statement, set "
           + Switches.FENCED_TEMPLATE
-          + "=true, so that Holdfast can see the statements of data source beans. If it has read, acquire";
+          + "=true, so that Holdfast can see the statements of data source beans. Otherwise, acquire";
 
   private static final String REFRESH_ADVICE =
       ". With JPA or MyBatis, also take the lock from HoldfastTemplate.getLock, which rereads"

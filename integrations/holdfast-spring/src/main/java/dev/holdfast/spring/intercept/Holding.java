@@ -8,6 +8,7 @@ import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.held.ExplicitHolds;
+import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
@@ -16,6 +17,7 @@ import dev.holdfast.store.support.ManagedLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -61,21 +63,23 @@ final class Holding {
 
   /** Releases the lease now, unless a transaction keeps it or the thread has yet to unlock it. */
   void releaseUnlessKept(Lease lease, @Nullable Throwable failure) {
-    Runnable later = () -> release(lease, null);
-    Runnable afterTransaction =
-        () -> {
-          if (!ExplicitHolds.takeOver(call.idsToAcquire(), lease, later, this::releaseMember)) {
-            later.run();
-          }
-        };
-    if (!KeptLocks.takeOver(call, lease, afterTransaction)
-        && !ExplicitHolds.takeOver(call.idsToAcquire(), lease, later, this::releaseMember)) {
-      RunningCall begun = running;
-      if (begun != null) {
-        OpenTransactions.checkRelease(call, begun.startNanos(), begun.elapsed());
-      }
-      release(lease, failure);
+    List<LockId> keys = call.idsToAcquire();
+    Runnable later =
+        () ->
+            ExplicitHolds.releaseWhenUnlocked(
+                keys, lease, () -> release(lease, null), this::releaseMember);
+    if (KeptLocks.takeOver(call, lease, later)) {
+      return;
     }
+    if (ExplicitHolds.holdsAny(keys)) {
+      later.run();
+      return;
+    }
+    RunningCall begun = running;
+    if (begun != null) {
+      OpenTransactions.checkRelease(call, begun.startNanos(), begun.elapsed());
+    }
+    release(lease, failure);
   }
 
   /**

@@ -10,6 +10,7 @@ import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
+import dev.holdfast.spring.held.RecentLosses;
 import dev.holdfast.spring.support.Caller;
 import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;
@@ -64,7 +65,8 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
       addHoldAndPassOn(call, lease);
       return true;
     } catch (LockLostException lost) {
-      // If a reentered hold has just expired, the next attempt ends it and acquires the lock.
+      // If a reentered hold has just expired, the next attempt ends it and acquires the lock. So
+      // there is at most one further attempt per name.
       if (ExplicitHolds.leasesOf(call).stream().anyMatch(ExplicitHolds::hasLeaseTimeEnded)) {
         return acquire(lock, wait, leaseTime);
       }
@@ -132,7 +134,7 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
       grants.values().forEach(it -> it.lease().requireRemaining(Duration.ZERO));
     } catch (LockLostException lost) {
       // The lease's own message is meant for work that has yet to start.
-      throw ExplicitHolds.lost(call.lockId(lost.lockName()), lost.reason(), "");
+      throw RecentLosses.failure(call.lockId(lost.lockName()), lost.reason());
     } finally {
       ExplicitHolds.remove(call);
     }

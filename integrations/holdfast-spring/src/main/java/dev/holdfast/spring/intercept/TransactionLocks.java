@@ -39,11 +39,9 @@ public final class TransactionLocks {
       KeptLocks kept = KeptLocks.ofCurrentTransaction();
       Lease acquired = lock.acquire(wait);
       kept.releaseAtEnd(
-          () -> {
-            if (!ExplicitHolds.takeOver(List.of(key), acquired, acquired::close, Lease::close)) {
-              acquired.close();
-            }
-          });
+          () ->
+              ExplicitHolds.releaseWhenUnlocked(
+                  List.of(key), acquired, acquired::close, Lease::close));
       if (acquired instanceof StoreLease stored) {
         stored.markThreadOwned();
       }

@@ -8,6 +8,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockKind;
 import dev.holdfast.LockListener;
 import dev.holdfast.micrometer.LockMetrics;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.intercept.LockAcquirer;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
@@ -83,6 +85,25 @@ class ActuatorConfigurationTest {
                         new MapPropertySource(
                             "groups", Map.of("holdfast.metrics.groups[order:*]", "orders"))))
         .run(context -> assertThat(acquireAndGetLockTag(context)).isEqualTo("orders"));
+  }
+
+  @Test
+  void getLock_isMetered() {
+    MeterRegistry registry = new SimpleMeterRegistry();
+    RUNNER
+        .withBean(MeterRegistry.class, () -> registry)
+        .withPropertyValues("holdfast.metrics.lock-names=all", "holdfast.key-prefix=shop:")
+        .run(
+            context -> {
+              Lock lock = context.getBean(HoldfastTemplate.class).getLock("a");
+              assertThat(lock.tryLock()).isTrue();
+              lock.unlock();
+
+              var holds = registry.find("holdfast.lock.hold").tag("lock", "shop:a");
+              await()
+                  .atMost(TIMEOUT)
+                  .until(() -> holds.timers().stream().anyMatch(it -> it.count() == 1));
+            });
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.Locked;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -174,6 +175,27 @@ class GetLockLossTest extends GetLockFixture {
     assertLost(both::unlock);
 
     steps(locked("b"), get("b")::unlock, free("b"), both::lock, both::unlock).run();
+  }
+
+  @Test
+  void unlockOfAnotherMember_namesTheLockThatWasLost() {
+    multi(List.of("a", "b")).lock();
+    lose("a");
+    assertThat(get("a").isHeldByCurrentThread()).isFalse();
+
+    assertThatThrownBy(get("b")::unlock).hasMessageContaining("'a' was lost");
+    assertLost(get("a")::unlock);
+  }
+
+  @Test
+  void commitAfterAKeptLeaseWasClosed_saysSo_andClaimsNoLoss() {
+    Runnable kept = () -> lock("a").release(Locked.Release.AFTER_TRANSACTION).run(() -> {});
+    Runnable close = () -> lock("a").onLost(Locked.OnLost.LOG).run(() -> lease().close());
+
+    assertThatThrownBy(transaction(kept, this::deposit, close)::run)
+        .hasMessageContaining("it was released");
+
+    assertThat(committed()).isZero();
   }
 
   @Test

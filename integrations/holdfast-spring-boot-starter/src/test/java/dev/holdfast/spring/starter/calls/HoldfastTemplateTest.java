@@ -19,13 +19,17 @@ import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.intercept.LockAcquirer;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -41,6 +45,18 @@ class HoldfastTemplateTest extends CallsFixture {
 
   private static long token() {
     return Locks.currentLease().orElseThrow().fencingToken();
+  }
+
+  private List<String> recordWaits() {
+    List<String> waits = new ArrayList<>();
+    context.registerBean(
+        LockAcquirer.class,
+        () ->
+            (client, lock, wait) -> {
+              waits.add(lock.name() + " " + wait);
+              return lock.tryAcquire(wait);
+            });
+    return waits;
   }
 
   private void sellAndLose() {
@@ -200,20 +216,14 @@ class HoldfastTemplateTest extends CallsFixture {
     HoldfastLock lock = holdfast.getLock("a");
     assertThat(lock.tryLock() && lock.isHeldByCurrentThread()).isTrue();
     assertThat(held()).isEmpty();
+    assertThat(lock.isLocked()).isFalse();
     lock.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(IllegalMonitorStateException.class);
   }
 
   @Test
   void getLock_hasThePrefix_andItsWaitIsObserved() throws Exception {
-    List<String> waits = new ArrayList<>();
-    context.registerBean(
-        LockAcquirer.class,
-        () ->
-            (client, lock, wait) -> {
-              waits.add(lock.name() + " " + wait);
-              return lock.tryAcquire(wait);
-            });
+    List<String> waits = recordWaits();
     start("holdfast.key-prefix=shop:");
     HoldfastLock lock = holdfast.getLock("a");
     assertThat(lock.tryLock(5, SECONDS)).isTrue();
@@ -221,6 +231,36 @@ class HoldfastTemplateTest extends CallsFixture {
     lock.unlock();
     assertThat(held()).isEmpty();
     assertThat(waits).containsExactly("shop:a PT5S");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0s, PT50S", "2m, PT2M"})
+  void untimedLock_awaitsABusyHolder_andHasALimitOnlyInATransaction(String wait, String limit)
+      throws Exception {
+    List<String> waits = recordWaits();
+    start("holdfast.default-wait=" + wait);
+    HoldfastLock lock = holdfast.getLock("a");
+    Runnable work =
+        () -> {
+          lock.lock();
+          try {
+            sell();
+          } finally {
+            lock.unlock();
+          }
+        };
+
+    for (Runnable call : List.of(work, () -> inTransaction(work::run))) {
+      CompletableFuture<Void> waiter;
+      try (Lease unused = other.lock("a").acquire()) {
+        waiter = CompletableFuture.runAsync(call);
+        await().until(() -> !other.lock("a").inspect().queue().isEmpty());
+      }
+      waiter.get(30, SECONDS);
+    }
+
+    assertThat(sales()).isEqualTo(2);
+    assertThat(waits).containsExactly("a " + ChronoUnit.FOREVER.getDuration(), "a " + limit);
   }
 
   @Test
@@ -234,14 +274,7 @@ class HoldfastTemplateTest extends CallsFixture {
 
   @Test
   void wait_isObservedAsThatOfAnAnnotatedMethod() {
-    List<String> waits = new ArrayList<>();
-    context.registerBean(
-        LockAcquirer.class,
-        () ->
-            (client, lock, wait) -> {
-              waits.add(lock.name() + " " + wait);
-              return lock.tryAcquire(wait);
-            });
+    List<String> waits = recordWaits();
     start("holdfast.default-wait=7s");
     holdfast.lock("a").run(this::sell);
     assertThat(waits).containsExactly("a PT7S");
