@@ -6,6 +6,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.store.support.ManagedLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -100,6 +101,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     }
     grants.putAll(held);
     for (LockId key : keys) {
+      losses.markObserved(key);
       Entry entry = entries.computeIfAbsent(key, it -> new Entry());
       if (entry.refresh == null) {
         entry.refresh = refresh;
@@ -229,33 +231,16 @@ public final class ExplicitHolds implements HeldLocks.Scope {
         : call.ids().stream().filter(holds.grants::containsKey).map(holds::lease).toList();
   }
 
-  /**
-   * Ends the holds of the call's lost locks. The thread learns of the loss, and may skip its
-   * unlock.
-   *
-   * @return the lost leases that still had a hold
-   */
-  public static List<Lease> observeLosses(LockedCall call) {
-    ExplicitHolds holds = current();
-    if (holds == null) {
-      return List.of();
-    }
-    List<Lease> lost = new ArrayList<>();
-    for (LockId key : call.ids()) {
-      if (holds.isLost(key)) {
-        lost.add(holds.lease(key));
-        holds.endLost(key);
-      }
-    }
-    markObserved(call);
-    return lost;
-  }
-
-  /** Lets fenced calls acquire these locks again, because the thread has locked or queried them. */
-  public static void markObserved(LockedCall call) {
+  /** Ends the holds of the call's lost locks. The thread may then skip its unlock. */
+  public static void observeLosses(LockedCall call) {
     ExplicitHolds holds = current();
     if (holds != null) {
-      call.ids().forEach(holds.losses::markObserved);
+      for (LockId key : call.ids()) {
+        if (holds.isLost(key)) {
+          holds.endLostOnUse(key);
+        }
+        holds.losses.markObserved(key);
+      }
     }
   }
 
@@ -272,7 +257,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     }
     if (holds.isLost(key)) {
       boolean expected = hasLeaseTimeEnded(holds.lease(key));
-      LossReason reason = holds.endLost(key);
+      LossReason reason = holds.endLostOnUse(key);
       if (!expected && !fenced) {
         throw RecentLosses.failure(key, reason);
       }
@@ -289,6 +274,17 @@ public final class ExplicitHolds implements HeldLocks.Scope {
 
   private boolean isLost(LockId key) {
     return grants.containsKey(key) && !lease(key).isHeld();
+  }
+
+  /**
+   * Also prevents the commit, as the unlock would have. A lease time that has run out does not: it
+   * may be that of an earlier task, which never meant to unlock.
+   */
+  private LossReason endLostOnUse(LockId key) {
+    if (ThreadTransaction.isOpen() && !hasLeaseTimeEnded(lease(key))) {
+      KeptLocks.ofCurrentTransaction().requireAtCommit(lease(key));
+    }
+    return endLost(key);
   }
 
   private LossReason endLost(LockId lostKey) {

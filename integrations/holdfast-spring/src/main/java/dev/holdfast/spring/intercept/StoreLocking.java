@@ -18,7 +18,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +50,6 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
     Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
     LockedMethod method = interceptor.methods.templateCall(caller, options.build(), null);
     LockedCall call = interceptor.resolveTemplate(method, null, lock.names());
-    ExplicitHolds.markObserved(call);
     Lease lease = null;
     if (!call.namesToAcquire().isEmpty()) {
       lease = interceptor.acquisition.acquire(call).orElse(null);
@@ -130,7 +128,8 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
     var grants = ExplicitHolds.require(call);
     try {
       // The lock may have been acquired before this transaction began.
-      KeptLocks.handOver(grants, isKept(call), /* failOnLoss= */ true);
+      boolean keep = OpenTransactions.keepsLocks(call, Release.AFTER_TRANSACTION);
+      KeptLocks.handOver(grants, keep, /* failOnLoss= */ true);
       grants.values().forEach(it -> it.lease().requireRemaining(Duration.ZERO));
     } catch (LockLostException lost) {
       // The lease's own message is meant for work that has yet to start.
@@ -143,7 +142,7 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
   @Override
   public boolean isHeldByCurrentThread(TemplateLock lock) {
     LockedCall call = describe(lock);
-    preventCommit(call, ExplicitHolds.observeLosses(call).stream());
+    ExplicitHolds.observeLosses(call);
     return ExplicitHolds.hasHolds(call);
   }
 
@@ -155,23 +154,10 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
                 && ExplicitHolds.leasesOf(call).stream().anyMatch(Lease::isHeld))
             || call.lock().isLocked();
     if (!locked) {
-      // Code that tests isLocked() && isHeldByCurrentThread() now skips its unlock. But code that
-      // never unlocks also asks this, to learn whether its lease time is over.
-      List<Lease> lost = ExplicitHolds.observeLosses(call);
-      preventCommit(call, lost.stream().filter(it -> !ExplicitHolds.hasLeaseTimeEnded(it)));
+      // Code that tests isLocked() && isHeldByCurrentThread() now skips its unlock.
+      ExplicitHolds.observeLosses(call);
     }
     return locked;
-  }
-
-  /** Does for a skipped unlock what the unlock of these lost leases would have done. */
-  private static void preventCommit(LockedCall call, Stream<Lease> lost) {
-    if (isKept(call)) {
-      lost.forEach(it -> KeptLocks.ofCurrentTransaction().requireAtCommit(it));
-    }
-  }
-
-  private static boolean isKept(LockedCall call) {
-    return OpenTransactions.keepsLocks(call, Release.AFTER_TRANSACTION);
   }
 
   /** Resolves only the client and the names, for a method that acquires nothing. */

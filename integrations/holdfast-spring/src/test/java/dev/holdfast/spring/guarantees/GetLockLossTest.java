@@ -52,6 +52,9 @@ class GetLockLossTest extends GetLockFixture {
     assertLost(steps(a::lock, transaction(this::deposit, lose, swallowed)));
     assertLost(steps(a::lock, transaction(this::deposit, lose, guardedUnlock(a))));
     assertLost(steps(a::lock, transaction(this::deposit, lose, a::isHeldByCurrentThread)));
+    Runnable swallowedReentry = () -> assertLost(a::lock);
+    assertLost(
+        steps(a::lock, transaction(this::deposit, lose, swallowedReentry, guardedUnlock(a))));
 
     assertThat(committed()).isZero();
     transaction(a::lock, this::deposit, a::unlock).run();
@@ -103,7 +106,7 @@ class GetLockLossTest extends GetLockFixture {
   }
 
   @Test
-  void fencedCallUnderAnExpiredLock_storesNothing_evenIfItIsRetried() {
+  void fencedCallUnderAnExpiredLock_storesNothing_evenIfItIsRetried() throws Exception {
     get("a").lock(50, MILLISECONDS);
     awaitEnd("a");
 
@@ -111,6 +114,10 @@ class GetLockLossTest extends GetLockFixture {
 
     assertLost(fenced);
     lock("a").run(locked("a"));
+    assertLost(fenced);
+    try (Lease unused = other.lock("a").acquire()) {
+      assertThat(get("a").tryLock()).isFalse();
+    }
     assertLost(fenced);
 
     assertThat(committed()).isZero();
@@ -130,13 +137,16 @@ class GetLockLossTest extends GetLockFixture {
     assertLost(a::unlock);
   }
 
-  @Test
-  void expiredLockOfAnEarlierTask_doesNotFailTheNextTransaction() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void expiredLockOfAnEarlierTask_doesNotFailTheNextTransaction(boolean asksForItsHold)
+      throws Exception {
     HoldfastLock a = get("a");
     assertThat(a.tryLock(1_000, 50, MILLISECONDS)).isTrue();
     awaitEnd("a");
 
-    transaction(a::isLocked, a::lock, this::deposit, a::unlock).run();
+    Runnable query = asksForItsHold ? a::isHeldByCurrentThread : a::isLocked;
+    transaction(query, a::lock, this::deposit, a::unlock).run();
     lock("a").fenced().run(transaction(this::deposit));
 
     assertThat(committed()).isEqualTo(2);
