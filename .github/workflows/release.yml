@@ -40,7 +40,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [servers, reproducible, soak, jdk25]
+        check: [servers, soak, jdk25]
     steps:
       - uses: actions/checkout@v7
         with:
@@ -65,10 +65,17 @@ jobs:
         run: |
           case $CHECK in
             servers) dev/test-servers valkey redis8 mysql postgres ;;
-            reproducible) dev/test-dist reproducible ;;
             soak) dev/soak --store redis --duration 20m ;;
             jdk25) dev/test --jdk "$HOLDFAST_TEST_JDK25" ;;
           esac
+      - if: ${{ failure() }}
+        uses: actions/upload-artifact@v6
+        with:
+          name: test-reports-${{ matrix.check }}
+          overwrite: true
+          path: |
+            target/*.log
+            **/target/surefire-reports
 
   # The newest etcd comes from Debian's mirror, which Ubuntu's apt does not know.
   etcd:
@@ -85,6 +92,14 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
       - run: dev/test-servers etcd
+      - if: ${{ failure() }}
+        uses: actions/upload-artifact@v6
+        with:
+          name: test-reports-newest-etcd
+          overwrite: true
+          path: |
+            target/*.log
+            **/target/surefire-reports
 
   # A job of its own, so that Maven's plugins never run beside the secrets. It restores no cache,
   # so that another run cannot influence what is signed.
@@ -92,6 +107,9 @@ jobs:
     needs: tag
     runs-on: ubuntu-24.04
     timeout-minutes: 30
+    outputs:
+      # Any job of this run can replace an artifact of the same name, but not keep its id.
+      artifact: ${{ steps.upload.outputs.artifact-id }}
     steps:
       - uses: actions/checkout@v7
         with:
@@ -101,6 +119,7 @@ jobs:
           distribution: temurin
           java-version: 17
       - run: dev/dist
+      - run: HOLDFAST_TEST_DIST=target/dist dev/test-dist reproducible
       - name: Write the release notes
         run: |
           {
@@ -109,7 +128,8 @@ jobs:
             mvn -B --version | sed -n 's/^.*\(Apache Maven [0-9.]*\).*/* \1/p
               s/^\(Java version: .*\), runtime: .*/* \1/p'
           } >target/dist/notes.md
-      - uses: actions/upload-artifact@v6
+      - id: upload
+        uses: actions/upload-artifact@v6
         with:
           name: dist
           path: target/dist
@@ -126,7 +146,7 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v7
         with:
-          name: dist
+          artifact-ids: ${{ needs.build.outputs.artifact }}
           path: target/dist
       - name: Sign and upload
         env:
@@ -156,7 +176,7 @@ jobs:
 
   # A job of its own, so that it can be repeated without a second upload.
   draft:
-    needs: publish
+    needs: [build, publish]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -164,7 +184,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v7
         with:
-          name: dist
+          artifact-ids: ${{ needs.build.outputs.artifact }}
       - name: Draft the release with the CLI's packages
         env:
           GH_REPO: ${{ github.repository }}
