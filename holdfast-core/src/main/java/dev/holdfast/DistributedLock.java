@@ -61,7 +61,7 @@ import java.util.concurrent.locks.Lock;
  * neither queues nor overtakes waiters. A negative {@link Duration} is rejected, and waits are
  * capped at 100 years. If the store is unreachable, a timed acquisition fails within its wait plus
  * two command timeouts (2 seconds each by default) and half a second; an untimed one fails after
- * about 30 seconds without contact. A pause of Redis's grants can add 4 seconds to a timed
+ * about 30 to 60 seconds without contact. A pause of Redis's grants can add 4 seconds to a timed
  * acquisition. A query takes at most two command timeouts, after waiting up to 3 seconds for this
  * client's asynchronous releases of the lock.
  *
@@ -193,7 +193,7 @@ public interface DistributedLock extends Lock {
    *     loss: the enclosing critical section is no longer protected
    * @throws ReentrantWaitException if the thread holds the lock through Spring's {@code @Locked} or
    *     {@code HoldfastTemplate}, and nothing else could end that lease
-   * @throws StoreUnavailableException after 30 seconds without contact with the store
+   * @throws StoreUnavailableException after about 30 to 60 seconds without contact with the store
    */
   @Override
   void lock();
@@ -213,7 +213,7 @@ public interface DistributedLock extends Lock {
    * @throws IllegalArgumentException if the lease time is below -1, or positive and shorter than a
    *     millisecond
    * @throws LockLostException as for {@link #lock()}
-   * @throws StoreUnavailableException after 30 seconds without contact with the store
+   * @throws StoreUnavailableException after about 30 to 60 seconds without contact with the store
    */
   default void lock(long leaseTime, TimeUnit unit) {
     boolean interrupted = false;
@@ -255,7 +255,7 @@ public interface DistributedLock extends Lock {
    *
    * @throws InterruptedException if the thread was interrupted; nothing remains in the store
    * @throws LockLostException as for {@link #lock()}
-   * @throws StoreUnavailableException after 30 seconds without contact with the store
+   * @throws StoreUnavailableException after about 30 to 60 seconds without contact with the store
    */
   @Override
   void lockInterruptibly() throws InterruptedException;
@@ -269,7 +269,7 @@ public interface DistributedLock extends Lock {
    * @throws IllegalArgumentException if the lease time is below -1, or positive and shorter than a
    *     millisecond
    * @throws LockLostException as for {@link #lock()}
-   * @throws StoreUnavailableException after 30 seconds without contact with the store
+   * @throws StoreUnavailableException after about 30 to 60 seconds without contact with the store
    */
   default void lockInterruptibly(long leaseTime, TimeUnit unit) throws InterruptedException {
     if (!reenterWithLeaseTime(leaseTime, unit)) {

@@ -60,7 +60,7 @@ public interface LeaderElection extends AutoCloseable {
    * @throws IllegalStateException if this candidate is already leading, campaigning or closed
    * @throws java.util.concurrent.CancellationException if it was closed during the wait
    * @throws ReentrantWaitException if the calling thread owns the lock of the same name
-   * @throws StoreUnavailableException after 30 seconds without contact with the store
+   * @throws StoreUnavailableException after about 30 to 60 seconds without contact with the store
    * @throws StoreRefusedException if the store returns an error
    * @throws ClientClosedException if the client is closed, or was during the wait
    */
