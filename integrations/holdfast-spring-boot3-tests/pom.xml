@@ -11,7 +11,7 @@
   -->
   <groupId>dev.holdfast</groupId>
   <artifactId>holdfast-spring-boot3-tests</artifactId>
-  <version>0.8.0</version>
+  <version>0.9.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>Holdfast on each line of Spring Boot 3</name>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.holdfast</groupId>
     <artifactId>holdfast-spring-boot3-tests</artifactId>
-    <version>0.8.0</version>
+    <version>0.9.0-SNAPSHOT</version>
   </parent>
 
   <artifactId>holdfast-spring-boot3.5-tests</artifactId>
