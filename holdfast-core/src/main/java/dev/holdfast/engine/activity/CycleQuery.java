@@ -2,7 +2,7 @@ package dev.holdfast.engine.activity;
 
 import dev.holdfast.LockCycle;
 import dev.holdfast.engine.session.SessionServices;
-import dev.holdfast.engine.time.Blocking;
+import dev.holdfast.store.support.Blocking;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -7,13 +7,13 @@ import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.RetryPolicy;
 import dev.holdfast.engine.session.SessionServices;
-import dev.holdfast.engine.time.Blocking;
 import dev.holdfast.spi.PermitsAnswer;
 import dev.holdfast.spi.PermitsAnswer.Outcome;
 import dev.holdfast.spi.PermitsChange;
 import dev.holdfast.spi.PermitsChange.Action;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.Blocking;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

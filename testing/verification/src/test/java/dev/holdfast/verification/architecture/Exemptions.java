@@ -41,6 +41,9 @@ final class Exemptions {
               "dev.holdfast.memory.MemorySpaces",
               "It is the registry of the simulated servers, shared by all clients of the JVM."),
           Map.entry(
+              "dev.holdfast.store.support.Blocking",
+              "It waits on behalf of threads that may block, and starts none."),
+          Map.entry(
               "dev.holdfast.store.support.ClientThreads",
               "It records the threads that others start, and only a closing client waits for them."));
 

@@ -1,7 +1,6 @@
-package dev.holdfast.engine.time;
+package dev.holdfast.store.support;
 
 import dev.holdfast.spi.TimeSource;
-import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
