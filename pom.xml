@@ -127,6 +127,8 @@
     <automatic.module.name/>
     <!-- Whether the module may read the clock and sleep: everything but the engine and the stores. -->
     <injected.time.skip>true</injected.time.skip>
+    <!-- Whether the module may wait for futures in the JDK's way: only those that consist of tests. -->
+    <waits.skip>false</waits.skip>
     <!-- Whether the libraries of the module may ask for different versions of one library. -->
     <convergence.skip>false</convergence.skip>
     <!-- False where we choose the drivers' versions, and not Spring Boot: the stores and the CLI. -->
@@ -661,6 +663,22 @@
                   <signaturesFiles>
                     <signaturesFile>${checks}/forbidden-everywhere.txt</signaturesFile>
                   </signaturesFiles>
+                </configuration>
+              </execution>
+              <execution>
+                <id>forbidden-waits</id>
+                <phase>process-classes</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <configuration>
+                  <skip>${waits.skip}</skip>
+                  <signaturesFiles>
+                    <signaturesFile>${checks}/forbidden-waits.txt</signaturesFile>
+                  </signaturesFiles>
+                  <excludes>
+                    <exclude>dev/holdfast/store/support/Blocking.class</exclude>
+                  </excludes>
                 </configuration>
               </execution>
               <execution>

@@ -22,6 +22,7 @@
     <test.jvm>-XX:+UseSerialGC ${simulation.jvm}</test.jvm>
     <doclint.packages>dev.holdfast.tck</doclint.packages>
     <automatic.module.name>dev.holdfast.tck</automatic.module.name>
+    <waits.skip>true</waits.skip>
     <!-- These are tests: a lock that a failed assertion leaves locked ends with its client. -->
     <errorprone.more>-Xep:LockNotBeforeTry:OFF</errorprone.more>
   </properties>

@@ -18,6 +18,7 @@
 
   <properties>
     <automatic.module.name>dev.holdfast.benchmarks</automatic.module.name>
+    <waits.skip>true</waits.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Redisson and Lettuce side by side: they ask for different versions of a few libraries. -->
     <convergence.skip>true</convergence.skip>

@@ -18,6 +18,7 @@
 
   <properties>
     <automatic.module.name>dev.holdfast.testing</automatic.module.name>
+    <waits.skip>true</waits.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

@@ -18,6 +18,7 @@
 
   <properties>
     <automatic.module.name>dev.holdfast.verification.bank</automatic.module.name>
+    <waits.skip>true</waits.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Boot's versions instead of the lower ones that the parent pins. -->
     <lettuce.version>${lettuce-boot4.version}</lettuce.version>

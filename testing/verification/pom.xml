@@ -18,6 +18,7 @@
 
   <properties>
     <automatic.module.name>dev.holdfast.verification</automatic.module.name>
+    <waits.skip>true</waits.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <japicmp.version>0.27.0</japicmp.version>
     <redisson3.version>3.27.2</redisson3.version>

@@ -11,9 +11,8 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /**
  * The write end of a named pipe. Every process that uses the embedded Redis keeps it open. The
@@ -44,14 +43,13 @@ final class KeepAlivePipe implements AutoCloseable {
     Thread thread = new Thread(() -> open(pipe, opened), "holdfast-presence");
     thread.setDaemon(true);
     thread.start();
-    try {
-      return Optional.of(new KeepAlivePipe(opened.get(timeout.toMillis(), TimeUnit.MILLISECONDS)));
-    } catch (TimeoutException e) {
-      if (!opened.cancel(false) && !opened.isCompletedExceptionally()) {
-        return Optional.of(new KeepAlivePipe(opened.join()));
-      }
+    TimeUnit.MILLISECONDS.timedJoin(thread, timeout.toMillis());
+    if (opened.cancel(false)) {
       return Optional.empty();
-    } catch (ExecutionException e) {
+    }
+    try {
+      return Optional.of(new KeepAlivePipe(opened.getNow(null)));
+    } catch (CompletionException e) {
       if (e.getCause() instanceof NoSuchFileException) {
         return Optional.empty();
       }

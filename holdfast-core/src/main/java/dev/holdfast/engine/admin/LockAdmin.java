@@ -17,6 +17,7 @@ import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.Token;
+import dev.holdfast.store.support.Blocking;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -147,7 +148,7 @@ public final class LockAdmin {
     // A safety limit, in case the store never responds.
     long limitNanos = waitNanos + client.retryPolicy().responseWindowNanos();
     try {
-      return revocation.get(limitNanos, TimeUnit.NANOSECONDS);
+      return Blocking.get(revocation, limitNanos, TimeUnit.NANOSECONDS);
     } catch (TimeoutException timeout) {
       throw new StoreUnavailableException(
           "The store "

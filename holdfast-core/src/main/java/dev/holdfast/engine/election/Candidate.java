@@ -21,6 +21,7 @@ import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.List;
@@ -95,7 +96,7 @@ public final class Candidate implements LeaderElection {
     }
     Campaign started = startCampaign(spec);
     try {
-      return started.elected().get();
+      return Blocking.get(started.elected());
     } catch (InterruptedException interrupt) {
       started.cancel();
       Rollback.awaitAttemptEnd(started.elected());

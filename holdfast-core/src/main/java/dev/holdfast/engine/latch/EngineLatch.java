@@ -83,7 +83,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
       command.abandon();
     }
     try {
-      return command.outcome().join();
+      return Blocking.join(command.outcome());
     } catch (RuntimeException failure) {
       throw forCaller(failure);
     }
@@ -140,7 +140,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
     Choice choice = bindings.choose();
     Wait wait = beginWait(choice.round(), waitNanos);
     try {
-      boolean ended = wait.done().get();
+      boolean ended = Blocking.get(wait.done());
       clearRoundIfEnded(ended, choice);
       return ended;
     } catch (InterruptedException interrupt) {

@@ -10,6 +10,7 @@ import dev.holdfast.engine.queue.Waiter;
 import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.support.Futures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -44,10 +45,11 @@ public final class AsyncAcquisition<T> {
 
   public CompletableFuture<T> start() {
     CompletableFuture<Waiter> completion = acquisition.start();
-    if (completion.isDone() && completion.join().failure() instanceof ClientOverloadedException) {
+    if (completion.isDone()
+        && Futures.resultOf(completion).failure() instanceof ClientOverloadedException) {
       // Fail on this thread: the result has no dependent actions yet, and overload rejections must
       // not pile up in the executor.
-      onNotGranted(completion.join());
+      onNotGranted(Futures.resultOf(completion));
       return result;
     }
     var unusedEnd = completion.thenAccept(this::onWaiterEnded);

@@ -67,7 +67,7 @@ public final class BlockingAcquisition extends Acquisition {
         client.minimumHoldWriter().write(waiter.lease());
     Optional<HoldfastException> failure;
     try {
-      failure = interruptible ? stored.get() : stored.join();
+      failure = interruptible ? Blocking.get(stored) : Blocking.join(stored);
       if (interruptible && Thread.interrupted()) {
         throw new InterruptedException("Interrupted while acquiring '" + resource.name() + "'");
       }

@@ -18,6 +18,7 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.CallerObserver;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +77,7 @@ public final class LeaseRelease {
               if (!release.isDone()) {
                 throw unconfirmedFailure(client, lease);
               }
-              return reportAsync(client, lease, release.join());
+              return reportAsync(client, lease, Futures.resultOf(release));
             });
   }
 

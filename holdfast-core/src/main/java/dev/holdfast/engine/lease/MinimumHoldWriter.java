@@ -11,6 +11,7 @@ import dev.holdfast.engine.session.RetryPolicy.Limit;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.store.support.Blocking;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -61,8 +62,8 @@ public final class MinimumHoldWriter {
    */
   boolean replace(EngineLease lease, Duration minimum) {
     try {
-      return send(lease, Waits.checkedMinimumHold(minimum, lease.spec().options().leaseTime()))
-          .join();
+      return Blocking.join(
+          send(lease, Waits.checkedMinimumHold(minimum, lease.spec().options().leaseTime())));
     } catch (CompletionException failed) {
       throw Failures.forCaller(failure(lease, failed), lease.queue().resource());
     }

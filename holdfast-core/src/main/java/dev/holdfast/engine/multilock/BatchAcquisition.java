@@ -14,6 +14,7 @@ import dev.holdfast.engine.queue.Waiter;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.support.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -109,7 +110,7 @@ final class BatchAcquisition {
       }
     }
     return CompletableFuture.allOf(completions.toArray(CompletableFuture[]::new))
-        .thenApply(all -> toResult(completions.stream().map(CompletableFuture::join).toList()));
+        .thenApply(all -> toResult(completions.stream().map(Futures::resultOf).toList()));
   }
 
   void withdraw() {

@@ -24,6 +24,7 @@ import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.session.CallbackFutures;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.time.Waits;
+import dev.holdfast.store.support.Blocking;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -388,7 +389,7 @@ public final class MultiLock extends AbstractLock {
     try {
       while (true) {
         try {
-          return completion.get();
+          return Blocking.get(completion);
         } catch (InterruptedException interrupt) {
           if (interruptible) {
             acquisition.requestCancel();

@@ -40,7 +40,9 @@ final class MultiRelease {
         .thenRun(
             () ->
                 throwMostSevere(
-                    failures.stream().flatMap(failure -> failure.join().stream()).toList()));
+                    failures.stream()
+                        .flatMap(failure -> Futures.resultOf(failure).stream())
+                        .toList()));
   }
 
   private static Optional<RuntimeException> asRuntimeException(@Nullable Throwable failure) {

@@ -6,6 +6,7 @@ import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.support.Blocking;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +77,7 @@ public final class FailureDetails {
   private static <T> Optional<T> await(
       SessionServices client, CompletableFuture<Optional<T>> read, Duration limit) {
     return Blocking.await(read, limit.toNanos(), client.context().time())
-        ? read.join()
+        ? Futures.resultOf(read)
         : Optional.empty();
   }
 }

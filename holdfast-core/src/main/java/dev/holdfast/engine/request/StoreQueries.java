@@ -11,6 +11,7 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.support.Blocking;
+import dev.holdfast.store.support.Futures;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +60,7 @@ public final class StoreQueries {
   public static <T> T await(SessionServices client, CompletableFuture<T> call, Duration limit) {
     try {
       if (Blocking.await(call, limit.toNanos(), client.context().time())) {
-        return call.join();
+        return Futures.resultOf(call);
       }
     } catch (RuntimeException failure) {
       throw Failures.of(failure, client.store());

@@ -14,6 +14,7 @@ import dev.holdfast.spi.PermitsChange.Action;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.Blocking;
+import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -111,7 +112,9 @@ final class PermitsUpdater {
                         .store()
                         .changePermits(change)
                         .whenComplete((answer, failure) -> loseSessionIfGone(session, answer)));
-    return Blocking.await(response, waitNanos, client.context().time()) ? response.join() : null;
+    return Blocking.await(response, waitNanos, client.context().time())
+        ? Futures.resultOf(response)
+        : null;
   }
 
   private static void loseSessionIfGone(ClientSession session, @Nullable PermitsAnswer answer) {

@@ -49,9 +49,9 @@ public final class CallbackFutures {
   public static Executor executorFor(CompletableFuture<?> started, SessionServices client) {
     boolean overloaded =
         started.isCompletedExceptionally()
-            && started
-                .handle((value, cause) -> Futures.cause(cause) instanceof ClientOverloadedException)
-                .join();
+            && Futures.resultOf(
+                started.handle(
+                    (value, cause) -> Futures.cause(cause) instanceof ClientOverloadedException));
     return overloaded ? Runnable::run : client::deliverResult;
   }
 

@@ -108,7 +108,7 @@ public final class SessionManager {
     if (existing == null || !existing.isDone() || existing.isCompletedExceptionally()) {
       return Optional.empty();
     }
-    return Optional.of(existing.join());
+    return Optional.of(Futures.resultOf(existing));
   }
 
   /**

@@ -3,27 +3,63 @@ package dev.holdfast.store.support;
 import dev.holdfast.spi.TimeSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
-/** Uninterruptible waits with a timeout, for callers' threads. */
+/**
+ * The only way in which Holdfast waits for a future. On a worker of a {@code ForkJoinPool}, the
+ * JDK's {@code get} and {@code join} run the worker's queued tasks, which would inherit the
+ * thread's locks and transaction. These methods run nothing while they wait.
+ */
 public final class Blocking {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private Blocking() {}
 
-  /** Waits for a condition; false if the deadline passes, or {@code abort} completes, first. */
-  public static boolean poll(
-      BooleanSupplier condition, CompletableFuture<?> abort, long deadlineNanos, TimeSource time) {
-    while (!condition.getAsBoolean()) {
-      long remainingNanos = deadlineNanos - time.nanos();
-      if (remainingNanos <= 0 || await(abort, Math.min(POLL_NANOS, remainingNanos), time)) {
-        return false;
+  /** Like {@link Future#get()}. */
+  public static <T> T get(Future<T> future) throws InterruptedException, ExecutionException {
+    if (wouldRunTasks(future)) {
+      Signal.of(future).await();
+    }
+    return future.get();
+  }
+
+  /** Like {@link Future#get(long, TimeUnit)}. */
+  public static <T> T get(Future<T> future, long time, TimeUnit unit)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    if (!wouldRunTasks(future)) {
+      return future.get(time, unit);
+    }
+    if (Signal.of(future).await(unit.toNanos(time)) || future.isDone()) {
+      return future.get();
+    }
+    throw new TimeoutException();
+  }
+
+  /** Another kind of future may need its own {@code get} in order to complete. */
+  private static boolean wouldRunTasks(Future<?> future) {
+    return (future instanceof CompletableFuture || future instanceof ForkJoinTask)
+        && !future.isDone();
+  }
+
+  /** Like {@link CompletableFuture#join()}. */
+  public static <T> T join(CompletableFuture<T> stage) {
+    boolean interrupted = false;
+    while (!stage.isDone()) {
+      try {
+        Signal.of(stage).await();
+      } catch (InterruptedException interrupt) {
+        interrupted = true;
       }
     }
-    return true;
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return stage.join();
   }
 
   /**
@@ -33,25 +69,49 @@ public final class Blocking {
    * @throws RuntimeException the stage's failure
    */
   public static boolean await(CompletableFuture<?> stage, long nanos, TimeSource time) {
+    if (!stage.isDone()) {
+      var unused = awaitUninterruptibly(Signal.of(stage), nanos, time);
+    }
+    if (!stage.isDone()) {
+      return false;
+    }
+    try {
+      stage.join();
+      return true;
+    } catch (RuntimeException failure) {
+      Throwable cause = Futures.cause(failure);
+      if (cause instanceof RuntimeException runtimeFailure) {
+        throw runtimeFailure;
+      }
+      throw new IllegalStateException("A stage failed", cause);
+    }
+  }
+
+  /** Waits for a condition; false if the deadline passes, or {@code abort} completes, first. */
+  public static boolean poll(
+      BooleanSupplier condition, CompletableFuture<?> abort, long deadlineNanos, TimeSource time) {
+    Signal aborted = Signal.of(abort);
+    while (!condition.getAsBoolean()) {
+      long remainingNanos = deadlineNanos - time.nanos();
+      if (remainingNanos <= 0
+          || awaitUninterruptibly(aborted, Math.min(POLL_NANOS, remainingNanos), time)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean awaitUninterruptibly(Signal signal, long nanos, TimeSource time) {
     boolean interrupted = false;
     long remaining = nanos;
     long endNanos = time.nanos() + nanos;
     try {
       while (true) {
         try {
-          stage.get(Math.max(0, remaining), TimeUnit.NANOSECONDS);
-          return true;
-        } catch (TimeoutException timeout) {
-          return false;
+          return signal.await(remaining);
         } catch (InterruptedException interrupt) {
           interrupted = true;
           remaining = endNanos - time.nanos();
-        } catch (ExecutionException failure) {
-          Throwable cause = Futures.cause(failure);
-          if (cause instanceof RuntimeException runtimeFailure) {
-            throw runtimeFailure;
-          }
-          throw new IllegalStateException("A stage failed", cause);
         }
       }
     } finally {

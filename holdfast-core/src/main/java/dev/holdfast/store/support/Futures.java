@@ -62,6 +62,17 @@ public final class Futures {
             .toArray(CompletableFuture<?>[]::new));
   }
 
+  /**
+   * Returns the result of a future that has completed, or throws as {@code join} does. It never
+   * waits, so any thread may call it.
+   */
+  public static <T> T resultOf(CompletableFuture<T> completed) {
+    if (!completed.isDone()) {
+      throw new IllegalStateException("The future has not completed");
+    }
+    return Blocking.join(completed);
+  }
+
   /** Replaces a stage's failure. The mapper receives the unwrapped cause. */
   public static <T> CompletionStage<T> mapFailure(
       CompletionStage<T> stage, Function<Throwable, ? extends Throwable> mapper) {

@@ -6,6 +6,7 @@ import dev.holdfast.Lease
 import dev.holdfast.LockClient
 import dev.holdfast.Permits
 import dev.holdfast.spi.ClientHandle
+import dev.holdfast.store.support.Futures
 import java.time.Duration
 import java.util.concurrent.CompletableFuture
 
@@ -71,8 +72,8 @@ internal class Claim(val resource: Resource, val units: Int) {
 
 /** A request that was sent to the store, and the operations on the lease or permits it yields. */
 internal abstract class Acquisition<H : Any>(val future: CompletableFuture<H>) {
-    /** The lease or permits. Read only after the future has completed, so `join` does not block. */
-    protected val handle: H get() = future.join()
+    /** The lease or permits. Read only after the future has completed. */
+    protected val handle: H get() = Futures.resultOf(future)
 
     /** The lease of one of the requested claims; null for permits. */
     open fun leaseOf(claim: Claim): Lease? = null

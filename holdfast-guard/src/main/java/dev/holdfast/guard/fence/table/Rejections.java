@@ -7,6 +7,7 @@ import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.StoreLease.Confirmation;
 import dev.holdfast.spi.Token;
+import dev.holdfast.store.support.Blocking;
 import java.sql.Connection;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -61,10 +62,7 @@ public final class Rejections {
       return Optional.empty();
     }
     try {
-      return storeLease
-          .confirm()
-          .toCompletableFuture()
-          .get(WAIT_SECONDS, SECONDS)
+      return Blocking.get(storeLease.confirm().toCompletableFuture(), WAIT_SECONDS, SECONDS)
           .filter(unused -> lease.isHeld());
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

@@ -9,6 +9,7 @@ import dev.holdfast.RevokeOutcome;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.intercept.Locking;
 import dev.holdfast.spring.intercept.NoLocking;
+import dev.holdfast.store.support.Blocking;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -111,7 +112,7 @@ public final class TestLocks {
         };
     new Thread(revoke, "holdfast-test-revoke").start();
     try {
-      return outcome.join();
+      return Blocking.join(outcome);
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }

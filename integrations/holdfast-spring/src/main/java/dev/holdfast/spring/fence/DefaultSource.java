@@ -3,6 +3,7 @@ package dev.holdfast.spring.fence;
 import dev.holdfast.guard.fence.call.FencedTransaction;
 import dev.holdfast.guard.fence.protocol.DatabaseAddress;
 import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.store.support.Blocking;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
@@ -93,14 +94,14 @@ final class DefaultSource {
     thread.setDaemon(true);
     thread.start();
     try {
-      return result.get(wait.toMillis(), TimeUnit.MILLISECONDS);
+      return Blocking.get(result, wait.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException | InterruptedException failure) {
       if (failure instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
       // From now on, the thread closes a connection that arrives.
       if (!result.cancel(false) && !result.isCompletedExceptionally()) {
-        return result.join();
+        return Blocking.join(result);
       }
       throw failure.getCause() instanceof SQLException error
           ? error

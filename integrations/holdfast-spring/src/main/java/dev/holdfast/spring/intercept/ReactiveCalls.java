@@ -8,6 +8,7 @@ import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.reactive.CallersTransaction;
 import dev.holdfast.spring.reactive.LockedWork;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -113,7 +114,9 @@ final class ReactiveCalls {
     Executor blocking = task -> Schedulers.boundedElastic().schedule(task);
     return Mono.fromFuture(methodReturned, true)
         .then(Mono.fromFuture(() -> work.end(completed), true))
-        .then(Mono.fromFuture(() -> holding.releaseAsync(request.join(), null, blocking), true));
+        .then(
+            Mono.fromFuture(
+                () -> holding.releaseAsync(Futures.resultOf(request), null, blocking), true));
   }
 
   /** The method or its fallback. */

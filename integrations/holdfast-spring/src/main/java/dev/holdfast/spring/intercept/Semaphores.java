@@ -7,6 +7,7 @@ import dev.holdfast.Permits;
 import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.store.support.Blocking;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -136,7 +137,7 @@ final class Semaphores {
             try {
               // A FutureTask runs only once; the other callers wait for its result.
               attempt.run();
-              boolean usable = attempt.get();
+              boolean usable = Blocking.get(attempt);
               totals.requireNoConflict(call);
               if (!usable) {
                 retryLater(wait, result);

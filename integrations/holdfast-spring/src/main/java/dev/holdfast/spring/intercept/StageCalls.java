@@ -1,5 +1,6 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.store.support.Blocking;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -21,7 +22,7 @@ final class StageCalls {
   static void awaitPlainFuture(@Nullable Object result) throws InterruptedException {
     try {
       if (result instanceof Future<?> work && !(result instanceof CompletionStage)) {
-        work.get();
+        Blocking.get(work);
       }
     } catch (ExecutionException | CancellationException expected) {
       // The caller gets the exception from the future.

@@ -5,6 +5,7 @@ import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnResult;
+import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -74,7 +75,9 @@ public final class TxnLimit {
           return CompletableFuture.allOf(batches.toArray(CompletableFuture[]::new))
               .thenApply(
                   done ->
-                      batches.stream().flatMap(batch -> batch.join().results().stream()).toList());
+                      batches.stream()
+                          .flatMap(batch -> Futures.resultOf(batch).results().stream())
+                          .toList());
         });
   }
 }

@@ -10,6 +10,7 @@ import dev.holdfast.jdbc.table.TableLocator;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.ClientThreads;
 import dev.holdfast.store.support.ConnectionReplacement;
 import dev.holdfast.store.support.Futures;
@@ -274,7 +275,7 @@ public final class Connector {
     try {
       return context
           .credentials()
-          .map(supplier -> supplier.fetch().toCompletableFuture().join())
+          .map(supplier -> Blocking.join(supplier.fetch().toCompletableFuture()))
           .orElse(null);
     } catch (CompletionException failure) {
       throw new SQLException(Futures.cause(failure).getMessage(), failure.getCause());

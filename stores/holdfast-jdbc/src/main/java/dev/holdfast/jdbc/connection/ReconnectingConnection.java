@@ -7,6 +7,7 @@ import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.SqlFunction;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.TimeSource;
+import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -126,11 +127,11 @@ public final class ReconnectingConnection {
     CompletableFuture<Boolean> test = connector.leadsTo(old, serverIdentity);
     CompletableFuture<Boolean> keep = test.copy();
     try {
-      test.get(2 * roundTripNanos + JITTER_NANOS, NANOSECONDS);
+      Blocking.get(test, 2 * roundTripNanos + JITTER_NANOS, NANOSECONDS);
     } catch (TimeoutException | InterruptedException | ExecutionException late) {
       var unused = currentAttempt().thenRun(() -> keep.complete(false));
     }
-    if (keep.join()) {
+    if (Blocking.join(keep)) {
       abandonAttempt();
       return;
     }
@@ -157,7 +158,8 @@ public final class ReconnectingConnection {
     Duration connectTimeout = connector.options().connectTimeout();
     long remainingNanos = attemptStartNanos + connectTimeout.toNanos() - time.nanos();
     try {
-      Tables connected = pending.get(Math.min(timeout.toNanos(), remainingNanos), NANOSECONDS);
+      Tables connected =
+          Blocking.get(pending, Math.min(timeout.toNanos(), remainingNanos), NANOSECONDS);
       attempt = null;
       tables = connected;
       tablesMissing = false;

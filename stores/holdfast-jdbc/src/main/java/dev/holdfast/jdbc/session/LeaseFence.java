@@ -18,6 +18,7 @@ import dev.holdfast.spi.StoreLease.OwnRequest;
 import dev.holdfast.sql.LockRow;
 import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.store.codec.KeyValueCodec;
+import dev.holdfast.store.support.Blocking;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -134,10 +135,10 @@ public final class LeaseFence implements LockRow {
       // shrink() releases all but the given number of units. Keeping all of them changes nothing,
       // but reports whether the request still holds the lock.
       ShrinkAnswer answer =
-          session
-              .shrink(request.resource(), request.id(), Request.ALL)
-              .toCompletableFuture()
-              .get(lease.remaining().toMillis() + 1, MILLISECONDS);
+          Blocking.get(
+              session.shrink(request.resource(), request.id(), Request.ALL).toCompletableFuture(),
+              lease.remaining().toMillis() + 1,
+              MILLISECONDS);
       if (answer != ShrinkAnswer.SHRUNK) {
         throw lost();
       }

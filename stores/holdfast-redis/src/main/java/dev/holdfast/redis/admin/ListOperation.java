@@ -8,6 +8,7 @@ import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
+import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -79,7 +80,7 @@ final class ListOperation {
             all ->
                 new ListPage(
                     views.stream()
-                        .map(CompletableFuture::join)
+                        .map(Futures::resultOf)
                         .flatMap(Optional::stream)
                         .filter(LockView::inUse)
                         .map(LockSummary::of)

@@ -9,6 +9,7 @@ import dev.holdfast.redis.script.SweepScripts;
 import dev.holdfast.redis.script.SweepScripts.SweepReply;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -146,7 +147,7 @@ public final class ShardSweeper {
             .map(resource -> SweepScripts.sweep(connection, keys, resource).toCompletableFuture())
             .toList();
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-        .thenApply(all -> calls.stream().map(CompletableFuture::join).toList());
+        .thenApply(all -> calls.stream().map(Futures::resultOf).toList());
   }
 
   private static boolean shouldContinue(List<SweepReply> replies) {

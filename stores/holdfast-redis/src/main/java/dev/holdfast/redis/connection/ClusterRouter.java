@@ -7,6 +7,7 @@ import dev.holdfast.redis.error.ConnectionDownException;
 import dev.holdfast.redis.topology.ClusterPrimaryLocator;
 import dev.holdfast.redis.topology.SlotMap;
 import dev.holdfast.spi.Endpoint;
+import dev.holdfast.store.support.Futures;
 import io.lettuce.core.cluster.SlotHash;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -74,7 +75,7 @@ final class ClusterRouter implements KeyRouter {
                       .map(server -> connectionTo(server).toCompletableFuture())
                       .toList();
               return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
-                  .thenApply(done -> pending.stream().map(CompletableFuture::join).toList());
+                  .thenApply(done -> pending.stream().map(Futures::resultOf).toList());
             });
   }
 

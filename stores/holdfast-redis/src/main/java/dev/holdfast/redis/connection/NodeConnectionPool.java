@@ -3,6 +3,7 @@ package dev.holdfast.redis.connection;
 import dev.holdfast.redis.error.ConnectionDownException;
 import dev.holdfast.redis.topology.Switchover;
 import dev.holdfast.spi.Endpoint;
+import dev.holdfast.store.support.Futures;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -80,7 +81,7 @@ final class NodeConnectionPool {
   }
 
   private static boolean isUsable(CompletableFuture<NodeConnection> node) {
-    return !node.isDone() || (!node.isCompletedExceptionally() && node.join().isOpen());
+    return !node.isDone() || (!node.isCompletedExceptionally() && Futures.resultOf(node).isOpen());
   }
 
   /** Closes all node connections; completes when their sockets have closed. */
@@ -89,7 +90,7 @@ final class NodeConnectionPool {
     return CompletableFuture.allOf(
         connectionsByServer.values().stream()
             .filter(node -> node.isDone() && !node.isCompletedExceptionally())
-            .map(CompletableFuture::join)
+            .map(Futures::resultOf)
             .map(
                 node -> {
                   node.fail(cause);

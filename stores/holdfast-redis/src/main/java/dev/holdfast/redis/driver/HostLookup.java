@@ -4,6 +4,7 @@ import dev.holdfast.redis.error.ConnectionDownException;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
+import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.ClientThreads;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.Transports;
@@ -86,7 +87,7 @@ final class HostLookup {
     try {
       Set<InetSocketAddress> found = new LinkedHashSet<>();
       for (SocketAddress resolved :
-          resolver.resolveAll(name).get(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+          Blocking.get(resolver.resolveAll(name), timeout.toNanos(), TimeUnit.NANOSECONDS)) {
         InetAddress address = ((InetSocketAddress) resolved).getAddress();
         found.add(
             new InetSocketAddress(withHostName(name.getHostString(), address), name.getPort()));

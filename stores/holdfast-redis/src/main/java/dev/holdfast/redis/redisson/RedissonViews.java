@@ -14,6 +14,7 @@ import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.support.Futures;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -129,7 +130,9 @@ public final class RedissonViews {
               List<CompletableFuture<Optional<LockSummary>>> summaries =
                   found.keys().stream().filter(pattern::matches).map(this::summary).toList();
               return CompletableFuture.allOf(summaries.toArray(CompletableFuture<?>[]::new))
-                  .thenApply(done -> summaries.stream().flatMap(it -> it.join().stream()).toList())
+                  .thenApply(
+                      done ->
+                          summaries.stream().flatMap(it -> Futures.resultOf(it).stream()).toList())
                   .thenApply(locks -> new ListPage(locks, Optional.of(next)));
             });
   }

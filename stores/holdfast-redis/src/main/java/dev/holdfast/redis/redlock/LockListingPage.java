@@ -8,6 +8,7 @@ import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.RedisGlob;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
+import dev.holdfast.store.support.Futures;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +102,7 @@ final class LockListingPage {
             all ->
                 new ListPage(
                     views.stream()
-                        .map(CompletableFuture::join)
+                        .map(Futures::resultOf)
                         .filter(view -> !view.holders().isEmpty())
                         .map(LockSummary::of)
                         .toList(),

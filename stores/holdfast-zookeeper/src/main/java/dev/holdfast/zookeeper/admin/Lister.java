@@ -60,7 +60,7 @@ public final class Lister {
                   .thenApply(
                       all ->
                           LockViews.page(
-                              views.stream().map(CompletableFuture::join).toList(), nextCursor));
+                              views.stream().map(Futures::resultOf).toList(), nextCursor));
             });
   }
 

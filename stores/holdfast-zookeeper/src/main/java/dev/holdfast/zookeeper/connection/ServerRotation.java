@@ -1,6 +1,7 @@
 package dev.holdfast.zookeeper.connection;
 
 import dev.holdfast.spi.Endpoint;
+import dev.holdfast.store.support.Blocking;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -81,7 +82,8 @@ final class ServerRotation implements HostProvider {
    */
   private int grantedMillis() {
     try {
-      return sessionTimeoutMillis.get(attemptTimeoutMillis, TimeUnit.MILLISECONDS).getAsInt();
+      return Blocking.get(sessionTimeoutMillis, attemptTimeoutMillis, TimeUnit.MILLISECONDS)
+          .getAsInt();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return 0;

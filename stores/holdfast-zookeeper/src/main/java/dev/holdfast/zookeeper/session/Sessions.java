@@ -162,7 +162,8 @@ public final class Sessions {
 
   private synchronized CompletableFuture<SessionCalls> borrowSpare() {
     if (spare == null
-        || (spare.isDone() && (spare.isCompletedExceptionally() || !isAlive(spare.join())))) {
+        || (spare.isDone()
+            && (spare.isCompletedExceptionally() || !isAlive(Futures.resultOf(spare))))) {
       var unused = closeSpare();
       spare = connector.open(SPARE_TIMEOUT, event -> {}).thenApply(createCalls);
     }

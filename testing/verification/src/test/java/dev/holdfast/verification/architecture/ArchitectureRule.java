@@ -53,6 +53,8 @@ import dev.holdfast.spring.fixture.SpringDependingOnEngine;
 import dev.holdfast.spring.fixture.SpringUsingInternals;
 import dev.holdfast.spring.fixture.nested.SpringCycleB;
 import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.store.support.Blocking;
+import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.PauseWait;
 import dev.holdfast.tck.fixture.ContractDependingOnStore;
@@ -262,7 +264,7 @@ enum ArchitectureRule {
           .onlyDependOnClassesThat(
               resideInAnyPackage(
                       Layer.API, Layer.GUARDS, Layer.SQL, "java..", "javax.sql", "org.jspecify..")
-                  .or(sharedParsers())
+                  .or(sharedHelpers())
                   // To find a lease's mode and a multi-lock's members, and to explain a rejection.
                   .or(belongToAnyOf(StoreLease.class, ClientHandle.class, Token.class))),
       GuardDependingOnStore.class),
@@ -361,14 +363,15 @@ enum ArchitectureRule {
   private static DescribedPredicate<JavaClass> internalClasses() {
     return resideInAnyPackage(
             Layer.concat(Layer.STORES, Layer.STORE_LAYER, Layer.ENGINE, Layer.SPI))
-        .and(not(sharedParsers()))
+        .and(not(sharedHelpers()))
         // The SQL store's root package is public API.
         .and(not(resideInAPackage("dev.holdfast.jdbc")));
   }
 
-  /** The address and duration parsers. They are internal classes that every layer may use. */
-  private static DescribedPredicate<JavaClass> sharedParsers() {
-    return belongToAnyOf(StoreAddress.class, Endpoint.class, DurationText.class);
+  /** The internal classes that every layer may use: parsers, and the waits for futures. */
+  private static DescribedPredicate<JavaClass> sharedHelpers() {
+    return belongToAnyOf(
+        StoreAddress.class, Endpoint.class, DurationText.class, Blocking.class, Futures.class);
   }
 
   ArchRule archRule() {

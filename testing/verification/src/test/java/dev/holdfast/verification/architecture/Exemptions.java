@@ -42,7 +42,10 @@ final class Exemptions {
               "It is the registry of the simulated servers, shared by all clients of the JVM."),
           Map.entry(
               "dev.holdfast.store.support.Blocking",
-              "It waits on behalf of threads that may block, and starts none."),
+              "It restores the interrupt flag of a thread that has waited."),
+          Map.entry(
+              "dev.holdfast.store.support.Signal",
+              "It parks a thread that may block, and notifies the thread's pool."),
           Map.entry(
               "dev.holdfast.store.support.ClientThreads",
               "It records the threads that others start, and only a closing client waits for them."));

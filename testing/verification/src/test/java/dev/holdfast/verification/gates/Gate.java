@@ -46,6 +46,14 @@ enum Gate {
         }
       """),
 
+  NO_WAIT_THAT_RUNS_TASKS(
+      "Wait with Blocking",
+      """
+        static String result(java.util.concurrent.CompletableFuture<String> future) {
+          return future.join();
+        }
+      """),
+
   INJECTED_TIME(
       "Take the time from the TimeSource",
       """
