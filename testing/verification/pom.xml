@@ -399,6 +399,11 @@
                   <version>3.1.0</version>
                 </artifactItem>
                 <artifactItem>
+                  <groupId>jakarta.transaction</groupId>
+                  <artifactId>jakarta.transaction-api</artifactId>
+                  <version>2.0.1</version>
+                </artifactItem>
+                <artifactItem>
                   <groupId>org.hibernate.orm</groupId>
                   <artifactId>hibernate-core</artifactId>
                   <version>6.6.53.Final</version>

@@ -246,6 +246,11 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   }
 
   @Override
+  public long acquiredNanos() {
+    return lease.acquiredNanos();
+  }
+
+  @Override
   public boolean hasLeaseTimeEnded() {
     return lease.hasLeaseTimeEnded(client.nanos());
   }

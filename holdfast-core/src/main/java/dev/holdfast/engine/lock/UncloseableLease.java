@@ -131,6 +131,11 @@ public record UncloseableLease(Lease lease, String howToRelease)
   }
 
   @Override
+  public long acquiredNanos() {
+    return ((ManagedLease) lease).acquiredNanos();
+  }
+
+  @Override
   public boolean hasLeaseTimeEnded() {
     return ((ManagedLease) lease).hasLeaseTimeEnded();
   }

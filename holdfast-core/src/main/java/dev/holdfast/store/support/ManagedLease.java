@@ -14,6 +14,9 @@ public interface ManagedLease {
    */
   void extend(Duration leaseTime);
 
+  /** When the lease was granted, on the client's monotonic clock. */
+  long acquiredNanos();
+
   /** Whether the lease has a lease time, and that has run out. */
   boolean hasLeaseTimeEnded();
 

@@ -256,10 +256,11 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       return;
     }
     if (holds.isLost(key)) {
-      boolean expected = hasLeaseTimeEnded(holds.lease(key));
+      Lease lease = holds.lease(key);
+      boolean expected = hasLeaseTimeEnded(lease);
       LossReason reason = holds.endLostOnUse(key);
       if (!expected && !fenced) {
-        throw RecentLosses.failure(key, reason);
+        throw RecentLosses.failure(key, lease, reason);
       }
     }
     if (fenced && !holds.grants.containsKey(key)) {
@@ -295,7 +296,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       affected.addAll(group.counts.keySet());
       evictionOrder.remove(group);
     }
-    losses.add(affected, lostKey, reason);
+    losses.add(affected, lostKey, lease(lostKey), reason);
     try {
       finish(List.copyOf(affected));
     } catch (RuntimeException failure) {

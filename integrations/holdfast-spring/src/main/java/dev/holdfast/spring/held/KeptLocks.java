@@ -21,6 +21,8 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -38,6 +40,9 @@ public final class KeptLocks implements HeldLocks.Scope {
   private final Set<Lease> requiredAtCommit = Collections.newSetFromMap(new IdentityHashMap<>());
   private final Deque<Runnable> releases = new ArrayDeque<>();
   private volatile boolean ended;
+
+  /** Whether a {@link CommitListener} has seen a transaction end since this one was suspended. */
+  private boolean outcomeSeen;
 
   private KeptLocks() {}
 
@@ -57,6 +62,20 @@ public final class KeptLocks implements HeldLocks.Scope {
     return callbackLocks == null || ThreadTransaction.isOpen()
         ? ReleaseOnCompletion.findOrRegister()
         : callbackLocks;
+  }
+
+  /**
+   * Like {@link #ofCurrentTransaction}, but null unless an open transaction already keeps locks.
+   */
+  static @Nullable KeptLocks findInOpenTransaction() {
+    return HeldLocks.scopes(KeptLocks.class).findAny().isPresent() && ThreadTransaction.isOpen()
+        ? ReleaseOnCompletion.find()
+        : null;
+  }
+
+  /** Called when one of the thread's transactions has ended. */
+  static void onOutcomeSeen() {
+    HeldLocks.scopes(KeptLocks.class).forEach(it -> it.outcomeSeen = true);
   }
 
   /**
@@ -87,7 +106,7 @@ public final class KeptLocks implements HeldLocks.Scope {
     if (current != null) {
       current.requiredAtCommit.addAll(checked);
     }
-    checked.forEach(it -> it.requireRemaining(Duration.ZERO));
+    checked.forEach(CommitsUnderLock::requireHeld);
     return checked;
   }
 
@@ -143,20 +162,32 @@ public final class KeptLocks implements HeldLocks.Scope {
     releases.push(release);
   }
 
+  /** Throws if a required lease is lost. It prefers one under which other work was committed. */
+  void checkBeforeCommit() {
+    for (Lease lease : requiredAtCommit) {
+      if (!lease.isHeld() && !CommitsUnderLock.warning(lease).isEmpty()) {
+        checkBeforeCommit(lease);
+      }
+    }
+    requiredAtCommit.forEach(KeptLocks::checkBeforeCommit);
+  }
+
   private static void checkBeforeCommit(Lease lease) {
     try {
       lease.requireRemaining(Duration.ZERO);
     } catch (LockLostException lost) {
       boolean timeEnded = ExplicitHolds.hasLeaseTimeEnded(lease);
-      if (!timeEnded && lease.lossReason().isEmpty()) {
-        throw lost; // It may be released, or only unconfirmed.
+      String message;
+      if (timeEnded || lease.lossReason().isPresent()) {
+        // The lease's own message is meant for work that has yet to start.
+        String advice = timeEnded ? ". A lease time must last until the commit" : "";
+        message =
+            "Lock '%s' was lost (%s) before the commit, so its transaction is rolled back%s"
+                .formatted(lost.lockName(), lost.reason(), advice);
+      } else {
+        message = lost.getMessage(); // It may be released, or only unconfirmed.
       }
-      // The lease's own message is meant for work that has yet to start.
-      String advice = timeEnded ? ". A lease time must last until the commit" : "";
-      String message =
-          "Lock '%s' was lost (%s) before the commit, so its transaction is rolled back%s"
-              .formatted(lost.lockName(), lost.reason(), advice);
-      throw new LockLostException(message, lost.lockName(), lost.store(), lost.reason());
+      throw CommitsUnderLock.withMessage(lost, message + CommitsUnderLock.warning(lease));
     }
   }
 
@@ -172,11 +203,23 @@ public final class KeptLocks implements HeldLocks.Scope {
         LOGGER.log(
             Level.WARNING,
             failure instanceof LockLostException lost && rolledBack
-                ? "Lock '%s' was lost (%s), and its transaction was rolled back"
-                    .formatted(lost.lockName(), lost.reason())
+                ? "Lock '%s' was lost (%s), and its transaction was rolled back%s"
+                    .formatted(lost.lockName(), lost.reason(), commitsUnder(lost.lockName()))
                 : failure.getMessage());
       }
     }
+  }
+
+  private String commitsUnder(String lockName) {
+    return Stream.concat(grants.values().stream().map(Grant::lease), requiredAtCommit.stream())
+        .filter(
+            lease ->
+                lease.name().equals(lockName)
+                    || lease.members().stream().map(Lease::name).anyMatch(lockName::equals))
+        .map(CommitsUnderLock::warning)
+        .filter(warning -> !warning.isEmpty())
+        .findFirst()
+        .orElse("");
   }
 
   /**
@@ -193,11 +236,19 @@ public final class KeptLocks implements HeldLocks.Scope {
      */
     private boolean registeredBeforeCompletion;
 
-    static KeptLocks findOrRegister() {
+    static @Nullable KeptLocks find() {
       for (var synchronization : TransactionSynchronizationManager.getSynchronizations()) {
         if (synchronization instanceof ReleaseOnCompletion completion) {
           return completion.locks;
         }
+      }
+      return null;
+    }
+
+    static KeptLocks findOrRegister() {
+      KeptLocks found = find();
+      if (found != null) {
+        return found;
       }
       ReleaseOnCompletion completion = new ReleaseOnCompletion();
       TransactionSynchronizationManager.registerSynchronization(completion);
@@ -213,8 +264,22 @@ public final class KeptLocks implements HeldLocks.Scope {
     }
 
     @Override
+    public void suspend() {
+      locks.outcomeSeen = false;
+    }
+
+    /** Work with NOT_SUPPORTED, or of a manager that is not a bean, commits without a listener. */
+    @Override
+    public void resume() {
+      if (!locks.outcomeSeen) {
+        CommitsUnderLock.recordPossibleCommit();
+      }
+    }
+
+    /** The only check if the manager is not a bean. Otherwise {@link CommitListener} repeats it. */
+    @Override
     public void beforeCommit(boolean readOnly) {
-      locks.requiredAtCommit.forEach(KeptLocks::checkBeforeCommit);
+      locks.checkBeforeCommit();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.held;
 
+import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.spring.held.HeldLocks.LockId;
@@ -21,7 +22,7 @@ public final class RecentLosses {
           + " an unlock() in a finally block";
 
   /** {@code observed} tells whether the thread has locked or queried the lock since. */
-  private record Loss(LockId lost, LossReason reason, boolean observed) {}
+  private record Loss(LockId lost, Lease lease, LossReason reason, boolean observed) {}
 
   /** Oldest first. */
   private final Map<LockId, Loss> losses = new LinkedHashMap<>();
@@ -29,16 +30,16 @@ public final class RecentLosses {
   RecentLosses() {}
 
   /** Records that the loss of one lock has ended the holds of these. */
-  void add(Collection<LockId> ended, LockId lost, LossReason reason) {
+  void add(Collection<LockId> ended, LockId lost, Lease lease, LossReason reason) {
     forget(ended);
-    ended.forEach(key -> losses.put(key, new Loss(lost, reason, false)));
+    ended.forEach(key -> losses.put(key, new Loss(lost, lease, reason, false)));
     while (losses.size() > MAX) {
       losses.remove(losses.keySet().iterator().next());
     }
   }
 
   void markObserved(LockId key) {
-    losses.computeIfPresent(key, (it, loss) -> new Loss(loss.lost, loss.reason, true));
+    losses.computeIfPresent(key, (it, loss) -> new Loss(loss.lost, loss.lease, loss.reason, true));
   }
 
   void forget(Collection<LockId> keys) {
@@ -52,7 +53,7 @@ public final class RecentLosses {
   /** Null if no loss of this lock is remembered. */
   @Nullable LockLostException failureOfUnlock(LockId key) {
     Loss loss = losses.get(key);
-    return loss == null ? null : failure(loss.lost, loss.reason);
+    return loss == null ? null : failure(loss.lost, loss.lease, loss.reason);
   }
 
   /** Throws if the thread may still be working under the lost lock. */
@@ -63,8 +64,8 @@ public final class RecentLosses {
     }
   }
 
-  public static LockLostException failure(LockId lost, LossReason reason) {
-    return failure(lost, reason, "");
+  public static LockLostException failure(LockId lost, Lease lease, LossReason reason) {
+    return failure(lost, reason, CommitsUnderLock.warning(lease));
   }
 
   private static LockLostException failure(LockId lost, LossReason reason, String advice) {

@@ -1,10 +1,11 @@
 package dev.holdfast.spring.held;
 
+import dev.holdfast.spring.support.ThreadTransaction;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 
 /**
- * Adds a listener to JDBC transaction managers, so that a lock acquired in a commit callback can be
- * held until the callback's writes are committed. Stateless.
+ * Adds listeners to transaction managers. One checks the kept locks just before a commit. The other
+ * holds a lock from a JDBC commit callback until the callback's writes are committed. Stateless.
  */
 public final class TransactionManagerPostProcessor implements BeanPostProcessor {
 
@@ -12,6 +13,9 @@ public final class TransactionManagerPostProcessor implements BeanPostProcessor 
   public Object postProcessBeforeInitialization(Object bean, String name) {
     if (OpenTransactions.SPRING_JDBC_PRESENT) {
       CompletingTransaction.track(bean);
+    }
+    if (ThreadTransaction.SPRING_TX_PRESENT) {
+      CommitListener.addTo(bean);
     }
     return bean;
   }

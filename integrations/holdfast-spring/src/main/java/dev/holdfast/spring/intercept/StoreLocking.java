@@ -6,7 +6,10 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
+import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
+import dev.holdfast.spring.held.HeldLocks.Grant;
+import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
@@ -116,7 +119,7 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
         call.options().lease().ifPresent(managed::extend);
       }
     }
-    call.reentered().values().forEach(it -> it.requireRemaining(Duration.ZERO));
+    call.reentered().values().forEach(CommitsUnderLock::requireHeld);
     try (ThreadScope scope = new ThreadScope(call, acquired)) {
       ExplicitHolds.add(call, scope.hold.grants(), scope.refreshEntitiesUntilUnlock());
     }
@@ -133,7 +136,9 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
       grants.values().forEach(it -> it.lease().requireRemaining(Duration.ZERO));
     } catch (LockLostException lost) {
       // The lease's own message is meant for work that has yet to start.
-      throw RecentLosses.failure(call.lockId(lost.lockName()), lost.reason());
+      LockId key = call.lockId(lost.lockName());
+      Grant grant = grants.getOrDefault(key, grants.values().iterator().next());
+      throw RecentLosses.failure(key, grant.lease(), lost.reason());
     } finally {
       ExplicitHolds.remove(call);
     }

@@ -5,6 +5,7 @@ import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.HeldLocks.Hold;
@@ -13,7 +14,6 @@ import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import java.lang.ref.SoftReference;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -93,9 +93,9 @@ final class ThreadScope implements AutoCloseable {
    * that too late, or never.
    */
   void checkKept() {
-    kept.forEach(it -> it.requireRemaining(Duration.ZERO));
+    kept.forEach(CommitsUnderLock::requireHeld);
     if (method.fenced() == null && method.options().onLost() != OnLost.LOG) {
-      explicit.forEach(it -> it.requireRemaining(Duration.ZERO));
+      explicit.forEach(CommitsUnderLock::requireHeld);
     }
   }
 

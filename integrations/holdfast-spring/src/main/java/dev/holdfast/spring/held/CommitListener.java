@@ -1,0 +1,109 @@
+package dev.holdfast.spring.held;
+
+import dev.holdfast.LockLostException;
+import dev.holdfast.spring.jpa.PersistenceContexts;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.ResourceTransactionManager;
+
+/**
+ * Checks a transaction's {@link KeptLocks} as the last step before its commit, and records its
+ * outcome. A synchronization cannot do that: Spring runs those of equal order as they were
+ * registered, and skips one that another's {@code beforeCommit} has registered. Thread-safe; runs
+ * on the transaction's thread. Needs spring-tx.
+ */
+final class CommitListener implements TransactionExecutionListener {
+
+  private final AbstractPlatformTransactionManager manager;
+
+  /** Failures of a check inside JPA's commit, until that has ended. */
+  private final Map<TransactionExecution, LockLostException> wrappedFailures =
+      Collections.synchronizedMap(new WeakHashMap<>());
+
+  private CommitListener(AbstractPlatformTransactionManager manager) {
+    this.manager = manager;
+  }
+
+  /** Adds a listener after the existing ones, if the bean is a transaction manager. */
+  static void addTo(Object bean) {
+    if (bean instanceof AbstractPlatformTransactionManager manager) {
+      List<TransactionExecutionListener> listeners =
+          new CopyOnWriteArrayList<>(manager.getTransactionExecutionListeners());
+      if (listeners.stream().noneMatch(CommitListener.class::isInstance)) {
+        listeners.add(new CommitListener(manager));
+        manager.setTransactionExecutionListeners(listeners);
+      }
+    }
+  }
+
+  @Override
+  public void beforeCommit(TransactionExecution transaction) {
+    KeptLocks locks = transaction.isNewTransaction() ? KeptLocks.findInOpenTransaction() : null;
+    if (locks == null) {
+      return;
+    }
+    locks.checkBeforeCommit();
+    if (manager instanceof ResourceTransactionManager resources) {
+      // JPA flushes inside its commit, and the flush can wait for a row until the lease has ended.
+      PersistenceContexts.afterFlushOfCommit(
+          resources.getResourceFactory(),
+          () -> {
+            try {
+              locks.checkBeforeCommit();
+            } catch (LockLostException lost) {
+              wrappedFailures.put(transaction, lost);
+              throw lost;
+            }
+          });
+    }
+  }
+
+  @Override
+  public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
+    if (!transaction.isNewTransaction()) {
+      return;
+    }
+    KeptLocks.onOutcomeSeen();
+    if (failure != null) {
+      throwUnwrapped(transaction, later -> later.afterCommit(transaction, failure));
+    }
+    if (transaction.isReadOnly()) {
+      return;
+    }
+    if (failure == null) {
+      CommitsUnderLock.recordCommit();
+    } else {
+      CommitsUnderLock.recordPossibleCommit();
+    }
+  }
+
+  @Override
+  public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+    if (transaction.isNewTransaction()) {
+      KeptLocks.onOutcomeSeen();
+      throwUnwrapped(transaction, later -> later.afterRollback(transaction, failure));
+    }
+  }
+
+  /** Replaces JPA's exception, so that the caller can catch a lost lock by its type. */
+  private void throwUnwrapped(
+      TransactionExecution transaction, Consumer<TransactionExecutionListener> event) {
+    LockLostException lost = wrappedFailures.remove(transaction);
+    if (lost != null) {
+      // Spring skips the remaining listeners if one throws.
+      manager.getTransactionExecutionListeners().stream()
+          .dropWhile(it -> !(it instanceof CommitListener))
+          .skip(1)
+          .forEach(event);
+      throw lost;
+    }
+  }
+}

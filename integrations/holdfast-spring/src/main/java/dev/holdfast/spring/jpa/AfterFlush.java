@@ -1,0 +1,29 @@
+package dev.holdfast.spring.jpa;
+
+import jakarta.transaction.Synchronization;
+import org.hibernate.Transaction;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Runs a check between the flush of Hibernate's commit and the database's commit. Flushing earlier
+ * instead would change the exceptions of a failed flush, and check every entity twice.
+ */
+record AfterFlush(Runnable check) implements Synchronization {
+
+  static void register(Object factory, Runnable check) {
+    if (TransactionSynchronizationManager.getResource(factory) instanceof EntityManagerHolder holder
+        && holder.getEntityManager().getTransaction() instanceof Transaction transaction
+        && transaction.isActive()) {
+      transaction.registerSynchronization(new AfterFlush(check));
+    }
+  }
+
+  @Override
+  public void beforeCompletion() {
+    check.run();
+  }
+
+  @Override
+  public void afterCompletion(int status) {}
+}
