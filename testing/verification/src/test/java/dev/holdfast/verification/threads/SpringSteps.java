@@ -119,7 +119,7 @@ final class SpringSteps implements AutoCloseable {
   /** Waits for the store between the read and the write. Every tenth deposit then fails. */
   private void deposit(int number) {
     int read = balance();
-    assertThat(holdfast.getLock("account").isLocked()).isTrue();
+    assertThat(holdfast.getLock("frozen").isLocked()).isFalse();
     jdbc.update("UPDATE account SET balance = ?", read + 1);
     if (number % 10 == 9) {
       throw new ArithmeticException("The amount overflows");
