@@ -140,7 +140,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
     Choice choice = bindings.choose();
     Wait wait = beginWait(choice.round(), waitNanos);
     try {
-      boolean ended = Blocking.get(wait.done());
+      boolean ended = Blocking.getLatchResult(wait.done());
       clearRoundIfEnded(ended, choice);
       return ended;
     } catch (InterruptedException interrupt) {

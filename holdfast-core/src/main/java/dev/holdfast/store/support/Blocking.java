@@ -40,6 +40,15 @@ public final class Blocking {
     throw new TimeoutException();
   }
 
+  /** Like {@link #get(Future)}, for a latch, which any number of a pool's tasks may await. */
+  public static <T> T getLatchResult(CompletableFuture<T> opened)
+      throws InterruptedException, ExecutionException {
+    if (!opened.isDone()) {
+      Signal.of(opened).awaitWithStandIns();
+    }
+    return opened.get();
+  }
+
   /** Another kind of future may need its own {@code get} in order to complete. */
   private static boolean wouldRunTasks(Future<?> future) {
     return (future instanceof CompletableFuture || future instanceof ForkJoinTask)

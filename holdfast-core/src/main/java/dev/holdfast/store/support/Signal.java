@@ -20,9 +20,10 @@ final class Signal {
   private static final long STEAL_NANOS = MILLISECONDS.toNanos(20);
 
   private static final long POLL_NANOS = MILLISECONDS.toNanos(5);
+  private static final long FOREVER = Long.MAX_VALUE;
 
   /** A wait that parks the thread, and does nothing else. */
-  private interface Wait {
+  interface Wait {
     /** Returns whether the event has happened. */
     boolean await(long nanos) throws InterruptedException;
   }
@@ -51,23 +52,44 @@ final class Signal {
               done.countDown();
               return done;
             });
-    return new Signal(nanos -> done.await(nanos, NANOSECONDS));
+    return new Signal(
+        nanos -> {
+          if (nanos != FOREVER) {
+            return done.await(nanos, NANOSECONDS);
+          }
+          done.await(); // So that a thread dump shows no timeout.
+          return true;
+        });
   }
 
   /** Returns false on timeout. */
   boolean await(long nanos) throws InterruptedException {
     return (nanos > 0 && ForkJoinTask.inForkJoinPool())
-        ? new Blocker(event, nanos).run()
+        ? new Blocker(event, nanos).run(event)
         : event.await(nanos);
   }
 
   /** Waits without a timeout, possibly for another task of the same pool. */
   void await() throws InterruptedException {
+    await(event);
+  }
+
+  /** Like {@link #await()}. If the pool can add no thread, {@link StandIn}s run its tasks. */
+  void awaitWithStandIns() throws InterruptedException {
+    StandIn.onWait();
+    await(
+        nanos -> {
+          StandIn.runTasksUntil(event);
+          return true;
+        });
+  }
+
+  private void await(Wait ifRefused) throws InterruptedException {
     ForkJoinPool pool = ForkJoinTask.getPool();
     if (pool == null) {
       parkUntilDone();
     } else {
-      awaitOnWorker(pool.getPoolSize());
+      awaitOnWorker(pool.getPoolSize(), ifRefused);
     }
   }
 
@@ -76,17 +98,17 @@ final class Signal {
    * wait for a lock. This worker's queued tasks could therefore starve, although the event depends
    * on them. While they remain, the worker reports itself as blocked again, up to once per worker.
    */
-  private void awaitOnWorker(int reportsLeft) throws InterruptedException {
+  private void awaitOnWorker(int reportsLeft, Wait ifRefused) throws InterruptedException {
     Wait blocked =
         nanos -> {
           if (reportsLeft > 1 && hasStrandedTasks()) {
-            awaitOnWorker(reportsLeft - 1);
+            awaitOnWorker(reportsLeft - 1, ifRefused);
           } else {
             parkUntilDone();
           }
           return true;
         };
-    var unused = new Blocker(blocked, Long.MAX_VALUE).run();
+    var unused = new Blocker(blocked, FOREVER).run(ifRefused);
   }
 
   /** Waits until the event has happened, the worker's queue is empty, or it stops shrinking. */
@@ -103,7 +125,7 @@ final class Signal {
   }
 
   private void parkUntilDone() throws InterruptedException {
-    var unused = event.await(Long.MAX_VALUE); // 292 years
+    var unused = event.await(FOREVER);
   }
 
   /** One wait, during which the pool counts the worker as blocked. */
@@ -119,17 +141,23 @@ final class Signal {
       this.nanos = nanos;
     }
 
-    boolean run() throws InterruptedException {
+    /**
+     * Waits, also if the pool refuses to replace the worker: a release must still finish.
+     *
+     * @param ifRefused the wait for a pool that is at its thread limit
+     */
+    boolean run(Wait ifRefused) throws InterruptedException {
       try {
         ForkJoinPool.managedBlock(this);
-      } catch (RejectedExecutionException | InterruptedException refusal) {
+      } catch (RejectedExecutionException atLimit) {
+        return ifRefused.await(nanos);
+      } catch (InterruptedException interrupt) {
         if (started) {
-          throw refusal;
+          throw interrupt;
         }
-        // The pool has reached its thread limit, or is stopping. A release must still finish.
-        block();
       }
-      return happened;
+      // A pool that is stopping does not call block().
+      return started ? happened : wait.await(nanos);
     }
 
     @Override
@@ -139,9 +167,10 @@ final class Signal {
       return true;
     }
 
+    /** In a pool that is stopping, JDK 17 would spin until this is true. */
     @Override
     public boolean isReleasable() {
-      return false;
+      return ForkJoinTask.getPool().isTerminating();
     }
   }
 }

@@ -4,15 +4,18 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.engine.time.SystemTime;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -35,6 +38,7 @@ class BlockingTest {
 
   enum Wait {
     GET,
+    LATCH,
     TIMED_GET,
     JOIN,
     AWAIT,
@@ -43,6 +47,7 @@ class BlockingTest {
     void on(CompletableFuture<String> future) throws Exception {
       switch (this) {
         case GET -> Blocking.get(future);
+        case LATCH -> Blocking.getLatchResult(future);
         case TIMED_GET -> Blocking.get(future, 5, MINUTES);
         case JOIN -> Blocking.join(future);
         case AWAIT -> Blocking.await(future, LONG_NANOS, TIME);
@@ -106,7 +111,7 @@ class BlockingTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"GET", "JOIN"})
+  @EnumSource(names = {"GET", "LATCH", "JOIN"})
   void queuedTask_runs_althoughTheOtherWorkersAreParked(Wait wait) throws Exception {
     pool.shutdown();
     pool = new ForkJoinPool(4);
@@ -139,9 +144,7 @@ class BlockingTest {
   @ParameterizedTest
   @EnumSource
   void poolAtItsThreadLimit_doesNotFailTheWait(Wait wait) throws Exception {
-    pool.shutdown();
-    var factory = ForkJoinPool.defaultForkJoinWorkerThreadFactory;
-    pool = new ForkJoinPool(1, factory, null, false, 1, 1, 1, null, 1, MINUTES);
+    limitPoolTo(1);
     var worker = new AtomicReference<Thread>();
     Future<?> waited =
         onWorker(
@@ -154,6 +157,51 @@ class BlockingTest {
     future.complete("done");
 
     waited.get(30, SECONDS);
+  }
+
+  private void limitPoolTo(int threads) {
+    pool.shutdown();
+    var factory = ForkJoinPool.defaultForkJoinWorkerThreadFactory;
+    pool = new ForkJoinPool(1, factory, null, false, 1, threads, 1, null, 1, MINUTES);
+  }
+
+  @Test
+  void barrierOfMoreTasksThanThePoolHasThreads_opens_withOneTaskOnEachThread() throws Exception {
+    limitPoolTo(4);
+    int parties = 50;
+    Set<Thread> threads = ConcurrentHashMap.newKeySet();
+    var passed = new CountDownLatch(parties);
+    Runnable party =
+        () -> {
+          threads.add(Thread.currentThread());
+          if (threads.size() == parties) {
+            future.complete("done");
+          }
+          assertThatCode(() -> Blocking.getLatchResult(future)).doesNotThrowAnyException();
+          passed.countDown();
+        };
+
+    pool.execute(
+        () -> {
+          for (int i = 0; i < parties; i++) {
+            var unused = CompletableFuture.runAsync(party, pool);
+          }
+        });
+
+    assertThat(passed.await(30, SECONDS)).isTrue();
+  }
+
+  @Test
+  void poolThatIsStopping_doesNotKeepAWaitFromEnding() throws Exception {
+    Callable<Boolean> waits =
+        () -> {
+          pool.shutdownNow();
+          assertThat(Blocking.await(future, MILLISECONDS.toNanos(1), TIME)).isFalse();
+          new Thread(() -> future.complete("done")).start();
+          return Blocking.join(future).equals("done");
+        };
+
+    assertThat(onWorker(waits).get(30, SECONDS)).isTrue();
   }
 
   @Test

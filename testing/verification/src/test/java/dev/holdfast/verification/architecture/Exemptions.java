@@ -44,6 +44,9 @@ final class Exemptions {
               "dev.holdfast.store.support.Blocking",
               "It restores the interrupt flag of a thread that has waited."),
           Map.entry(
+              "dev.holdfast.store.support.StandIn",
+              "It runs the tasks of an application's pool whose workers all await a latch."),
+          Map.entry(
               "dev.holdfast.store.support.Signal",
               "It parks a thread that may block, and notifies the thread's pool."),
           Map.entry(

@@ -81,7 +81,7 @@ class CallerThreadsTest {
               .options("-Djava.util.concurrent.ForkJoinPool.common.parallelism=3")
               .start()) {
         assertThat(child.awaitExit(Duration.ofSeconds(110))).as("%s", child.errorLines()).isZero();
-        assertThat(child.lines()).hasSize(23).allMatch(line -> line.startsWith("passed: "));
+        assertThat(child.lines()).hasSize(24).allMatch(line -> line.startsWith("passed: "));
       }
     }
   }

@@ -44,6 +44,7 @@ record PrimitiveSteps(Caller caller, String storeUri, LockClient client, LockCli
     calls.put("nested locks lose no update", this::nestedLocks);
     calls.put("many small tasks end", this::manySmallTasks);
     calls.put("latch that queued tasks open", this::latchUnderAContendedLock);
+    calls.put("barrier of more tasks than threads", this::barrier);
     return calls;
   }
 
@@ -128,6 +129,19 @@ record PrimitiveSteps(Caller caller, String storeUri, LockClient client, LockCli
     int tasks = storeUri.startsWith("redis") ? 4_000 : 400;
     assertThat(caller.countFailures(tasks, i -> () -> lockAndUnlock(client.lock("small" + i % 8))))
         .isZero();
+  }
+
+  /** The common pool has at most 256 spare threads. */
+  private void barrier() throws Exception {
+    DistributedCountDownLatch latch = client.countDownLatch("barrier");
+    assertThat(latch.trySetCount(300)).isTrue();
+    Work party =
+        () -> {
+          latch.countDown();
+          assertThat(latch.await(1, MINUTES)).isTrue();
+        };
+
+    assertThat(caller.countFailures(300, i -> party)).isZero();
   }
 
   /** The other workers wait for the lock, so the pool needs a new thread for the queued task. */
