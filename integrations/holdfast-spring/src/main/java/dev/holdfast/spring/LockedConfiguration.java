@@ -65,8 +65,9 @@ public class LockedConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static TransactionManagerPostProcessor holdfastTransactionManagerPostProcessor() {
-    return new TransactionManagerPostProcessor();
+  static TransactionManagerPostProcessor holdfastTransactionManagerPostProcessor(
+      ConfigurableListableBeanFactory factory) {
+    return new TransactionManagerPostProcessor(factory);
   }
 
   @Bean

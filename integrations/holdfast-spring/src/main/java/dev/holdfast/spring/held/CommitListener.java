@@ -2,6 +2,7 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.jpa.PersistenceContexts;
+import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -9,10 +10,15 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.core.PriorityOrdered;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Checks a transaction's {@link KeptLocks} as the last step before its commit, and records its
@@ -32,21 +38,32 @@ final class CommitListener implements TransactionExecutionListener {
     this.manager = manager;
   }
 
-  /** Adds a listener after the existing ones, if the bean is a transaction manager. */
+  /** Makes a listener the last one, if the bean is a transaction manager or a proxy of one. */
   static void addTo(Object bean) {
-    if (bean instanceof AbstractPlatformTransactionManager manager) {
+    Object target =
+        bean instanceof TransactionManager ? AopProxyUtils.getSingletonTarget(bean) : null;
+    if (target != null) {
+      addTo(target);
+    } else if (bean instanceof AbstractPlatformTransactionManager manager
+        // The fields of a generated subclass, such as a mock, may be uninitialized.
+        && manager.getTransactionExecutionListeners() != null) {
       List<TransactionExecutionListener> listeners =
           new CopyOnWriteArrayList<>(manager.getTransactionExecutionListeners());
-      if (listeners.stream().noneMatch(CommitListener.class::isInstance)) {
-        listeners.add(new CommitListener(manager));
-        manager.setTransactionExecutionListeners(listeners);
-      }
+      listeners.removeIf(CommitListener.class::isInstance);
+      listeners.add(new CommitListener(manager));
+      manager.setTransactionExecutionListeners(listeners);
     }
   }
 
   @Override
   public void beforeCommit(TransactionExecution transaction) {
-    KeptLocks locks = transaction.isNewTransaction() ? KeptLocks.findInOpenTransaction() : null;
+    if (!transaction.isNewTransaction()) {
+      return;
+    }
+    if (!transaction.isReadOnly() && ThreadTransaction.isOpen()) {
+      TransactionSynchronizationManager.registerSynchronization(new CommitRecorder());
+    }
+    KeptLocks locks = KeptLocks.findInOpenTransaction();
     if (locks == null) {
       return;
     }
@@ -104,6 +121,20 @@ final class CommitListener implements TransactionExecutionListener {
           .skip(1)
           .forEach(event);
       throw lost;
+    }
+  }
+
+  /** Spring calls a listener after the after-commit callbacks, which can report a loss too. */
+  private static final class CommitRecorder implements TransactionSynchronization, PriorityOrdered {
+
+    @Override
+    public int getOrder() {
+      return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void afterCommit() {
+      CommitsUnderLock.recordCommit();
     }
   }
 }

@@ -2,9 +2,9 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
-import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +18,11 @@ public final class CommitsUnderLock {
   // Values of System.nanoTime. A Long does not keep our class loader in a pooled thread.
   private static final ThreadLocal<@Nullable Long> LAST_COMMIT = new ThreadLocal<>();
   private static final ThreadLocal<@Nullable Long> LAST_POSSIBLE_COMMIT = new ThreadLocal<>();
+
+  /** The lease of a permit, which has no members to ask. */
+  public interface Permit {
+    long acquiredNanos();
+  }
 
   private CommitsUnderLock() {}
 
@@ -35,20 +40,54 @@ public final class CommitsUnderLock {
     try {
       lease.requireRemaining(Duration.ZERO);
     } catch (LockLostException lost) {
-      String warning = warning(lease);
-      throw warning.isEmpty() ? lost : withMessage(lost, lost.getMessage() + warning);
+      if (warning(lease).isEmpty()) {
+        throw lost;
+      }
+      // The lease's own message is meant for work that has yet to start.
+      String message =
+          isKnownLost(lease)
+              ? "Lock '%s' was lost (%s)".formatted(lost.lockName(), lost.reason())
+              : lost.getMessage();
+      throw withMessage(lost, message, warning(lease));
     }
   }
 
-  static LockLostException withMessage(LockLostException lost, String message) {
-    return new LockLostException(message, lost.lockName(), lost.store(), lost.reason());
+  /** Adds what was committed under the lease to the failure of its release on this thread. */
+  public static RuntimeException explain(RuntimeException failure, Lease lease) {
+    return failure instanceof LockLostException lost && !warning(lease).isEmpty()
+        ? withMessage(lost, lost.getMessage(), warning(lease))
+        : failure;
+  }
+
+  /** False for a lease that is released, or only unconfirmed. */
+  static boolean isKnownLost(Lease lease) {
+    return ExplicitHolds.hasLeaseTimeEnded(lease) || lease.lossReason().isPresent();
+  }
+
+  static LockLostException withMessage(
+      LockLostException lost, @Nullable String message, String warning) {
+    String text = String.valueOf(message);
+    if (!warning.isEmpty()) {
+      text = text.replaceFirst("\\.$", "") + warning;
+    }
+    var explained = new LockLostException(text, lost.lockName(), lost.store(), lost.reason());
+    Stream.of(lost.getSuppressed()).forEach(explained::addSuppressed);
+    return explained;
   }
 
   /** Sentences to append to a message. Empty if the thread has seen no commit under the lease. */
   static String warning(Lease lease) {
+    return warning(lease, "A transaction has already");
+  }
+
+  /** Like {@link #warning(Lease)}, for a message that reports a rollback. */
+  static String warningAfterRollback(Lease lease) {
+    return warning(lease, "Another transaction has");
+  }
+
+  private static String warning(Lease lease, String subject) {
     if (isUnder(lease, LAST_COMMIT.get())) {
-      return ". %s transaction has committed under this lock, and is not undone%s"
-          .formatted(ThreadTransaction.isActive() ? "Another" : "A", NO_RETRY);
+      return ". " + subject + " committed under this lock, and is not undone" + NO_RETRY;
     }
     return isUnder(lease, LAST_POSSIBLE_COMMIT.get())
         ? ". Other work has run under this lock, and may have been committed" + NO_RETRY
@@ -56,8 +95,12 @@ public final class CommitsUnderLock {
   }
 
   private static boolean isUnder(Lease lease, @Nullable Long nanos) {
-    return nanos != null
-        && lease.members().stream()
+    if (nanos == null) {
+      return false;
+    }
+    return lease instanceof Permit permit
+        ? nanos - permit.acquiredNanos() > 0
+        : lease.members().stream()
             .anyMatch(it -> it instanceof ManagedLease own && nanos - own.acquiredNanos() > 0);
   }
 }

@@ -176,18 +176,19 @@ public final class KeptLocks implements HeldLocks.Scope {
     try {
       lease.requireRemaining(Duration.ZERO);
     } catch (LockLostException lost) {
-      boolean timeEnded = ExplicitHolds.hasLeaseTimeEnded(lease);
-      String message;
-      if (timeEnded || lease.lossReason().isPresent()) {
+      String message = lost.getMessage();
+      if (CommitsUnderLock.isKnownLost(lease)) {
         // The lease's own message is meant for work that has yet to start.
-        String advice = timeEnded ? ". A lease time must last until the commit" : "";
+        String advice =
+            ExplicitHolds.hasLeaseTimeEnded(lease)
+                ? ". A lease time must last until the commit"
+                : "";
         message =
             "Lock '%s' was lost (%s) before the commit, so its transaction is rolled back%s"
                 .formatted(lost.lockName(), lost.reason(), advice);
-      } else {
-        message = lost.getMessage(); // It may be released, or only unconfirmed.
       }
-      throw CommitsUnderLock.withMessage(lost, message + CommitsUnderLock.warning(lease));
+      throw CommitsUnderLock.withMessage(
+          lost, message, CommitsUnderLock.warningAfterRollback(lease));
     }
   }
 
@@ -216,7 +217,7 @@ public final class KeptLocks implements HeldLocks.Scope {
             lease ->
                 lease.name().equals(lockName)
                     || lease.members().stream().map(Lease::name).anyMatch(lockName::equals))
-        .map(CommitsUnderLock::warning)
+        .map(CommitsUnderLock::warningAfterRollback)
         .filter(warning -> !warning.isEmpty())
         .findFirst()
         .orElse("");

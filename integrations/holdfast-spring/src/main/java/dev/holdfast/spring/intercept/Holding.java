@@ -7,6 +7,7 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.ResultKind;
+import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.held.KeptLocks;
@@ -93,7 +94,7 @@ final class Holding {
         lease.close();
       }
     } catch (RuntimeException releaseFailure) {
-      onReleaseFailure(releaseFailure, failure);
+      onReleaseFailure(CommitsUnderLock.explain(releaseFailure, lease), failure);
     } finally {
       end();
     }
@@ -106,7 +107,7 @@ final class Holding {
         managed.closeAlone();
       }
     } catch (RuntimeException releaseFailure) {
-      onReleaseFailure(releaseFailure, null);
+      onReleaseFailure(CommitsUnderLock.explain(releaseFailure, member), null);
     }
   }
 

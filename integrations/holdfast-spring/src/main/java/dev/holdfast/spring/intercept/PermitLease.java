@@ -3,6 +3,7 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
+import dev.holdfast.spring.held.CommitsUnderLock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -12,7 +13,11 @@ import java.util.concurrent.CompletableFuture;
  * Adapts a permit to {@link Lease}, so that {@code @Locked} calls can track and release it like a
  * lock. It has no members and no fencing token. The annotated method never sees it.
  */
-record PermitLease(Permits permit) implements Lease {
+record PermitLease(Permits permit, long acquiredNanos) implements Lease, CommitsUnderLock.Permit {
+
+  PermitLease(Permits permit) {
+    this(permit, System.nanoTime());
+  }
 
   @Override
   public String name() {

@@ -26,4 +26,10 @@ record AfterFlush(Runnable check) implements Synchronization {
 
   @Override
   public void afterCompletion(int status) {}
+
+  /** Hibernate logs this if the check fails. */
+  @Override
+  public String toString() {
+    return "Holdfast's check of the transaction's locks";
+  }
 }

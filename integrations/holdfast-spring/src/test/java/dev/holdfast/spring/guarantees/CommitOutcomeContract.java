@@ -10,6 +10,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.Warnings;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +25,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @SuppressWarnings("LockNotBeforeTry") // The order of locks and unlocks is under test.
 abstract class CommitOutcomeContract extends GetLockFixture {
 
-  private static final String COMMITTED = "Another transaction has committed under this lock";
+  private static final String COMMITTED = "committed under this lock, and is not undone";
   private static final String NO_RETRY = "Do not retry";
 
   final Runnable lose = () -> lose("a");
@@ -140,7 +141,8 @@ abstract class CommitOutcomeContract extends GetLockFixture {
   @ParameterizedTest
   @ValueSource(strings = {"getLock", "template", "client"})
   void innerCommitUnderTheLock_isReported(String form) {
-    report(transaction(keep(form), transaction(this::deposit), lose)).says(COMMITTED, NO_RETRY);
+    report(transaction(keep(form), transaction(this::deposit), lose))
+        .says("Another transaction has " + COMMITTED, NO_RETRY);
 
     assertThat(committed()).isOne();
   }
@@ -168,6 +170,40 @@ abstract class CommitOutcomeContract extends GetLockFixture {
     Runnable second = transaction(this::deposit, get("a")::unlock, lose);
 
     report(steps(get("a")::lock, transaction(this::deposit), second)).says(COMMITTED, NO_RETRY);
+
+    assertThat(committed()).isOne();
+  }
+
+  @Test
+  void lossAfterTheOnlyCommit_isReportedWithThatCommit() {
+    Runnable lock = get("a")::lock;
+    Runnable unlock = get("a")::unlock;
+    Runnable commitAndLose = steps(transaction(this::deposit), lose);
+
+    for (Runnable work :
+        List.of(
+            steps(lock, commitAndLose, unlock),
+            () -> lock("a").run(commitAndLose),
+            transaction(lock, this::deposit, afterCommit(steps(lose, unlock))))) {
+      assertThat(report(work).message()).contains(COMMITTED, NO_RETRY).doesNotContain("..");
+    }
+    assertThat(report(steps(lock, lose, unlock)).message()).doesNotContain(COMMITTED);
+
+    assertThat(committed()).isEqualTo(3);
+  }
+
+  @Test
+  void innerCommitUnderAKeptPermit_isReported() {
+    Runnable keepPermit =
+        () ->
+            lock("permit")
+                .permits(1)
+                .atMost(Duration.ofSeconds(2))
+                .release(Locked.Release.AFTER_TRANSACTION)
+                .run(() -> {});
+    Runnable awaitEnd = () -> until(() -> other.semaphore("permit").availablePermits() == 1);
+
+    report(transaction(keepPermit, transaction(this::deposit), awaitEnd)).says(COMMITTED);
 
     assertThat(committed()).isOne();
   }
