@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -160,6 +161,23 @@ class PruneConnectionsTest {
 
       assertThat(table.rowCount()).isZero();
       assertThat(table.guard.prune(joining, WEEK)).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"EMPTY_STRING_IS_NULL", "STRICT_ALL_TABLES"})
+  void sqlModeOfMariadb_hidesNoRow(String mode) throws SQLException {
+    try (PrunedTable table = new PrunedTable(TestDatabase.MARIADB);
+        Connection connection = table.database.connect()) {
+      DataSource source = new SingleConnectionDataSource(connection, true);
+      new JdbcTemplate(source).execute("SET sql_mode = '" + mode + "'");
+      table.fill("order:", 1001);
+
+      assertThat(table.guard.prune(source, WEEK)).isZero();
+      table.moveNotesBack(WEEK.plusMinutes(1));
+
+      assertThat(table.guard.prune(source, WEEK)).isEqualTo(1001);
+      assertThat(table.rowCount()).isZero();
     }
   }
 

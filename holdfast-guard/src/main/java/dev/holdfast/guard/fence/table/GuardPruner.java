@@ -127,17 +127,14 @@ public final class GuardPruner {
     List<Object> end =
         session.query(
             "SELECT t.resource" + from + " ORDER BY t.resource DESC LIMIT 1", List.of(), this::key);
-    String batch =
-        "SELECT t.resource, t.token, t.checks, "
-            + condition
-            + from
-            + " WHERE t.resource > %1$s AND t.resource <= %1$s".formatted(sql.rangeBound())
-            + " ORDER BY t.resource LIMIT "
-            + BATCH_ROWS;
-    // No resource has an empty name.
-    Object after = binaryKeys ? new byte[0] : "";
+    String select = "SELECT t.resource, t.token, t.checks, " + condition + from + " WHERE ";
+    String upToEnd =
+        "t.resource <= " + sql.rangeBound() + " ORDER BY t.resource LIMIT " + BATCH_ROWS;
+    // An empty key cannot be the first lower bound, because MariaDB may take it for NULL.
+    String batch = select + upToEnd;
+    List<Object> bounds = end;
     while (!end.isEmpty() && !Thread.currentThread().isInterrupted()) {
-      List<Entry> entries = session.query(batch, List.of(after, end.get(0)), this::entry);
+      List<Entry> entries = session.query(batch, bounds, this::entry);
       List<Entry> selected = entries.stream().filter(Entry::selected).toList();
       if (!selected.isEmpty()) {
         action.accept(selected);
@@ -145,7 +142,8 @@ public final class GuardPruner {
       if (entries.size() < BATCH_ROWS) {
         return;
       }
-      after = last(entries).key;
+      batch = select + "t.resource > " + sql.rangeBound() + " AND " + upToEnd;
+      bounds = List.of(last(entries).key, end.get(0));
     }
   }
 
