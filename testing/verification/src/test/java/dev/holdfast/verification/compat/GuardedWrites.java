@@ -10,9 +10,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
  * Writes through each kind of fencing-token guard. The guards are final classes, so this interface
@@ -51,6 +53,10 @@ public interface GuardedWrites {
 
   default void check(Connection connection, String resource, long token) throws SQLException {
     JdbcGuard.create().check(connection, resource, token);
+  }
+
+  default long prune(String url) throws SQLException {
+    return JdbcGuard.create().prune(new DriverManagerDataSource(url), Duration.ofDays(7));
   }
 
   default String fencedRow(Connection connection, long token) throws SQLException {
