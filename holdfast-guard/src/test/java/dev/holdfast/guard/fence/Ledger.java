@@ -10,6 +10,7 @@ import dev.holdfast.guard.testing.Store;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.concurrent.FutureTask;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
@@ -78,7 +79,7 @@ final class Ledger implements AutoCloseable {
 
   /** Adds the guard row of an earlier holder, whose token is 1. */
   void addGuardRow(Lease lease) {
-    admin.update("INSERT INTO holdfast_guard VALUES (?, 1, 1)", guardKey(lease));
+    addGuardRow(lease, 1, 1);
   }
 
   void record(Lease lease, long token) {
@@ -91,6 +92,25 @@ final class Ledger implements AutoCloseable {
     assertThat(token(lease)).isOne();
     record(lease, 1);
     admin.update(DEPOSIT);
+  }
+
+  /** Deletes all guard rows, as if they had not changed for a week. */
+  void prune() {
+    FutureTask<Long> pruning =
+        new FutureTask<>(
+            () -> {
+              JdbcGuard.create().prune(session, Duration.ofDays(7));
+              admin.update("UPDATE holdfast_guard_seen SET seen_at = 0");
+              return JdbcGuard.create().prune(session, Duration.ofDays(7));
+            });
+    // Pruning refuses to run on the thread of a fenced call.
+    new Thread(pruning).start();
+    assertThat(pruning).succeedsWithin(Duration.ofMinutes(1)).isNotEqualTo(0L);
+  }
+
+  /** Stores a missing guard row. */
+  void addGuardRow(Lease lease, long token, long checks) {
+    admin.update("INSERT INTO holdfast_guard VALUES (?, ?, ?)", guardKey(lease), token, checks);
   }
 
   /** Leaves the trace of a later holder. The lease's client does not notice. */

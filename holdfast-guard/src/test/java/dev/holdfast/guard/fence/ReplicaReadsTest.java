@@ -8,7 +8,6 @@ import dev.holdfast.guard.fence.protocol.AccessIntent;
 import dev.holdfast.guard.fence.protocol.SourceKind;
 import dev.holdfast.guard.fence.protocol.TransactionFence;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
-import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.jdbc.RolledBackException;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.Wrapper;
@@ -161,30 +160,42 @@ class ReplicaReadsTest extends FenceFixture {
   /** Pruning resets the counter that would show the earlier holder's commit. */
   @ParameterizedTest
   @CsvSource({"true, true", "true, false", "false, true", "false, false"})
-  void staleReadFromBeforeAPruning_passesOnlyOnAWritableReplicaWithoutAKnownPrimary(
-      boolean readOnly, boolean knowsPrimary) throws Exception {
+  void staleReadFromBeforeAPruning_losesNoUpdate(boolean readOnly, boolean knowsPrimary)
+      throws Exception {
     startLagging(readOnly, /* exclusive= */ true);
     catchUp();
-    JdbcGuard.create().prune(pool, Duration.ofDays(7));
-    ledger.admin.update("UPDATE holdfast_guard_seen SET seen_at = 0");
-    JdbcGuard.create().prune(pool, Duration.ofDays(7));
+    ledger.prune();
     // The replica lacks the deletion, and this deposit of the earlier holder.
-    ledger.admin.update("INSERT INTO holdfast_guard VALUES (?, 2, 2)", lease.name());
+    ledger.addGuardRow(lease, 2, 2);
     ledger.admin.update(Ledger.DEPOSIT);
     FrameworkCall call = knowsPrimary ? callThatKnowsThePrimary() : call();
 
-    Throwable failure =
-        catchThrowable(
-            () ->
-                call.run(
-                    () -> {
-                      use(replicaPool, it -> assertThat(read(it)).isOne());
-                      use(pool, FenceFixture::deposit);
-                    }));
+    Throwable failure = catchThrowable(() -> call.run(this::depositAfterReadingTheReplica));
 
-    boolean documentedLimit = !readOnly && !knowsPrimary;
-    assertThat(failure == null).as("%s", failure).isEqualTo(documentedLimit);
-    assertThat(finalBalance()).isEqualTo(documentedLimit ? 3 : 2);
+    assertThat(finalBalance()).isEqualTo(2);
+    assertThat(failure)
+        .hasMessageContaining(
+            knowsPrimary ? LAGS : readOnly ? "cannot write the guard" : "earlier holder's commit");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void readFromAWritableReplica_thatLacksAtMostAPruning_isAccepted(boolean pruned)
+      throws Exception {
+    startLagging(/* readOnly= */ false, /* exclusive= */ true);
+    catchUp();
+    if (pruned) {
+      ledger.prune();
+    }
+
+    call().run(this::depositAfterReadingTheReplica);
+
+    assertThat(finalBalance()).isEqualTo(2);
+  }
+
+  private void depositAfterReadingTheReplica() throws SQLException {
+    use(replicaPool, it -> assertThat(read(it)).isOne());
+    use(pool, FenceFixture::deposit);
   }
 
   @Test

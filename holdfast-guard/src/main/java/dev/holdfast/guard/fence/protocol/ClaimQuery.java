@@ -29,6 +29,9 @@ final class ClaimQuery {
   private final Map<Claim, Row> locked = new HashMap<>();
   private final Map<Claim, Row> seen = new HashMap<>();
 
+  /** The rows just before {@link #record} has stored the tokens, where that matters. */
+  private final Map<Claim, Row> replaced = new HashMap<>();
+
   ClaimQuery(Session session) {
     this.session = session;
   }
@@ -50,6 +53,12 @@ final class ClaimQuery {
   /** Records the tokens in the open transaction, which locks their rows. */
   static ClaimQuery recordAndLock(Session session, List<Claim> claims, Claim last)
       throws SQLException {
+    return recordAndLock(session, claims, last, new ClaimQuery(session));
+  }
+
+  /** Also prepares {@link #isOnlyRaisedSince} the earlier query. */
+  static ClaimQuery recordAndLock(
+      Session session, List<Claim> claims, Claim last, ClaimQuery earlier) throws SQLException {
     for (Claim claim : claims) {
       session.table.requireFits(session.connection, claim.lease.fencingToken());
     }
@@ -58,8 +67,11 @@ final class ClaimQuery {
     session.run(
         batch -> {
           batch.limitLockWait(last.maxWait);
-          query.record(batch, claims);
-          claims.forEach(claim -> query.lockToken(batch, claim, false));
+          claims.forEach(claim -> query.record(batch, claim, earlier.row(claim).exists()));
+          for (Claim claim : claims) {
+            query.lockToken(batch, claim, false);
+            batch.skipLastIf(() -> query.admits(claim));
+          }
         });
     barrier.raise();
     if (!claims.stream().allMatch(query::admits)) {
@@ -70,26 +82,54 @@ final class ClaimQuery {
 
   /** Adds a write of each token, which waits for an earlier holder that is committing. */
   void record(SqlBatch batch, List<Claim> claims) {
-    for (Claim claim : claims) {
-      if (session.parsedBySeata) {
-        throw claim.rejectAsUnfenceable(ParsingWrappers.SEATA_IS_HIDDEN, null);
-      }
-      String name = claim.lease.name();
-      GuardRowHistory history = claim.history;
-      Runnable raise =
-          () -> session.table.raise(batch, name, history.token(), false, history::tokenRaised);
-      if (session.dialect instanceof KeptTransactionSql sql
-          && claim.exclusive
-          && history.awaitsFirstRecording(session.primaries.known())) {
-        sql.lockAndReadLocker(
-            batch, session.table.name, name, history.token(), history::requireKnownLocker);
-        raise.run();
-        // After a rollback, the row names this transaction as its last locker.
-        sql.readWriter(batch, session.table.name, name, history::acceptLocker);
-      } else {
-        raise.run();
-      }
+    claims.forEach(claim -> record(batch, claim, false));
+  }
+
+  private void record(SqlBatch batch, Claim claim, boolean needsReplacedRow) {
+    if (session.parsedBySeata) {
+      throw claim.rejectAsUnfenceable(ParsingWrappers.SEATA_IS_HIDDEN, null);
     }
+    String name = claim.lease.name();
+    GuardRowHistory history = claim.history;
+    if (session.dialect instanceof KeptTransactionSql sql
+        && claim.exclusive
+        && history.awaitsFirstRecording(session.primaries.known())) {
+      sql.lockAndReadLocker(
+          batch, session.table.name, name, history.token(), history::requireKnownLocker);
+      raise(batch, claim, needsReplacedRow);
+      // After a rollback, the row names this transaction as its last locker.
+      sql.readWriter(batch, session.table.name, name, history::acceptLocker);
+    } else {
+      raise(batch, claim, needsReplacedRow);
+    }
+  }
+
+  private void raise(SqlBatch batch, Claim claim, boolean needsReplacedRow) {
+    long token = claim.history.token();
+    if (claim.exclusive && (needsReplacedRow || claim.history.needsReplacedRow())) {
+      read(
+          batch,
+          List.of(claim),
+          "",
+          session.dialect.sql.forUpdate(),
+          (unused, row) -> {
+            replaced.put(claim, row);
+            locked.put(claim, row);
+          });
+    }
+    session.table.raise(
+        batch,
+        claim.lease.name(),
+        token,
+        false,
+        () -> {
+          claim.history.tokenRaised();
+          Row before = replaced.getOrDefault(claim, Row.MISSING);
+          if (before.exists()) {
+            // The row was locked, so the result needs no further query.
+            locked.put(claim, new Row(token, before.checksOnceRaised(token)));
+          }
+        });
   }
 
   /**
@@ -178,6 +218,10 @@ final class ClaimQuery {
     return locked.getOrDefault(claim, Row.MISSING);
   }
 
+  private Row replacedRow(Claim claim) {
+    return replaced.getOrDefault(claim, lockedRow(claim));
+  }
+
   /** Rejects a claim if a later holder has recorded its token. */
   private void read(
       SqlBatch batch,
@@ -207,19 +251,23 @@ final class ClaimQuery {
       if (!admits(claim)) {
         return false;
       }
-      claim.history.recorded(server, lockedRow(claim));
+      claim.history.recorded(server, replacedRow(claim), lockedRow(claim));
     }
     return true;
   }
 
   /** Like {@link #noteRecorded}, after {@link #recordAndLock}. */
   void noteUncommitted(Server server) {
-    locked.forEach((claim, row) -> claim.history.recordedUncommitted(server, row));
+    locked.forEach(
+        (claim, row) -> claim.history.recordedUncommitted(server, replacedRow(claim), row));
   }
 
   /** Whether recording the claim's token accounts for all changes since the earlier query. */
   boolean isOnlyRaisedSince(ClaimQuery earlier, Claim claim) {
-    return lockedRow(claim).checks() == earlier.row(claim).checksOnceRaised(claim.history.token());
+    Row before = earlier.row(claim);
+    long token = claim.history.token();
+    return lockedRow(claim).checks() == before.checksOnceRaised(token)
+        && !(before.exists() && replacedRow(claim).showsWriterSince(before, token));
   }
 
   Row row(Claim claim) {

@@ -73,8 +73,7 @@ final class KeptTransaction {
       if (!rows.showsToken(claim)) {
         claim.history.readOnPrimary(here, row, locker(claim));
       } else if (isFirst && claim.exclusive) {
-
-        claim.history.recorded(here, row);
+        claim.history.recorded(here, row, row);
       }
     }
     if (rows.showsTokens(claims)) {

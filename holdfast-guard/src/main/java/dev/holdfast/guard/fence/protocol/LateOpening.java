@@ -127,11 +127,12 @@ final class LateOpening {
     }
     boolean ignoresSnapshot = session.dialect.has(Trait.LOCKS_IGNORE_SNAPSHOT);
     ClaimQuery before = ClaimQuery.tokens(session, ignoresSnapshot ? tokens : List.of());
-    ClaimQuery locked = ClaimQuery.recordAndLock(session, tokens, last);
+    ClaimQuery locked = ClaimQuery.recordAndLock(session, tokens, last, before);
     if (ignoresSnapshot
         && !tokens.stream().allMatch(it -> locked.isOnlyRaisedSince(before, it))
         && session.connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED) {
-      throw last.rejectAsRetryable("an earlier holder has committed since its snapshot was taken");
+      throw last.rejectAsRetryable(
+          "its row in " + session.table.name + " has changed since its snapshot was taken");
     }
     locked.noteUncommitted(session.primaries.server());
     return Proof.of(true, lockRows, true);

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The versions of one claim's guard row on the servers that its call has used. Where the token may
  * not be written before a read, the read is validated later: when the token is first stored, the
- * row must be no newer than the one that the read saw. Confined to the lease's thread.
+ * row must be no newer than the one that the read saw. Pruning restarts the counter, so the token
+ * that was replaced is compared too. Confined to the lease's thread.
  */
 public final class GuardRowHistory {
 
@@ -76,10 +77,7 @@ public final class GuardRowHistory {
   /** Notes a read that no token protects. Rejects the claim if an earlier one is out of date. */
   public void read(Server server, Row row) {
     Row first = reads.putIfAbsent(server, row);
-    if (first != null
-        && !first.equals(row)
-        && row.token() != GuardTable.NO_TOKEN
-        && row.token() != lease.fencingToken()) {
+    if (first != null && row.showsWriterSince(first, lease.fencingToken())) {
       throw outdated();
     }
   }
@@ -121,11 +119,23 @@ public final class GuardRowHistory {
     raised = true;
   }
 
-  /** Notes the row that storing the token has left, and validates the reads so far. */
-  public void recorded(Server server, Row row) {
+  /** Whether a read that is yet to be validated has seen a row, which may have been pruned. */
+  public boolean needsReplacedRow() {
+    return reads.entrySet().stream()
+        .filter(it -> !isRecordedOn(it.getKey()) || provisional.contains(it.getKey()))
+        .anyMatch(it -> it.getValue().exists());
+  }
+
+  /**
+   * Notes the row that storing the token has left, and validates the reads so far.
+   *
+   * @param replaced the row just before that, if it was {@linkplain #needsReplacedRow needed} and
+   *     the token may have changed it; otherwise {@code row}
+   */
+  public void recorded(Server server, Row replaced, Row row) {
     onPrimary = row;
     see(server, row);
-    validateIfNew(server, row);
+    validateIfNew(server, replaced, row);
     provisional.remove(server);
   }
 
@@ -133,8 +143,8 @@ public final class GuardRowHistory {
    * Like {@link #recorded}, in an open transaction. A replica can only reach the row's last
    * version.
    */
-  public void recordedUncommitted(Server server, Row row) {
-    if (validateIfNew(server, row)) {
+  public void recordedUncommitted(Server server, Row replaced, Row row) {
+    if (validateIfNew(server, replaced, row)) {
       boolean changed = exclusive || row.token() == GuardTable.NO_TOKEN;
       see(server, changed ? new Row(GuardTable.NO_TOKEN, row.checks() - 1) : row);
       if (readsToValidate(server).findAny().isPresent()) {
@@ -144,26 +154,36 @@ public final class GuardRowHistory {
   }
 
   /** Returns whether the token is new on the server, as it is again after a rollback. */
-  private boolean validateIfNew(Server server, Row row) {
+  private boolean validateIfNew(Server server, Row replaced, Row row) {
     boolean isNew = recordedOn.add(server) || (raised && provisional.contains(server));
     raised = false;
     overdue.remove(server);
-    if (isNew
-        && readsToValidate(server)
-            .anyMatch(before -> row.checks() > before.checksOnceRaised(token()))) {
+    if (isNew && readsToValidate(server).anyMatch(it -> isOutdated(it, server, replaced, row))) {
       throw outdated();
     }
     return isNew;
   }
 
+  private boolean isOutdated(Map.Entry<Server, Row> read, Server server, Row replaced, Row row) {
+    Row before = read.getValue();
+    // A missing row was not locked, so another writer may have stored it just before the token.
+    if (row.checks() > before.checksOnceRaised(token())
+        || row.checks() > replaced.checksOnceRaised(token())) {
+      return true;
+    }
+    // Another server that is ahead is not a replica, but may be another tenant's primary.
+    return before.exists()
+        && replaced.showsWriterSince(before, token())
+        && (read.getKey().equals(server) || before.isOlderThan(replaced));
+  }
+
   /** The reads from the server, and from its possible replicas. */
-  private Stream<Row> readsToValidate(Server server) {
+  private Stream<Map.Entry<Server, Row>> readsToValidate(Server server) {
     return reads.entrySet().stream()
         .filter(
             it ->
                 it.getKey().equals(server)
-                    || (it.getKey().mayCopy(server) && !isRecordedOn(it.getKey())))
-        .map(Map.Entry::getValue);
+                    || (it.getKey().mayCopy(server) && !isRecordedOn(it.getKey())));
   }
 
   /** Whether recording the token on one of these servers would validate a read. */

@@ -33,14 +33,26 @@ public final class GuardTable {
   public record Row(long token, long checks) {
     public static final Row MISSING = new Row(NO_TOKEN, 0);
 
+    public boolean exists() {
+      return checks > 0;
+    }
+
     /** Whether the row exists, and keeps this token's predecessors out. It has no higher token. */
     public boolean admits(long recordedToken) {
-      return checks > 0 && token >= recordedToken;
+      return exists() && token >= recordedToken;
     }
 
     /** The counter after the token is stored, if nobody else changes the row. */
     public long checksOnceRaised(long recordedToken) {
       return checks + (admits(recordedToken) ? 0 : 1);
+    }
+
+    /**
+     * Whether the row has changed, and has another writer's token. Unlike a higher counter, this
+     * also shows in a row that was pruned and stored again.
+     */
+    public boolean showsWriterSince(Row earlier, long ownToken) {
+      return !equals(earlier) && token != NO_TOKEN && token != ownToken;
     }
 
     public boolean isOlderThan(Row other) {

@@ -35,7 +35,12 @@ class GuardRowHistoryTest {
     return history;
   }
 
-  /** The row once the token is stored, after this many further commits of the earlier holder. */
+  /** The row after this many further commits of the earlier holder. */
+  private static Row after(int commits) {
+    return new Row(EARLIER.token(), EARLIER.checks() + commits);
+  }
+
+  /** That row once the token is stored. */
   private Row raisedAfter(int commits) {
     return new Row(lease.fencingToken(), EARLIER.checks() + commits + 1);
   }
@@ -43,11 +48,21 @@ class GuardRowHistoryTest {
   @Test
   void oneMissedCommit_outdatesAReadFromTheServerOrItsCopies() {
     for (Server server : List.of(PRIMARY, REPLICA, SUBSCRIBER)) {
-      afterReading(server).recorded(PRIMARY, raisedAfter(0));
+      afterReading(server).recorded(PRIMARY, after(0), raisedAfter(0));
       assertThatIllegalStateException()
-          .isThrownBy(() -> afterReading(server).recorded(PRIMARY, raisedAfter(1)));
+          .isThrownBy(() -> afterReading(server).recorded(PRIMARY, after(1), raisedAfter(1)));
     }
-    afterReading(OTHER_TENANT).recorded(PRIMARY, raisedAfter(1));
+    afterReading(OTHER_TENANT).recorded(PRIMARY, after(1), raisedAfter(1));
+  }
+
+  @Test
+  void serverThatIsAheadOfThePrimary_isNotTakenForAStaleReplica() {
+    GuardRowHistory history = new GuardRowHistory(lease, true, IllegalStateException::new);
+    history.read(REPLICA, new Row(2, 5));
+
+    history.recorded(PRIMARY, new Row(1, 3), new Row(lease.fencingToken(), 4));
+
+    assertThat(history.isRecorded()).isTrue();
   }
 
   @Test
@@ -55,27 +70,30 @@ class GuardRowHistoryTest {
     GuardRowHistory history = afterReading(REPLICA);
     history.read(REPLICA, raisedAfter(1));
 
-    assertThatIllegalStateException().isThrownBy(() -> history.recorded(PRIMARY, raisedAfter(1)));
+    assertThatIllegalStateException()
+        .isThrownBy(() -> history.recorded(PRIMARY, after(1), raisedAfter(1)));
   }
 
   @Test
   void tokenThatWasRolledBack_validatesTheReadAgain() {
     GuardRowHistory history = afterReading(PRIMARY);
     history.tokenRaised();
-    history.recordedUncommitted(PRIMARY, raisedAfter(0));
+    history.recordedUncommitted(PRIMARY, after(0), raisedAfter(0));
     assertThat(history.isRecorded()).isFalse();
     assertThat(history.dependsOnServer()).isTrue();
+    assertThat(history.needsReplacedRow()).isTrue();
     assertThat(history.awaitsFirstRecording(List.of(PRIMARY))).isTrue();
 
     history.tokenRaised();
-    assertThatIllegalStateException().isThrownBy(() -> history.recorded(PRIMARY, raisedAfter(1)));
+    assertThatIllegalStateException()
+        .isThrownBy(() -> history.recorded(PRIMARY, after(1), raisedAfter(1)));
   }
 
   @Test
   void reader_needsBothTheTokenAndTheCounterOfThePrimary() {
     GuardRowHistory reader = new GuardRowHistory(lease, false, IllegalStateException::new);
     assertThat(reader.isShownBy(EARLIER)).isFalse();
-    reader.recorded(PRIMARY, new Row(2, 5));
+    reader.recorded(PRIMARY, new Row(2, 5), new Row(2, 5));
 
     assertThat(reader.isShownBy(new Row(2, 5))).isTrue();
     assertThat(reader.isShownBy(new Row(1, 5))).isFalse();

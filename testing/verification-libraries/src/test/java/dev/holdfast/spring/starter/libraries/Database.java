@@ -2,8 +2,12 @@ package dev.holdfast.spring.starter.libraries;
 
 import static dev.holdfast.testing.server.DatabaseProgram.MYSQL;
 import static dev.holdfast.testing.server.DatabaseProgram.POSTGRESQL;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.testing.server.DatabaseServer;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
@@ -68,6 +72,13 @@ final class Database {
   long balance(long id) {
     return jdbc.queryForObject(
         "SELECT balance FROM " + table(id) + " WHERE id = ?", Long.class, id);
+  }
+
+  /** Deletes all guard rows, as if they had not changed for a week. */
+  void pruneGuardTable() throws SQLException {
+    JdbcGuard.create().prune(jdbc.getDataSource(), Duration.ofDays(7));
+    jdbc.update("UPDATE holdfast_guard_seen SET seen_at = 0");
+    assertThat(JdbcGuard.create().prune(jdbc.getDataSource(), Duration.ofDays(7))).isPositive();
   }
 
   private String table(long id) {

@@ -118,6 +118,10 @@ class DynamicBank {
     unlocked.inTransaction(caller);
   }
 
+  long read(long id) {
+    return balances.get(Access.JDBC_TEMPLATE).read(id);
+  }
+
   void fenced(Access access, long id, Consumer<Balances> work) {
     fenced.run(id, () -> work.accept(balances.get(access)));
   }

@@ -6,6 +6,8 @@ import static dev.holdfast.testing.server.DatabaseProgram.MYSQL;
 import static dev.holdfast.testing.server.DatabaseProgram.POSTGRESQL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.FencedRollbackException;
@@ -15,9 +17,11 @@ import dev.holdfast.spring.starter.libraries.DynamicBank.Access;
 import dev.holdfast.spring.starter.libraries.DynamicBank.Balances;
 import dev.holdfast.spring.starter.libraries.DynamicBank.Placement;
 import dev.holdfast.testing.server.DatabaseProgram;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -29,6 +33,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -214,6 +219,46 @@ class DynamicTransactionTest {
 
       eventually().until(successor.get()::isDone);
       assertBalanceAgrees(id, new Failures(null, successor.get().join()));
+    }
+
+    /** The recreated guard row has counted as many commits as the one in the snapshot. */
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void callersSnapshot_fromBeforeAPruning_losesNoUpdate(boolean prunes, boolean deposits) {
+      assumeTrue(store == Store.REDIS, "Only for a guard table");
+      Access access = Access.JDBC_TEMPLATE;
+      long id = database.openAccount(0);
+      Runnable other = () -> second.inTransaction(Placement.METHOD, access, id, deposit(id, 1));
+      other.run();
+      Runnable caller =
+          () -> {
+            first.read(id);
+            FutureTask<Void> meanwhile =
+                new FutureTask<>(
+                    () -> {
+                      if (prunes) {
+                        database.pruneGuardTable();
+                      }
+                      if (deposits) {
+                        other.run();
+                      }
+                      return null;
+                    });
+            new Thread(meanwhile).start();
+            assertThat(meanwhile).succeedsWithin(Duration.ofMinutes(1));
+            first.fenced(access, id, deposit(id, 100));
+          };
+
+      Throwable failure = catchThrowable(() -> first.inCallersTransaction(caller));
+
+      assertThat(database.balance(id)).isEqualTo((deposits ? 2 : 1) + (failure == null ? 100 : 0));
+      if (program != POSTGRESQL && (prunes || deposits)) {
+        assertThat(failure).isInstanceOf(LockNotAcquiredException.class);
+        first.inTransaction(Placement.CALLER, access, id, deposit(id, 100));
+        assertThat(database.balance(id)).isEqualTo(deposits ? 102 : 101);
+      } else {
+        assertThat(failure).isNull();
+      }
     }
 
     /** The hundreds are the holder's deposit, and the ones are the successor's. */
