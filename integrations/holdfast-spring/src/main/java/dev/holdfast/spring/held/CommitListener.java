@@ -1,7 +1,7 @@
 package dev.holdfast.spring.held;
 
 import dev.holdfast.LockLostException;
-import dev.holdfast.spring.jpa.PersistenceContexts;
+import dev.holdfast.spring.support.Libraries;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.Collections;
 import java.util.List;
@@ -27,6 +27,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * on the transaction's thread. Needs spring-tx.
  */
 final class CommitListener implements TransactionExecutionListener {
+
+  private static final boolean HIBERNATE_PRESENT =
+      Libraries.hasClass("org.hibernate.Transaction")
+          && Libraries.hasClass("org.springframework.orm.jpa.EntityManagerHolder");
 
   private final AbstractPlatformTransactionManager manager;
 
@@ -68,9 +72,9 @@ final class CommitListener implements TransactionExecutionListener {
       return;
     }
     locks.checkBeforeCommit();
-    if (manager instanceof ResourceTransactionManager resources) {
+    if (HIBERNATE_PRESENT && manager instanceof ResourceTransactionManager resources) {
       // JPA flushes inside its commit, and the flush can wait for a row until the lease has ended.
-      PersistenceContexts.afterFlushOfCommit(
+      AfterFlush.register(
           resources.getResourceFactory(),
           () -> {
             try {

@@ -79,18 +79,6 @@ public final class PersistenceContexts {
         : returned -> {};
   }
 
-  /**
-   * Runs a check when the commit of the thread's transaction has flushed, if that is Hibernate's.
-   * If the check throws, the transaction is rolled back, and JPA wraps the exception.
-   *
-   * @param factory the resource factory of the transaction's manager
-   */
-  public static void afterFlushOfCommit(Object factory, Runnable check) {
-    if (INTEGRATOR_PRESENT) {
-      AfterFlush.register(factory, check);
-    }
-  }
-
   static boolean isPresent(String className) {
     return ClassUtils.isPresent(className, PersistenceContexts.class.getClassLoader());
   }

@@ -202,9 +202,9 @@ class FencingStartupTest {
                       context
                           .getBean(DataSourceTransactionManager.class)
                           .getTransactionExecutionListeners())
-                  .as("only the listener for locks in commit callbacks")
+                  .as("only the listeners for kept locks")
                   .extracting(it -> it.getClass().getNestHost().getSimpleName())
-                  .containsExactly("CompletingTransaction");
+                  .containsExactly("CompletingTransaction", "CommitListener");
             });
     assertThat(tables(jdbc)).isEmpty();
     runner(Unfenced.class)

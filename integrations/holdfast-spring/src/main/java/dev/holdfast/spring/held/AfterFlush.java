@@ -1,4 +1,4 @@
-package dev.holdfast.spring.jpa;
+package dev.holdfast.spring.held;
 
 import jakarta.transaction.Synchronization;
 import org.hibernate.Transaction;
@@ -7,10 +7,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Runs a check between the flush of Hibernate's commit and the database's commit. Flushing earlier
- * instead would change the exceptions of a failed flush, and check every entity twice.
+ * instead would change the exceptions of a failed flush, and check every entity twice. Needs
+ * Hibernate and spring-orm.
  */
 record AfterFlush(Runnable check) implements Synchronization {
 
+  /** Does nothing unless the factory's transaction is Hibernate's. JPA wraps a failed check. */
   static void register(Object factory, Runnable check) {
     if (TransactionSynchronizationManager.getResource(factory) instanceof EntityManagerHolder holder
         && holder.getEntityManager().getTransaction() instanceof Transaction transaction
