@@ -16,6 +16,7 @@ import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -64,7 +65,7 @@ final class CommitListener implements TransactionExecutionListener {
     if (!transaction.isNewTransaction()) {
       return;
     }
-    if (!transaction.isReadOnly() && ThreadTransaction.isOpen()) {
+    if (!transaction.isReadOnly() && runsCallbacks(transaction) && ThreadTransaction.isOpen()) {
       TransactionSynchronizationManager.registerSynchronization(new CommitRecorder());
     }
     KeptLocks locks = KeptLocks.findInOpenTransaction();
@@ -99,11 +100,16 @@ final class CommitListener implements TransactionExecutionListener {
     if (transaction.isReadOnly()) {
       return;
     }
-    if (failure == null) {
-      CommitsUnderLock.recordCommit();
-    } else {
+    if (failure != null) {
       CommitsUnderLock.recordPossibleCommit();
+    } else if (!runsCallbacks(transaction)) {
+      CommitsUnderLock.recordCommit();
     }
+  }
+
+  /** If so, a {@link CommitRecorder} notes the commit, before a callback can take a lock. */
+  private static boolean runsCallbacks(TransactionExecution transaction) {
+    return transaction instanceof DefaultTransactionStatus status && status.isNewSynchronization();
   }
 
   @Override

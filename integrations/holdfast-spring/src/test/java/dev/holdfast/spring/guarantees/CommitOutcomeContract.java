@@ -193,6 +193,14 @@ abstract class CommitOutcomeContract extends GetLockFixture {
   }
 
   @Test
+  void commitBeforeALockThatItsCallbackTakes_isNotReported() {
+    Runnable commitAndLock = transaction(this::deposit, afterCommit(get("a")::lock));
+
+    assertThat(report(steps(commitAndLock, lose, get("a")::unlock)).message())
+        .doesNotContain(COMMITTED);
+  }
+
+  @Test
   void innerCommitUnderAKeptPermit_isReported() {
     Runnable keepPermit =
         () ->
