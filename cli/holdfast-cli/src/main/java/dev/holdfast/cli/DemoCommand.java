@@ -109,7 +109,8 @@ final class DemoCommand implements Callable<Integer> {
               name,
               password.insertInto(Optional.ofNullable(url)),
               Optional.ofNullable(out),
-              !noGuard));
+              !noGuard,
+              password::explain));
     } catch (DemoRefusedException e) {
       throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
     }

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** A file whose only non-blank line is a password. Errors never quote its content. */
 final class PasswordFile {
@@ -21,7 +22,25 @@ final class PasswordFile {
   private static final String BYTE_ORDER_MARK = "\uFEFF";
   private static final String NOT_TEXT = "is not UTF-8 text";
 
+  private static final Pattern SURROUNDING_SPACE =
+      Pattern.compile("\\A[\\p{Z}\\p{Cc}\\p{Cf}]|[\\p{Z}\\p{Cc}\\p{Cf}]\\z");
+
+  /**
+   * How the stores report refused credentials. Only the text is available, because a finding has no
+   * exception, and Redlock joins the errors of its nodes. ZooKeeper accepts any password, and then
+   * denies access.
+   */
+  private static final Pattern REFUSED_LOGIN =
+      Pattern.compile("WRONGPASS|refused the login|authentication failed|check the credentials");
+
+  /** These logins do not use the file. */
+  private static final Pattern OTHER_LOGIN =
+      Pattern.compile("This is the previous store|sentinelPassword|JAAS section");
+
   private final Path path;
+
+  /** Describes the password that was read last. Written by any thread that reads the file. */
+  private volatile boolean hasSurroundingSpace;
 
   PasswordFile(Path path) {
     this.path = path;
@@ -34,9 +53,6 @@ final class PasswordFile {
   CredentialsSupplier supplier() throws IOException {
     boolean rereadable = Files.isRegularFile(path);
     Credentials first = Credentials.ofPassword(read());
-    if (!first.password().equals(first.password().strip())) {
-      warn(problem("has leading or trailing spaces, which count as part of the password"));
-    }
     return rereadable ? this::reread : () -> first;
   }
 
@@ -60,7 +76,22 @@ final class PasswordFile {
     if (lines.size() > 1) {
       throw problem("has " + lines.size() + " lines; it must contain only the password");
     }
+    hasSurroundingSpace = SURROUNDING_SPACE.matcher(lines.get(0)).find();
     return lines.get(0);
+  }
+
+  /**
+   * Adds the likely cause to an error, if it is the refusal of a password with spaces around it.
+   */
+  String explain(String error) {
+    return hasSurroundingSpace
+            && REFUSED_LOGIN.matcher(error).find()
+            && !OTHER_LOGIN.matcher(error).find()
+        ? error
+            + "; "
+            + describe(
+                "has leading or trailing spaces or invisible characters, which count as part of the password")
+        : error;
   }
 
   private String text() throws IOException {
@@ -104,6 +135,10 @@ final class PasswordFile {
   }
 
   private IOException problem(String problem) {
-    return new IOException("the password file '" + path + "' " + problem);
+    return new IOException(describe(problem));
+  }
+
+  private String describe(String problem) {
+    return "the password file '" + path + "' " + problem;
   }
 }

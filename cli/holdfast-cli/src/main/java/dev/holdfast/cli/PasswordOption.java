@@ -30,6 +30,11 @@ final class PasswordOption {
   private @Nullable Path file;
 
   /**
+   * The file that supplies the password. Set before the command connects, and read by any thread.
+   */
+  private volatile @Nullable PasswordFile inUse;
+
+  /**
    * Returns the credentials from the password file, if one applies. {@code --password-file}
    * overrides a password in the URL, which overrides {@code HOLDFAST_PASSWORD_FILE}.
    */
@@ -37,10 +42,22 @@ final class PasswordOption {
     requireUrl(url);
     try {
       Path path = path(url, environment).orElse(null);
-      return path == null ? Optional.empty() : Optional.of(new PasswordFile(path).supplier());
+      return path == null ? Optional.empty() : Optional.of(use(path).supplier());
     } catch (IOException | IllegalArgumentException e) {
       throw usageError(e);
     }
+  }
+
+  private PasswordFile use(Path path) {
+    PasswordFile used = new PasswordFile(path);
+    inUse = used;
+    return used;
+  }
+
+  /** See {@link PasswordFile#explain}. */
+  String explain(String error) {
+    PasswordFile used = inUse;
+    return used == null ? error : used.explain(error);
   }
 
   /** The file that {@link #credentials} reads. */
@@ -66,7 +83,7 @@ final class PasswordOption {
       return url;
     }
     try {
-      String password = new PasswordFile(file).read();
+      String password = use(file).read();
       return url.map(this::parse)
           .map(address -> address.withLogin(address.user(), password).withSecrets());
     } catch (IOException e) {

@@ -61,7 +61,7 @@ class StoreOptions {
         address ->
             again.addAddress(
                 PreviousUrlOption.NAME, previous().orElseThrow().source(), address, false));
-    return new AdminCommand(json, System.out, System.err, again.toSuggestions())
+    return new AdminCommand(json, System.out, System.err, again.toSuggestions(), password::explain)
         .run(store, previousStore, credentials, sources, task);
   }
 

@@ -44,6 +44,34 @@ class PasswordFileTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {" %s", "%s \r\n", "%s\t\n\n", "\uFEFF %s", "\uFEFF\uFEFF%s", "%s\u00A0"})
+  void surroundingSpace_explainsOnlyARefusalOfThisLogin(String content) throws IOException {
+    Path path = write(content.replace("%s", "s3cret"), "UTF-8");
+    PasswordFile file = new PasswordFile(path);
+    file.supplier();
+
+    assertThat(file.explain("WRONGPASS"))
+        .startsWith("WRONGPASS; the password file '" + path + "' has leading or trailing spaces")
+        .doesNotContain("s3cret");
+    for (String other :
+        List.of("connection refused", "NOPERM", "WRONGPASS. This is the previous store")) {
+      assertThat(file.explain(other)).isEqualTo(other);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"s3 cret", "s3cret\r\n", "\uFEFFs3cret\n", " \n\ns3cret\n\t\n"})
+  void rotationToAFileWithoutSurroundingSpace_explainsNothing(String content) throws IOException {
+    Path path = write("s3cret ", "UTF-8");
+    PasswordFile file = new PasswordFile(path);
+    var supplier = file.supplier();
+    Files.writeString(path, content);
+    supplier.get();
+
+    assertThat(file.explain("WRONGPASS")).isEqualTo("WRONGPASS");
+  }
+
   @Test
   void unusableFile_errorHasThePathButNotTheContent() throws IOException {
     assertRejected(folder.resolve("missing"), "does not exist");

@@ -1,6 +1,5 @@
 package dev.holdfast.cli.admin;
 
-import dev.holdfast.HoldfastException;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
 import dev.holdfast.cli.report.Printable;
@@ -64,8 +63,8 @@ record WatchSnapshot(Instant time, List<LockSummary> locks, long total, String e
         Instant.now(), top.stream().sorted(MOST_CONTENDED_FIRST).toList(), total, "");
   }
 
-  static WatchSnapshot failed(HoldfastException failure) {
-    return new WatchSnapshot(Instant.now(), List.of(), 0, String.valueOf(failure.getMessage()));
+  static WatchSnapshot failed(String error) {
+    return new WatchSnapshot(Instant.now(), List.of(), 0, error);
   }
 
   Map<String, Object> json() {

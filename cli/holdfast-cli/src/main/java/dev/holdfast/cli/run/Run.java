@@ -172,7 +172,8 @@ public final class Run {
   }
 
   private int fail(Failure failure) {
-    notices.failed(options.name(), failure.code().code(), failure.message());
+    notices.failed(
+        options.name(), failure.code().code(), options.passwordHint().apply(failure.message()));
     return failure.code().code();
   }
 }

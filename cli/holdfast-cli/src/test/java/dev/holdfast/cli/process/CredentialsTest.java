@@ -43,6 +43,8 @@ class CredentialsTest {
       admin.command("CLIENT", "KILL", "USER", "default");
     }
     holder.awaitErr("the password file 'pw' is empty");
+    Files.writeString(file, "s3cret-2 \n");
+    holder.awaitErr("the password file 'pw' has leading or trailing spaces");
     Files.writeString(file, "\uFEFFs3cret-2\r\n");
 
     command("ls").environment("HOLDFAST_PASSWORD_FILE", "pw").run().expect(0);

@@ -88,6 +88,24 @@ class ServerChoiceTest {
   }
 
   @Test
+  void usersRedis_refusingAPasswordWithASpace_namesTheFile() throws Exception {
+    Path file = Files.writeString(folder.resolve("pw"), "s3cret \n");
+    try (RedisServer redis = RedisServer.builder().password("s3cret").start();
+        DemoProcess demo =
+            start(
+                "overrun",
+                "--url",
+                "redis://127.0.0.1:" + redis.port(),
+                "--password-file",
+                file.toString())) {
+      assertThat(demo.awaitExit()).isEqualTo(69);
+      assertThat(demo.errors())
+          .contains(file + "' has leading or trailing spaces")
+          .doesNotContain("s3cret");
+    }
+  }
+
+  @Test
   void ctrlC_duringATrialRun_leavesNothing() throws Exception {
     Path started = folder.resolve("started");
     installBrokenServer(": >'" + started + "'; exec sleep 600");
