@@ -107,18 +107,20 @@ public interface LockClient extends AutoCloseable {
    *   <li>A member that the calling thread already owns is reentered. {@link
    *       DistributedLock#getHoldCount} is the smallest count of any member.
    *   <li>A release releases every member, even if some fail or were lost. It throws one failure,
-   *       with the others suppressed. If the thread does not own every member, {@code unlock()}
-   *       throws {@link NotHeldException} and changes nothing.
+   *       with up to 127 others suppressed. If the thread does not own every member, {@code
+   *       unlock()} throws {@link NotHeldException} and changes nothing.
    *   <li>A lease time starts when all members are held or, with a zero wait, when they are
    *       requested.
    *   <li>Operators see each member with a note such as {@code together with account:7}.
+   *   <li>Its name and that of its lease list the members. Beyond 128 members, they have the form
+   *       {@code a, b, c and 997 others}.
    *   <li>Listener events and exceptions name the member concerned.
    *   <li>{@link DistributedLock#isLocked} reports whether any member is held, and {@link
    *       DistributedLock#remaining} returns the longest lease. {@link DistributedLock#inspect} is
    *       unsupported; inspect the members instead.
    * </ul>
    *
-   * @param members 1 to 128 locks, each with its own options. They may belong to any client, and
+   * @param members 1 to 1,024 locks, each with its own options. They may belong to any client, and
    *     may include read locks and other multi-locks. Duplicates are acquired once
    * @return the multi-lock; options set on it are set for all members
    * @throws IllegalArgumentException if there are too few or too many members, a member is not a

@@ -100,7 +100,8 @@ public final class LockClientBuilder {
   /**
    * Sets the longest time that {@link #connect()} waits. Default: 30 seconds. A store's own
    * timeout, such as {@code connectTimeout}, may end the wait earlier, and an outright connection
-   * failure is reported immediately.
+   * failure is reported immediately. Neither timeout counts the time that a new client spends
+   * loading classes and initializing its driver, up to 60 seconds.
    *
    * @param wait not negative
    * @return this builder

@@ -23,6 +23,7 @@ import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.moving.MovingStore;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.ClientThreads;
+import dev.holdfast.store.support.SlowStart;
 import dev.holdfast.store.support.TtlLimit;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -158,6 +159,9 @@ public final class ClientFactory {
                 supplier ->
                     new CredentialsFetcher(
                         supplier, executors.interrupts(), scheduler, address.withoutSecrets()));
+    Scheduler waitTimer =
+        simulated ? scheduler : createTimer("waits", options, closeActions, threads);
+    SlowStart slowStart = simulated ? SlowStart.NONE : new SlowStart(time, waitTimer, threads);
     LockStore store =
         stores.apply(
             new StoreContext(
@@ -165,16 +169,14 @@ public final class ClientFactory {
                 HostName.local(),
                 ProcessHandle.current().pid(),
                 time,
-                threads.attachTo(scheduler),
+                threads.attachTo(scheduler, slowStart),
                 options.tls(),
                 credentials));
     Executor executor = options.callbackExecutor().orElse(null);
     Callbacks callbacks = new Callbacks(executor, executors, time, options.listeners());
-    Scheduler waitTimer =
-        simulated ? scheduler : createTimer("waits", options, closeActions, threads);
     LeaseLogs logs =
         LeaseLogs.of(time, scheduler, simulated ? Runnable::run : pool.newSerialSubPool());
-    return new EngineContext(store, time, scheduler, waitTimer, callbacks, logs);
+    return new EngineContext(store, time, scheduler, waitTimer, callbacks, logs, slowStart);
   }
 
   private static Scheduler createTimer(
@@ -188,7 +190,9 @@ public final class ClientFactory {
   private static void connectStore(
       EngineContext context, ClientOptions options, boolean cachingEnabled) {
     LockStore store = context.store();
+    context.slowStart().observe();
     CompletableFuture<Void> connecting = store.connect().toCompletableFuture();
+    context.slowStart().continueUntil(connecting);
     RuntimeException failure =
         options.lazyConnect() ? null : awaitConnection(context, connecting, options.connectWait());
     if (failure == null && cachingEnabled) {
@@ -214,7 +218,7 @@ public final class ClientFactory {
   private static @Nullable HoldfastException awaitConnection(
       EngineContext context, CompletableFuture<Void> connecting, Duration wait) {
     try {
-      return Blocking.await(connecting, Waits.checkedNanos(wait), context.time())
+      return context.slowStart().await(connecting, Waits.checkedNanos(wait), context.time())
           ? null
           : context.store().missing(wait).orElse(null);
     } catch (RuntimeException cause) {

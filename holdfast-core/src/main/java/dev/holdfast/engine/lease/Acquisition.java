@@ -54,12 +54,17 @@ public abstract class Acquisition {
   // one after another.
   private Phase phase;
   private long deadlineNanos;
+  // When the response window began, and how much it has been extended for a slow start.
+  private long windowStartNanos;
+  private long addedNanos;
 
   Acquisition(LeaseServices client, ResourceId resource, AcquireSpec spec) {
     this.client = client;
     this.resource = resource;
     this.spec = spec;
+    client.context().slowStart().observe();
     this.startNanos = client.nanos();
+    this.windowStartNanos = startNanos;
     this.phase = spec.mayWait() ? Phase.WAITING : Phase.SENDING;
     this.deadlineNanos =
         spec.mayWait() ? spec.deadlineNanos() : startNanos + client.retryPolicy().sendWindowNanos();
@@ -79,11 +84,15 @@ public abstract class Acquisition {
 
   /** Handles the deadline of the current phase: ends the attempt, or starts the next phase. */
   final void onDeadline(LocalQueue queue) {
+    if (phase != Phase.WAITING && extendForSlowStart()) {
+      return;
+    }
     switch (phase) {
       case WAITING -> {
         if (!queue.timeOut(waiter())) {
           phase = Phase.SENDING;
-          deadlineNanos = client.nanos() + client.retryPolicy().sendWindowNanos();
+          windowStartNanos = client.nanos();
+          deadlineNanos = windowStartNanos + client.retryPolicy().sendWindowNanos();
         }
       }
       case SENDING -> {
@@ -102,6 +111,13 @@ public abstract class Acquisition {
       }
       case PAUSED -> queue.failUnanswered(waiter());
     }
+  }
+
+  private boolean extendForSlowStart() {
+    long nanos = client.context().slowStart().nanosSince(windowStartNanos) - addedNanos;
+    addedNanos += nanos;
+    deadlineNanos += nanos;
+    return nanos > 0;
   }
 
   /** The lease, once granted. */
@@ -138,6 +154,9 @@ public abstract class Acquisition {
   /** Notifies listeners and the flight recorder. Only the first report counts. */
   public final void report(AcquireOutcome outcome) {
     if (reported.compareAndSet(false, true)) {
+      if (outcome == AcquireOutcome.STORE || outcome == AcquireOutcome.NOT_ACQUIRED) {
+        client.context().slowStart().end();
+      }
       LockKind kind = resource.kind().shown();
       String name = resource.name();
       FlightEvents.endAcquire(event, kind, name, outcome);

@@ -59,7 +59,7 @@ public final class LeaseRelease {
       }
       throw unconfirmedFailure(client, lease);
     }
-    report(client, lease, release.getNow(ReleaseOutcome.UNKNOWN));
+    report(client, lease, release.getNow(ReleaseOutcome.UNKNOWN), timeoutNanos);
   }
 
   /**
@@ -136,10 +136,11 @@ public final class LeaseRelease {
    * Notifies listeners of the outcome. Throws if the lease was lost before its release, or if the
    * outcome is unknown.
    */
-  public static void report(LeaseServices client, EngineLease lease, ReleaseOutcome outcome) {
+  public static void report(
+      LeaseServices client, EngineLease lease, ReleaseOutcome outcome, long timeLeftNanos) {
     LossReason lossReason = reportOutcome(client, lease, outcome);
     if (lossReason != null) {
-      throw LossFailures.ofRelease(client, lease, lossReason);
+      throw LossFailures.ofRelease(client, lease, lossReason, timeLeftNanos);
     }
   }
 

@@ -28,12 +28,15 @@ public final class LossFailures {
   /**
    * Builds the exception for releasing a lost lease. Blocks briefly to query the store for a new
    * holder.
+   *
+   * @param timeLeftNanos of the release's timeout, which the members of a multi-lock share. Without
+   *     any, there is no query: a stalled store would delay the caller once for each member
    */
   public static LockLostException ofRelease(
-      LeaseServices client, EngineLease lease, LossReason knownReason) {
+      LeaseServices client, EngineLease lease, LossReason knownReason, long timeLeftNanos) {
     ResourceId resource = lease.queue().resource();
     Optional<LockView> view =
-        mayHaveNewHolder(client, lease, knownReason)
+        timeLeftNanos > 0 && mayHaveNewHolder(client, lease, knownReason)
             ? FailureDetails.freshHead(client, resource).map(QueueHead::view)
             : Optional.empty();
     return ofRelease(client, lease, knownReason, view);

@@ -65,8 +65,9 @@ public final class Rollback {
 
   /** Starts releasing one lock that was granted. */
   public void add(PendingAcquisition granted) {
-    releasesInFlight.values().removeIf(CompletableFuture::isDone);
-    releasesInFlight.put(granted, granted.rollBack(AcquireOutcome.CANCELLED));
+    CompletableFuture<?> release = granted.rollBack(AcquireOutcome.CANCELLED);
+    releasesInFlight.put(granted, release);
+    var unused = release.whenComplete((outcome, failure) -> releasesInFlight.remove(granted));
   }
 
   /**

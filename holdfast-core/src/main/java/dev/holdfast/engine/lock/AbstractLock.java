@@ -7,6 +7,7 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.ClientHandle;
+import dev.holdfast.store.support.SharedThreads;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -79,7 +80,7 @@ public abstract class AbstractLock implements DistributedLock, ClientHandle {
   @Override
   public boolean tryLock() {
     try {
-      return lockForThread(NO_WAIT, Optional.empty(), false);
+      return checkAndLock(NO_WAIT, Optional.empty(), false);
     } catch (InterruptedException impossible) {
       throw new IllegalStateException("An uninterruptible attempt was interrupted", impossible);
     }
@@ -87,24 +88,24 @@ public abstract class AbstractLock implements DistributedLock, ClientHandle {
 
   @Override
   public boolean tryLock(long wait, TimeUnit unit) throws InterruptedException {
-    return lockForThread(Waits.nanos(wait, unit), Optional.empty(), true);
+    return checkAndLock(Waits.nanos(wait, unit), Optional.empty(), true);
   }
 
   @Override
   public boolean tryLock(long wait, long leaseTime, TimeUnit unit) throws InterruptedException {
     Optional<Duration> checkedLeaseTime = Waits.checkedLeaseTime(leaseTime, unit);
-    return lockForThread(Waits.nanos(wait, unit), checkedLeaseTime, true);
+    return checkAndLock(Waits.nanos(wait, unit), checkedLeaseTime, true);
   }
 
   @Override
   public boolean tryLock(Duration wait) throws InterruptedException {
-    return lockForThread(Waits.checkedNanos(wait), Optional.empty(), true);
+    return checkAndLock(Waits.checkedNanos(wait), Optional.empty(), true);
   }
 
   @Override
   public boolean tryLock(Duration wait, Duration leaseTime) throws InterruptedException {
     Optional<Duration> checkedLeaseTime = Optional.of(Waits.checkedLeaseTime(leaseTime));
-    return lockForThread(Waits.checkedNanos(wait), checkedLeaseTime, true);
+    return checkAndLock(Waits.checkedNanos(wait), checkedLeaseTime, true);
   }
 
   @Override
@@ -117,11 +118,17 @@ public abstract class AbstractLock implements DistributedLock, ClientHandle {
     return acquireAsync(client.defaultWait());
   }
 
+  private boolean checkAndLock(long waitNanos, Optional<Duration> leaseTime, boolean interruptible)
+      throws InterruptedException {
+    SharedThreads.warnIfCurrent(this::name);
+    return lockForThread(waitNanos, leaseTime, interruptible);
+  }
+
   /** Throws unless the lock is acquired, because the caller gets no result to check. */
   private void lockWithoutTimeout(Optional<Duration> leaseTime, boolean interruptible)
       throws InterruptedException {
     checkEndlessWait();
-    if (!lockForThread(Waits.MAX.toNanos(), leaseTime, interruptible)) {
+    if (!checkAndLock(Waits.MAX.toNanos(), leaseTime, interruptible)) {
       throw new LockNotAcquiredException(
           "Lock '" + name() + "' was not granted. Try again.", name(), client.store(), null);
     }

@@ -356,7 +356,7 @@ public final class ThreadOwnership {
         observeLoss(hold);
       }
       if (lossReason != null) {
-        throw LossFailures.ofRelease(client, hold.lease(), lossReason);
+        throw LossFailures.ofRelease(client, hold.lease(), lossReason, timeoutNanos);
       }
       return;
     }
@@ -375,7 +375,7 @@ public final class ThreadOwnership {
       throw LeaseRelease.unconfirmedFailure(client, hold.lease());
     }
     queue.removeEndedHold(hold);
-    LeaseRelease.report(client, hold.lease(), release.getNow(ReleaseOutcome.UNKNOWN));
+    LeaseRelease.report(client, hold.lease(), release.getNow(ReleaseOutcome.UNKNOWN), timeoutNanos);
   }
 
   public NotHeldException notHeld() {

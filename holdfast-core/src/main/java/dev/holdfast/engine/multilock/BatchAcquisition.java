@@ -39,6 +39,9 @@ final class BatchAcquisition {
       @Nullable MemberRequest failedMember,
       @Nullable HoldfastException failure) {}
 
+  /** The limit of {@link dev.holdfast.spi.StoreSession#requestTogether}. */
+  static final int SIZE_MAX = 128;
+
   private final List<MemberRequest> members;
   private final boolean callerWaits;
   private final Rollback rollback;
@@ -50,6 +53,8 @@ final class BatchAcquisition {
    * The list ends before a member that this client is already using, because that member may be
    * handed off between threads without a store call. Returns only the first member if the store
    * cannot acquire several locks in one call.
+   *
+   * @param inOrder at most {@link #SIZE_MAX} members
    */
   static List<MemberRequest> batchablePrefix(List<MemberRequest> inOrder) {
     LeaseServices client = inOrder.get(0).member().client();

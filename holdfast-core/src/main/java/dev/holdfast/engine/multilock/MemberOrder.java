@@ -25,7 +25,7 @@ import java.util.Objects;
  */
 final class MemberOrder {
 
-  private static final int MEMBERS_MAX = 128;
+  private static final int MEMBERS_MAX = 1024;
 
   private static final Comparator<EngineLock> ORDER =
       Comparator.comparing((EngineLock member) -> member.client().store())

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +72,9 @@ final class MultiAcquisition {
 
   // Completed once the attempt has ended and its grants are released locally.
   private final CompletableFuture<Boolean> rolledBack = new CompletableFuture<>();
+
+  // The thread that raises it from zero runs steps until it is zero again.
+  private final AtomicInteger dueSteps = new AtomicInteger();
 
   private final ReentrantLock mutex = new ReentrantLock();
   // All guarded by mutex.
@@ -137,7 +141,16 @@ final class MultiAcquisition {
 
   // ---- steps -------------------------------------------------------------------------------
 
+  /** Takes the next step. A loop, because requests that complete at once would nest the steps. */
   private void advance() {
+    if (dueSteps.getAndIncrement() == 0) {
+      do {
+        step();
+      } while (dueSteps.decrementAndGet() > 0);
+    }
+  }
+
+  private void step() {
     Runnable next;
     mutex.lock();
     try {
@@ -150,18 +163,23 @@ final class MultiAcquisition {
             && acquired.get(minimumHoldsStored).lease().spec().options().atLeast().isZero()) {
           minimumHoldsStored++;
         }
-        MemberRequest lost = findLostMember();
-        List<PendingAcquisition> all = List.copyOf(acquired);
+        boolean storesHold = minimumHoldsStored < acquired.size();
+        MemberRequest lost =
+            storesHold
+                ? findLostMember(minimumHoldsStored, minimumHoldsStored + 1)
+                : findLostMember(0, acquired.size());
         if (lost != null) {
           next = () -> restart(lost);
-        } else if (minimumHoldsStored < all.size()) {
+        } else if (storesHold) {
           int index = minimumHoldsStored++;
           MemberRequest member = requests.get((startIndex + index) % requests.size());
           CompletableFuture<Optional<HoldfastException>> result = new CompletableFuture<>();
           withdrawAction = () -> result.complete(Optional.empty());
-          next = () -> storeMinimumHold(member, all.get(index).lease(), result);
+          EngineLease lease = acquired.get(index).lease();
+          next = () -> storeMinimumHold(member, lease, result);
         } else {
           status = Status.ACQUIRED;
+          List<PendingAcquisition> all = List.copyOf(acquired);
           next = () -> succeed(all);
         }
       }
@@ -174,7 +192,8 @@ final class MultiAcquisition {
   /** Called under the mutex. The returned action must run outside it. */
   private Runnable prepareNextRequest() {
     List<MemberRequest> remaining = new ArrayList<>();
-    for (int i = acquired.size(); i < requests.size(); i++) {
+    int end = Math.min(requests.size(), acquired.size() + BatchAcquisition.SIZE_MAX);
+    for (int i = acquired.size(); i < end; i++) {
       remaining.add(requests.get((startIndex + i) % requests.size()));
     }
     MemberRequest next = remaining.get(0);
@@ -211,9 +230,9 @@ final class MultiAcquisition {
     continueIfTimeLeft(lost, this::advance);
   }
 
-  /** A member that was acquired and then lost while waiting for others; null if there is none. */
-  private @Nullable MemberRequest findLostMember() {
-    for (int i = 0; i < acquired.size(); i++) {
+  /** A member in this range of the grants that has been lost since; null if there is none. */
+  private @Nullable MemberRequest findLostMember(int from, int to) {
+    for (int i = from; i < to; i++) {
       MemberRequest request = requests.get((startIndex + i) % requests.size());
       long nowNanos = request.member().client().nanos();
       if (acquired.get(i).lease().remainingNanos(nowNanos) == 0) {

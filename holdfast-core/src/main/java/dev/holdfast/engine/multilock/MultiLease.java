@@ -10,10 +10,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The lease of a multi-lock, which combines the leases of its member locks. It is held while all of
@@ -23,6 +26,8 @@ final class MultiLease implements Lease {
 
   private final String name;
   private final List<LeaseHandle> leases;
+  // Written on first use, by any thread. Threads that race build equal maps.
+  private volatile @Nullable Map<String, List<LeaseHandle>> leasesByName;
 
   MultiLease(String name, List<LeaseHandle> leases) {
     this.name = name;
@@ -44,8 +49,7 @@ final class MultiLease implements Lease {
 
   @Override
   public long fencingToken(String lockName) {
-    List<LeaseHandle> named =
-        leases.stream().filter(lease -> lease.name().equals(lockName)).toList();
+    List<LeaseHandle> named = leasesByName().getOrDefault(lockName, List.of());
     if (named.size() != 1) {
       throw new IllegalArgumentException(
           "This lease holds "
@@ -56,6 +60,15 @@ final class MultiLease implements Lease {
               + name);
     }
     return named.get(0).fencingToken();
+  }
+
+  private Map<String, List<LeaseHandle>> leasesByName() {
+    Map<String, List<LeaseHandle>> index = leasesByName;
+    if (index == null) {
+      index = leases.stream().collect(Collectors.groupingBy(LeaseHandle::name));
+      leasesByName = index;
+    }
+    return index;
   }
 
   @Override

@@ -25,16 +25,17 @@ import dev.holdfast.engine.session.CallbackFutures;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.store.support.Blocking;
+import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
 /**
  * Several locks, its <i>members</i>, that are acquired and released as one. Immutable: ownership is
@@ -66,7 +67,7 @@ public final class MultiLock extends AbstractLock {
 
   @Override
   public String name() {
-    return members.stream().map(EngineLock::name).collect(Collectors.joining(", "));
+    return MemberNames.join(members.stream().map(EngineLock::name).toList());
   }
 
   @Override
@@ -340,18 +341,13 @@ public final class MultiLock extends AbstractLock {
    * while the multi-lock is still waiting.
    */
   private String noteFor(EngineLock member) {
-    String others =
-        members.stream()
-            .filter(other -> other != member)
-            .map(EngineLock::name)
-            .collect(Collectors.joining(", "));
-    if (others.isEmpty()) {
-      return "";
+    StringJoiner note = new StringJoiner(", ", "together with ", "").setEmptyValue("");
+    for (EngineLock other : members) {
+      if (other != member && note.add(other.name()).length() > LockOptions.NOTE_LENGTH_MAX) {
+        return "together with " + (members.size() - 1) + " others";
+      }
     }
-    String note = "together with " + others;
-    return note.length() <= LockOptions.NOTE_LENGTH_MAX
-        ? note
-        : "together with " + (members.size() - 1) + " others";
+    return note.toString();
   }
 
   private static Result await(List<MemberRequest> requests, boolean interruptible)

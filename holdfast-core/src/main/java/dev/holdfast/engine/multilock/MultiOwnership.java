@@ -24,7 +24,16 @@ final class MultiOwnership {
    * Identifies a multi-lock by its members. Caches its hash code, because each member looks the key
    * up in a map.
    */
-  private record Key(int hash, Set<Member> members) {
+  private static final class Key {
+    private final int hash;
+    // Written by any thread, with an equal set.
+    private volatile Set<Member> members;
+
+    Key(Set<Member> members) {
+      this.hash = members.hashCode();
+      this.members = members;
+    }
+
     @Override
     public int hashCode() {
       return hash;
@@ -32,7 +41,12 @@ final class MultiOwnership {
 
     @Override
     public boolean equals(@Nullable Object other) {
-      return other instanceof Key key && members.equals(key.members);
+      if (other instanceof Key key && members.equals(key.members)) {
+        // The lookups for the other members then compare a set with itself, in constant time.
+        members = key.members;
+        return true;
+      }
+      return false;
     }
   }
 
@@ -47,7 +61,7 @@ final class MultiOwnership {
         members.stream()
             .map(member -> new Member(member.client(), member.resource(), member.mode()))
             .collect(Collectors.toSet());
-    this.key = new Key(ids.hashCode(), ids);
+    this.key = new Key(ids);
   }
 
   private List<MemberHold> holds() {

@@ -2,6 +2,7 @@ package dev.holdfast.engine.multilock;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.MemberNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -12,11 +13,14 @@ import org.jspecify.annotations.Nullable;
 /** Combines the outcomes of releasing a multi-lock's member locks concurrently. */
 final class MultiRelease {
 
+  /** Keeps a logged stack trace from having an entry for each of a thousand members. */
+  private static final int SUPPRESSED_MAX = MemberNames.COMPLETE_MAX - 1;
+
   private MultiRelease() {}
 
   /**
    * Runs the given actions, each of which waits for one release. Throws the first {@link
-   * LockLostException}, or else the first failure of any kind, with the other failures suppressed.
+   * LockLostException}, or else the first failure of any kind, with other failures suppressed.
    */
   static void awaitAll(List<Runnable> releaseWaits) {
     List<RuntimeException> failures = new ArrayList<>();
@@ -64,7 +68,10 @@ final class MultiRelease {
             .filter(LockLostException.class::isInstance)
             .findFirst()
             .orElse(failures.get(0));
-    failures.stream().filter(failure -> failure != mostSevere).forEach(mostSevere::addSuppressed);
+    failures.stream()
+        .filter(failure -> failure != mostSevere)
+        .limit(SUPPRESSED_MAX)
+        .forEach(mostSevere::addSuppressed);
     throw mostSevere;
   }
 }

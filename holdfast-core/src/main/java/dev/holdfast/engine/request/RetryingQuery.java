@@ -37,6 +37,7 @@ public final class RetryingQuery<T> {
     this.client = client;
     this.limit = limit;
     this.call = call;
+    client.context().slowStart().observeQuery();
     startNanos = client.nanos();
   }
 

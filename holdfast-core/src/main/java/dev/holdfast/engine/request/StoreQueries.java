@@ -59,7 +59,7 @@ public final class StoreQueries {
   /** Blocks for a response. Throws only {@link HoldfastException}. */
   public static <T> T await(SessionServices client, CompletableFuture<T> call, Duration limit) {
     try {
-      if (Blocking.await(call, limit.toNanos(), client.context().time())) {
+      if (client.context().slowStart().await(call, limit.toNanos(), client.context().time())) {
         return Futures.resultOf(call);
       }
     } catch (RuntimeException failure) {

@@ -125,6 +125,7 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
       Duration ttl,
       CallQueue calls,
       Consumer<ClientSession> onEnd) {
+    context.slowStart().observe();
     long sentNanos = context.time().nanos();
     long sentWallMillis = context.time().wallMillis();
     EarlyEvents events = new EarlyEvents();

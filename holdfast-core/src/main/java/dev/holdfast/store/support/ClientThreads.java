@@ -18,7 +18,8 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ClientThreads {
 
-  private record Carrier(Scheduler scheduler, ClientThreads threads) implements Scheduler {
+  private record Carrier(Scheduler scheduler, ClientThreads threads, SlowStart start)
+      implements Scheduler {
     @Override
     public Timer schedule(Runnable task, long delayNanos) {
       return scheduler.schedule(task, delayNanos);
@@ -36,9 +37,13 @@ public final class ClientThreads {
     return scheduler instanceof Carrier carrier ? carrier.threads() : new ClientThreads();
   }
 
-  /** Returns a scheduler that carries these threads, and otherwise behaves like the given one. */
-  public Scheduler attachTo(Scheduler scheduler) {
-    return new Carrier(scheduler, this);
+  /** Returns a scheduler that carries these threads and their start, and delegates its tasks. */
+  public Scheduler attachTo(Scheduler scheduler, SlowStart start) {
+    return new Carrier(scheduler, this, start);
+  }
+
+  static SlowStart slowStartOf(Scheduler scheduler) {
+    return scheduler instanceof Carrier carrier ? carrier.start() : SlowStart.NONE;
   }
 
   /** Adds a thread, before it is started, and returns it. */
@@ -77,7 +82,7 @@ public final class ClientThreads {
     }
   }
 
-  private List<Thread> othersAlive() {
+  List<Thread> othersAlive() {
     synchronized (threads) {
       return threads.stream()
           .filter(thread -> thread.isAlive() && !thread.equals(Thread.currentThread()))

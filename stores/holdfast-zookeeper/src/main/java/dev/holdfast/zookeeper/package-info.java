@@ -59,7 +59,8 @@
  *
  * <ol>
  *   <li>On the timer thread, {@code Deadlines} finds that a request is late. {@code
- *       ConnectionCheck} starts to open a test session, at another server if there is one.
+ *       ConnectionCheck} starts to open a test session, at another server if there is one. A
+ *       renewal does this only if its leases need it: see {@code SessionHandle.renewalNeedsTest}.
  *   <li>If the request times out and the test session is answered before the old connection, {@code
  *       SessionHandle} closes the old socket on a connect thread. With several servers, {@code
  *       Heartbeat} also causes this when a renewal times out.

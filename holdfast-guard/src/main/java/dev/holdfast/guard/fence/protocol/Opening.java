@@ -37,6 +37,9 @@ final class Opening {
 
   private static final int MAX_ATTEMPTS = 3;
 
+  /** A claim takes up to seven statements, and a {@link SqlBatch} sends 64 at a time. */
+  private static final int MAX_CLAIMS_IN_ONE_TRIP = 7;
+
   private final Session session;
   private final Connection connection;
   private final List<Claim> claims;
@@ -384,9 +387,9 @@ final class Opening {
       List<Claim> tokens,
       List<Claim> lockRows,
       String requirement) {
-    // If the statements are sent one by one, this process can be paused with the row locked.
-    begin(
-        batch, batch.isPipelined() ? Duration.ZERO : session.preparation.idleTimeoutFor(lockRows));
+    // Between two round trips, this process can be paused with rows locked.
+    boolean oneTrip = batch.isPipelined() && claims.size() <= MAX_CLAIMS_IN_ONE_TRIP;
+    begin(batch, oneTrip ? Duration.ZERO : session.preparation.idleTimeoutFor(lockRows));
     batch.limitLockWait(last.maxWait);
     query.record(batch, tokens);
     query.readGrants(batch, lockRows);

@@ -156,7 +156,7 @@ public final class Cluster {
     Member member = members.choose();
     // A watch that gets no response must leave time to continue, where that is possible.
     long timeoutNanos =
-        (deadlineNanos - context.time().nanos()) / (attempts > 1 || member.isDirect() ? 2 : 1);
+        rpcClient.remainingNanos(deadlineNanos) / (attempts > 1 || member.isDirect() ? 2 : 1);
     return ProxyCheck.refuseProxy(rpcClient, member, keys.session(0), timeoutNanos)
         .exceptionallyCompose(
             refusal -> {

@@ -6,6 +6,7 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.CredentialsSource;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SlowStart;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.lang.System.Logger;
@@ -73,7 +74,10 @@ final class Login {
     }
     Attempt attempt = currentOrNewAttempt(member, timeoutNanos);
     return Futures.within(
-        attempt.token(), context.scheduler(), timeoutNanos, () -> handleTimeout(attempt));
+        attempt.token(),
+        SlowStart.timeouts(context.scheduler()),
+        timeoutNanos,
+        () -> handleTimeout(attempt));
   }
 
   /**

@@ -8,6 +8,7 @@ import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.ConnectionReplacement;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.ReplacesConnections.Replacement;
+import dev.holdfast.store.support.SlowStart;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -37,7 +38,8 @@ final class Member {
 
   private final String name;
   private final Connector connector;
-  private final Scheduler scheduler;
+  private final Scheduler timeouts;
+  private final SlowStart slowStart;
   private final TimeSource time;
   private final ScheduledExecutorService eventLoop;
   private final ConnectionReplacement replacement;
@@ -69,7 +71,8 @@ final class Member {
     this.eventLoop = eventLoop;
     this.name = name;
     this.connector = connector;
-    this.scheduler = context.scheduler();
+    this.timeouts = SlowStart.timeouts(context.scheduler());
+    this.slowStart = SlowStart.of(context.scheduler());
     this.time = context.time();
     this.replacement = new ConnectionReplacement(time, timeout);
     this.commandTimeoutNanos = timeout.toNanos();
@@ -205,14 +208,24 @@ final class Member {
     if (ready != null) {
       return callOn(ready, rpc, headers, timeoutNanos, onLateResponse);
     }
-    long deadlineNanos = time.nanos() + timeoutNanos;
+    long startNanos = time.nanos();
     return Futures.within(
             connector.connect(),
-            scheduler,
+            timeouts,
             timeoutNanos,
             () -> new CallFailedException(Status.DEADLINE_EXCEEDED))
         .thenCompose(
-            channel -> callOn(channel, rpc, headers, deadlineNanos - time.nanos(), onLateResponse));
+            channel ->
+                callOn(
+                    channel,
+                    rpc,
+                    headers,
+                    remainingNanos(startNanos, timeoutNanos),
+                    onLateResponse));
+  }
+
+  private long remainingNanos(long startNanos, long timeoutNanos) {
+    return startNanos + timeoutNanos - time.nanos() + slowStart.nanosSince(startNanos);
   }
 
   private <T> CompletableFuture<T> callOn(
@@ -331,6 +344,9 @@ final class Member {
       }
       if (last != null && isDrainingBacklog(sentNanos, sinceNanos)) {
         schedule(call, last.receivedNanos(), last.receivedNanos() + timeoutNanos - time.nanos());
+      } else if (slowStart.nanosSince(sinceNanos) > 0
+          && remainingNanos(sinceNanos, timeoutNanos) > 0) {
+        schedule(call, sinceNanos, remainingNanos(sinceNanos, timeoutNanos));
       } else {
         expire(call);
       }

@@ -5,6 +5,7 @@ import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpc;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SlowStart;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
@@ -31,12 +32,14 @@ public final class RpcClient {
   private final Members members;
   private final Login login;
   private final TxnLimit txnLimit;
+  private final SlowStart slowStart;
 
   RpcClient(EtcdOptions options, StoreContext context, Members members, Login login) {
     this.login = login;
     this.options = options;
     this.context = context;
     this.members = members;
+    this.slowStart = SlowStart.of(context.scheduler());
     this.txnLimit = new TxnLimit(options.hosts());
   }
 
@@ -52,11 +55,22 @@ public final class RpcClient {
 
   /** Whether enough time remains for another attempt. */
   public boolean hasTimeForRetry(long deadlineNanos) {
-    return remainingNanos(deadlineNanos) > attemptTimeoutNanos() / 4;
+    return sufficesForRetry(remainingNanos(deadlineNanos));
   }
 
-  private long remainingNanos(long deadlineNanos) {
-    return deadlineNanos - context.time().nanos();
+  private boolean sufficesForRetry(long remainingNanos) {
+    return remainingNanos > attemptTimeoutNanos() / 4;
+  }
+
+  /** The time until a {@link #deadline}, which a slow start postpones. */
+  long remainingNanos(long deadlineNanos) {
+    return remainingNanos(deadlineNanos, options.timeout().toNanos());
+  }
+
+  private long remainingNanos(long deadlineNanos, long timeoutNanos) {
+    return deadlineNanos
+        - context.time().nanos()
+        + slowStart.nanosSince(deadlineNanos - timeoutNanos);
   }
 
   /**
@@ -88,26 +102,26 @@ public final class RpcClient {
 
   /** Sends an idempotent call, and retries transient failures at the next member. */
   public <T> CompletableFuture<T> callWithRetry(Rpc<T> rpc, long deadlineNanos) {
-    return callWithRetry(rpc, deadlineNanos, attemptTimeoutNanos(), members.size());
+    return callWithRetry(rpc, deadlineNanos, options.timeout(), members.size());
   }
 
   /** Sends the client's first call, using the connect timeout instead of the call timeout. */
   <T> CompletableFuture<T> callInitial(Rpc<T> rpc) {
     Duration timeout = options.connectTimeout();
     long deadlineNanos = context.time().nanos() + timeout.toNanos();
-    return callWithRetry(rpc, deadlineNanos, attemptTimeoutNanos(timeout), members.size());
+    return callWithRetry(rpc, deadlineNanos, timeout, members.size());
   }
 
   private <T> CompletableFuture<T> callWithRetry(
-      Rpc<T> rpc, long deadlineNanos, long attemptTimeoutNanos, int attempts) {
-    return callMember(
-            members.choose(), rpc, Math.min(remainingNanos(deadlineNanos), attemptTimeoutNanos))
+      Rpc<T> rpc, long deadlineNanos, Duration total, int attempts) {
+    long remainingNanos = remainingNanos(deadlineNanos, total.toNanos());
+    return callMember(members.choose(), rpc, Math.min(remainingNanos, attemptTimeoutNanos(total)))
         .exceptionallyCompose(
             failure ->
                 attempts > 1
                         && CallFailedException.isTransient(failure)
-                        && hasTimeForRetry(deadlineNanos)
-                    ? callWithRetry(rpc, deadlineNanos, attemptTimeoutNanos, attempts - 1)
+                        && sufficesForRetry(remainingNanos(deadlineNanos, total.toNanos()))
+                    ? callWithRetry(rpc, deadlineNanos, total, attempts - 1)
                     : CompletableFuture.failedFuture(failure));
   }
 
@@ -161,7 +175,7 @@ public final class RpcClient {
             callMember(
                 member,
                 rpc,
-                Math.max(1, remainingNanos(deadlineNanos)),
+                Math.max(1, remainingNanos(deadlineNanos, timeoutNanos)),
                 onLateResponse,
                 loginRetries - 1);
     var unused =
@@ -171,7 +185,7 @@ public final class RpcClient {
                     member.call(
                         rpc,
                         Login.headers(authToken),
-                        Math.max(1, remainingNanos(deadlineNanos)),
+                        Math.max(1, remainingNanos(deadlineNanos, timeoutNanos)),
                         onLateResponse))
             .whenComplete(
                 (response, failure) -> {
@@ -182,7 +196,8 @@ public final class RpcClient {
                   }
                   var unusedCheck =
                       (loginRetries > 0
-                              ? login.isOutdated(token, failure, remainingNanos(deadlineNanos))
+                              ? login.isOutdated(
+                                  token, failure, remainingNanos(deadlineNanos, timeoutNanos))
                               : CompletableFuture.completedFuture(false))
                           .thenAccept(
                               outdated -> {

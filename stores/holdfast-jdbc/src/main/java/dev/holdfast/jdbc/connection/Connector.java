@@ -8,12 +8,14 @@ import dev.holdfast.jdbc.table.Schema;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.jdbc.table.TableLocator;
 import dev.holdfast.jdbc.table.Tables;
+import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.ClientThreads;
 import dev.holdfast.store.support.ConnectionReplacement;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SlowStart;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
@@ -143,6 +145,8 @@ public final class Connector {
             attempt.complete(openAndVerify(tablesMissing));
           } catch (SQLException error) {
             attempt.completeExceptionally(failure(error));
+          } catch (DatabaseFailure failure) {
+            attempt.completeExceptionally(failure);
           } catch (RuntimeException | LinkageError error) {
             attempt.completeExceptionally(failure(new SQLException(error.toString(), error)));
           } finally {
@@ -170,7 +174,7 @@ public final class Connector {
 
   /** All of its round trips must fit into {@code connectTimeout}, also on a slow network. */
   private Tables openAndVerify(boolean tablesMissing) throws SQLException {
-    Connection connection = source.open(credentials());
+    Connection connection = open();
     boolean usable = false;
     try {
       Tables tables = configure(connection);
@@ -193,6 +197,30 @@ public final class Connector {
     } finally {
       if (!usable) {
         close(connection);
+      }
+    }
+  }
+
+  /** The login timeout of a driver, a pool or a server also runs while classes are loaded. */
+  private Connection open() throws SQLException {
+    SlowStart slowStart = SlowStart.of(context.scheduler());
+    Duration timeout = options.connectTimeout();
+    while (true) {
+      Credentials login = credentials();
+      long startNanos = context.time().nanos();
+      try {
+        return source.open(login);
+      } catch (SQLException error) {
+        boolean late = context.time().nanos() - startNanos >= timeout.toNanos();
+        if (!late || slowStart.nanosSince(startNanos) == 0 || failure(error).isRefusal()) {
+          throw error;
+        }
+        if (!slowStart.hasUsedUp(startNanos, timeout)) {
+          // The server is silent, and the driver has noticed that before our postponed timeout.
+          throw options.usesDataSource()
+              ? DatabaseFailure.noConnectionSupplied(timeout, verified)
+              : DatabaseFailure.noAnswer(timeout);
+        }
       }
     }
   }
@@ -225,9 +253,8 @@ public final class Connector {
     setTimeout(connection, options.connectTimeout());
     connection.setAutoCommit(true);
     long abortNanos = options.timeout().toNanos() * 2;
-    Sql sql =
-        new Sql(
-            connection, () -> context.scheduler().schedule(() -> abort(connection), abortNanos));
+    Scheduler timeouts = SlowStart.timeouts(context.scheduler());
+    Sql sql = new Sql(connection, () -> timeouts.schedule(() -> abort(connection), abortNanos));
     if (dialect == Dialect.MYSQL) {
       // At REPEATABLE READ, a write that waits for a fenced transaction would also lock its
       // session's row, and so block renewals.

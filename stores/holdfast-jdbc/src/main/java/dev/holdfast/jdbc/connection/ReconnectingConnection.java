@@ -9,6 +9,7 @@ import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SlowStart;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +30,7 @@ public final class ReconnectingConnection {
 
   private final Connector connector;
   private final TimeSource time;
+  private final SlowStart slowStart;
   private @Nullable Tables tables;
   private Duration networkTimeout = Duration.ZERO;
   private @Nullable CompletableFuture<Tables> attempt;
@@ -47,6 +49,7 @@ public final class ReconnectingConnection {
   ReconnectingConnection(Connector connector) {
     this.connector = connector;
     time = connector.context().time();
+    slowStart = SlowStart.of(connector.context().scheduler());
     retryNanos = time.nanos();
   }
 
@@ -156,10 +159,9 @@ public final class ReconnectingConnection {
     }
     CompletableFuture<Tables> pending = currentAttempt();
     Duration connectTimeout = connector.options().connectTimeout();
-    long remainingNanos = attemptStartNanos + connectTimeout.toNanos() - time.nanos();
+    long remainingNanos = remainingAttemptNanos();
     try {
-      Tables connected =
-          Blocking.get(pending, Math.min(timeout.toNanos(), remainingNanos), NANOSECONDS);
+      Tables connected = await(pending, Math.min(timeout.toNanos(), remainingNanos));
       attempt = null;
       tables = connected;
       tablesMissing = false;
@@ -178,6 +180,18 @@ public final class ReconnectingConnection {
       }
       throw recordFailure(connector.noAnswer(abandon ? connectTimeout : timeout));
     }
+  }
+
+  /** Waits for an attempt. The timeout excludes a slow start. */
+  private Tables await(CompletableFuture<Tables> pending, long timeoutNanos)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    var unused = slowStart.await(pending.handle((opened, failure) -> true), timeoutNanos, time);
+    return Blocking.get(pending, 0, NANOSECONDS);
+  }
+
+  private long remainingAttemptNanos() {
+    long elapsedNanos = time.nanos() - attemptStartNanos - slowStart.nanosSince(attemptStartNanos);
+    return connector.options().connectTimeout().toNanos() - elapsedNanos;
   }
 
   private CompletableFuture<Tables> currentAttempt() {
@@ -201,7 +215,7 @@ public final class ReconnectingConnection {
       return retryNanos - time.nanos();
     }
     Duration connectTimeout = connector.options().connectTimeout();
-    if (currentAttempt().isDone() || time.nanos() - attemptStartNanos >= connectTimeout.toNanos()) {
+    if (currentAttempt().isDone() || remainingAttemptNanos() <= 0) {
       try {
         connect(connectTimeout);
       } catch (DatabaseFailure alreadyRecorded) {

@@ -23,6 +23,7 @@ import dev.holdfast.spi.StoreSession;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SessionEventDispatcher;
+import dev.holdfast.store.support.SlowStart;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
@@ -86,7 +87,7 @@ public final class SessionManager {
   private CompletableFuture<Void> startListening(Dialect dialect) {
     return Futures.within(
             listener.start(dialect, this::onNotification),
-            context.scheduler(),
+            SlowStart.timeouts(context.scheduler()),
             options().connectTimeout().toNanos(),
             TimeoutException::new)
         .exceptionally(stillConnecting -> null);

@@ -6,6 +6,7 @@ import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.topology.PrimaryLocator;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
+import dev.holdfast.store.support.SlowStart;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -72,10 +73,12 @@ final class ConnectAttempt {
 
   private void failAfter(Duration timeout) {
     Scheduler.Timer timeoutTimer =
-        scheduler.schedule(
-            () ->
-                result.completeExceptionally(serverErrors.translate(errors.connectTimedOut(), "")),
-            timeout.toNanos());
+        SlowStart.timeouts(scheduler)
+            .schedule(
+                () ->
+                    result.completeExceptionally(
+                        serverErrors.translate(errors.connectTimedOut(), "")),
+                timeout.toNanos());
     var unused = result.whenComplete((connection, failure) -> timeoutTimer.cancel());
   }
 

@@ -8,6 +8,7 @@ import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.SlowStart;
 import dev.holdfast.store.support.StaggeredRace;
 import io.lettuce.core.resource.ClientResources;
 import java.net.InetSocketAddress;
@@ -78,9 +79,30 @@ public final class Dialer {
     return credentials(role)
         .thenCompose(
             login ->
-                tryAddresses(
+                outlastSlowStart(
                     server, timeout, address -> connect.apply(uri(address, role, login)), discard))
         .whenComplete((value, failure) -> warmedUp.complete(null));
+  }
+
+  /** The driver's own timeouts for a handshake also run while classes are loaded. */
+  private <T> CompletionStage<T> outlastSlowStart(
+      Endpoint server,
+      Duration timeout,
+      Function<InetSocketAddress, CompletionStage<T>> connect,
+      Consumer<T> discard) {
+    long startNanos = context.time().nanos();
+    Duration shortest = Collections.min(List.of(timeout, options.connectTimeout()));
+    return tryAddresses(server, timeout, connect, discard)
+        .exceptionallyCompose(
+            failure ->
+                SlowStart.of(context.scheduler()).hasUsedUp(startNanos, shortest)
+                        && !isRefusal(failure)
+                    ? outlastSlowStart(server, timeout, connect, discard)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private boolean isRefusal(Throwable failure) {
+    return errors.translate(failure, "") instanceof StoreRefusedException;
   }
 
   private <T> CompletionStage<T> tryAddresses(
@@ -104,7 +126,7 @@ public final class Dialer {
                         lastWorkingFirst(server, addresses),
                         attempt,
                         unusedConnection -> discard.accept(unusedConnection.value()),
-                        failure -> errors.translate(failure, "") instanceof StoreRefusedException,
+                        this::isRefusal,
                         context.scheduler(),
                         Collections.min(
                             List.of(NEXT_ADDRESS_DELAY_MAX, timeout.dividedBy(addresses.size()))))

@@ -4,6 +4,7 @@ import dev.holdfast.redis.error.ConnectionDownException;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.SlowStart;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisFuture;
 import io.lettuce.core.RedisNoScriptException;
@@ -44,7 +45,7 @@ public final class DriverSocket {
     this.onFailure = onFailure;
     this.silenceDetector =
         new SilenceDetector(
-            context.scheduler(),
+            SlowStart.timeouts(context.scheduler()),
             context.time(),
             timeout,
             () ->

@@ -2,6 +2,7 @@ package dev.holdfast.redis.redlock;
 
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.Serial;
+import dev.holdfast.store.support.SlowStart;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -43,6 +44,7 @@ final class NodeTimeouts {
 
   private final RedlockContext redlock;
   private final Duration duration;
+  private final SlowStart slowStart;
   private final Queue<Timeout> timeouts = new ConcurrentLinkedQueue<>();
 
   /** Whether the timer is set, or about to be. */
@@ -51,6 +53,7 @@ final class NodeTimeouts {
   NodeTimeouts(RedlockContext redlock, Duration duration) {
     this.redlock = redlock;
     this.duration = duration;
+    this.slowStart = SlowStart.of(redlock.context().scheduler());
   }
 
   /**
@@ -74,7 +77,8 @@ final class NodeTimeouts {
   private void fireExpired() {
     Timeout next = firstActive();
     while (next != null) {
-      long remaining = next.deadlineNanos - redlock.now();
+      long startNanos = next.deadlineNanos - duration.toNanos();
+      long remaining = next.deadlineNanos - redlock.now() + slowStart.nanosSince(startNanos);
       if (remaining > 0) {
         scheduleCheck(remaining);
         return;

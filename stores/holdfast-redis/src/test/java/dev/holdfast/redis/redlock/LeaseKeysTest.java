@@ -320,12 +320,16 @@ class LeaseKeysTest {
     open(3);
     nodes.command(0, "SET", KEY, "foreign");
     nodes.command(1, "SET", KEY, "foreign");
+    // A release can overtake the grant, which would then wait behind it in the proxy.
+    HeldRequest refusal = proxies.get(0).hold(ACQUIRE);
     HeldRequest cleanup = proxies.get(2).hold(RELEASE);
     CompletionStage<RequestAnswer> pending = request(mayWait);
     CompletionStage<?> ended =
         mayWait ? pending.thenCompose(queued -> session.release(LOCK, ID)) : pending;
-    cleanup.awaitIntercepted(WAIT);
+    refusal.awaitIntercepted(WAIT);
     await().until(() -> nodes.countWithKey(KEY) == 3);
+    refusal.release();
+    cleanup.awaitIntercepted(WAIT);
     assertThat(ended.toCompletableFuture()).isNotDone();
     cleanup.release();
     get(ended);

@@ -283,6 +283,21 @@ final class MultiLockContract {
     assertThat(network.store().violations()).isEmpty();
   }
 
+  @Test
+  void moreMembersThanOneCallTakes_areAcquiredTogetherOrNotAtAll() throws Exception {
+    List<String> suffixes = IntStream.range(100, 230).mapToObj(Integer::toString).toList();
+    DistributedLock many =
+        client.multiLock(suffixes.stream().map(it -> memberLock(client, it)).toList());
+    DistributedLock same =
+        otherClient.multiLock(suffixes.stream().map(it -> memberLock(otherClient, it)).toList());
+    memberLock(otherClient, "229").lock();
+    assertThat(many.tryLock()).isFalse();
+    assertThat(same.tryLock(LONG_WAIT)).isTrue();
+    assertThat(many.tryLock()).isFalse();
+    same.unlock();
+    memberLock(otherClient, "229").unlock();
+  }
+
   private String[] suffixesInOneShard(LockStore store) {
     int shard = shardOf(store, "0");
     return IntStream.iterate(0, i -> i + 1)
@@ -330,10 +345,10 @@ final class MultiLockContract {
   void invalidArgumentsAndUnsupportedOperations_throw() {
     assertThatThrownBy(() -> client.multiLock()).isInstanceOf(IllegalArgumentException.class);
     List<DistributedLock> many =
-        IntStream.range(0, 129).mapToObj(i -> memberLock(client, "many" + i)).toList();
+        IntStream.range(0, 1025).mapToObj(i -> memberLock(client, "many" + i)).toList();
     assertThatThrownBy(() -> client.multiLock(many))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("128");
+        .hasMessageContaining("1 to 1024 members; these are 1025");
     assertThatThrownBy(multiLockAbc::newCondition)
         .isInstanceOf(UnsupportedOperationException.class);
     assertThatThrownBy(multiLockAbc::inspect).isInstanceOf(UnsupportedOperationException.class);

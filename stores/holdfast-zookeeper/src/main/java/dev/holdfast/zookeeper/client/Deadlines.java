@@ -1,9 +1,11 @@
 package dev.holdfast.zookeeper.client;
 
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.SlowStart;
 import dev.holdfast.zookeeper.connection.SessionHandle;
 import java.time.Duration;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,11 +19,12 @@ import org.apache.zookeeper.KeeperException.Code;
 final class Deadlines {
   private static final long PERIOD_NANOS = Duration.ofMillis(50).toNanos();
 
-  private record Pending(String path, long sentNanos, long deadlineNanos) {}
+  private record Pending(String path, long sentNanos, long deadlineNanos, boolean needsTest) {}
 
   private final StoreContext context;
   private final Map<CompletableFuture<?>, Pending> pending = new ConcurrentHashMap<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
+  private final long timeoutNanos;
   private final long idleTimeoutNanos;
   private final SessionHandle handle;
   private volatile long lastActivityNanos;
@@ -29,13 +32,17 @@ final class Deadlines {
   // Written by the timer thread.
   private volatile long nextLateReportNanos;
 
+  // Written by the thread that starts a renewal.
+  private volatile OptionalLong untestedDeadline = OptionalLong.empty();
+
   /**
    * Creates a tracker. An overdue request times out only once no reply or watch event has arrived
    * for {@code idleTimeout}.
    */
-  Deadlines(StoreContext context, Duration idleTimeout, SessionHandle handle) {
+  Deadlines(StoreContext context, Duration timeout, Duration idleTimeout, SessionHandle handle) {
     this.handle = handle;
     this.context = context;
+    this.timeoutNanos = timeout.toNanos();
     this.idleTimeoutNanos = idleTimeout.toNanos();
     this.lastActivityNanos = context.time().nanos() - idleTimeoutNanos;
     this.nextLateReportNanos = lastActivityNanos;
@@ -46,14 +53,27 @@ final class Deadlines {
     lastActivityNanos = context.time().nanos();
   }
 
+  void skipTestFor(long deadlineNanos) {
+    untestedDeadline = OptionalLong.of(deadlineNanos);
+  }
+
   void add(CompletableFuture<?> reply, String path, long deadlineNanos) {
-    pending.put(reply, new Pending(path, context.time().nanos(), deadlineNanos));
+    OptionalLong untested = untestedDeadline;
+    boolean needsTest = untested.isEmpty() || untested.getAsLong() != deadlineNanos;
+    pending.put(reply, new Pending(path, context.time().nanos(), deadlineNanos, needsTest));
     schedule();
   }
 
   @SuppressWarnings("CollectionUndefinedEquality") // Identity is intended.
   void remove(CompletableFuture<?> reply) {
     pending.remove(reply);
+  }
+
+  /** Whether a deadline has passed. A slow start postpones it. */
+  boolean isOverdue(long deadlineNanos) {
+    long lateNanos = context.time().nanos() - deadlineNanos;
+    return lateNanos >= 0
+        && lateNanos >= SlowStart.of(context.scheduler()).nanosSince(deadlineNanos - timeoutNanos);
   }
 
   private void schedule() {
@@ -71,7 +91,8 @@ final class Deadlines {
         && pending.values().stream()
             .anyMatch(
                 call ->
-                    now - call.sentNanos() >= lateNanos
+                    call.needsTest()
+                        && now - call.sentNanos() >= lateNanos
                         && call.deadlineNanos() - now <= lateNanos)) {
       // Each report causes a write, and a slow server is late all the time.
       nextLateReportNanos = now + handle.sessionTimeout().toNanos();
@@ -80,9 +101,9 @@ final class Deadlines {
     if (now - lastActivityNanos >= idleTimeoutNanos) {
       pending.forEach(
           (reply, call) -> {
-            if (now - call.deadlineNanos() >= 0) {
+            if (isOverdue(call.deadlineNanos())) {
               remove(reply);
-              handle.onUnanswered(call.sentNanos());
+              handle.onUnanswered(call.sentNanos(), call.needsTest());
               reply.completeExceptionally(new CallException(Code.OPERATIONTIMEOUT, call.path()));
             }
           });

@@ -84,6 +84,7 @@ public final class SessionCalls {
     this.deadlines =
         new Deadlines(
             context,
+            options.timeout(),
             Collections.min(List.of(options.timeout(), handle.sessionTimeout().dividedBy(6))),
             handle);
     this.clock = new ServerClock(context.time());
@@ -128,6 +129,14 @@ public final class SessionCalls {
   /** The deadline of an operation that starts now. */
   public long deadline() {
     return context.time().nanos() + options.timeout().toNanos();
+  }
+
+  /**
+   * Lets the requests of an operation time out without a test of the connection. They are
+   * recognized by the deadline that they share. Applies to new requests, until the next call.
+   */
+  public void skipConnectionTestFor(long deadlineNanos) {
+    deadlines.skipTestFor(deadlineNanos);
   }
 
   /**
@@ -489,7 +498,7 @@ public final class SessionCalls {
 
   private <T> CompletableFuture<T> send(
       String path, long deadlineNanos, Consumer<Reply<T>> request) {
-    if (context.time().nanos() - deadlineNanos >= 0) {
+    if (deadlines.isOverdue(deadlineNanos)) {
       return failedFuture(new CallException(Code.OPERATIONTIMEOUT, path));
     }
     Reply<T> reply = new Reply<>(path);

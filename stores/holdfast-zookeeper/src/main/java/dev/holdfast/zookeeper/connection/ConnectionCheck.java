@@ -41,13 +41,19 @@ final class ConnectionCheck {
     }
   }
 
-  /** The Apache client does not report a refusal. With several servers, a switch is awaited. */
-  void onLoss() {
+  /**
+   * Asks for the server's status, because the Apache client does not report a refusal. With several
+   * servers, a switch is awaited instead.
+   *
+   * @param silent whether the server has stopped answering. It would not answer this either, and
+   *     the socket could take the last place that the server has for the session's new connection
+   */
+  void onLoss(boolean silent) {
     connector.replacement().begin();
     boolean justAnswered =
         state.get() == State.TIMED_OUT && test.isDone() && !test.isCompletedExceptionally();
     test.cancel(false);
-    if (servers.size() == 1 && !justAnswered) {
+    if (servers.size() == 1 && !justAnswered && !silent) {
       var unused =
           connector.withServer(
               servers,

@@ -9,6 +9,7 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TlsManagers;
 import dev.holdfast.store.support.ClientThreads;
 import dev.holdfast.store.support.ConnectionReplacement;
+import dev.holdfast.store.support.SlowStart;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -129,8 +130,7 @@ public final class Connector {
     ServerSearch search = new ServerSearch(probe, errors, context.scheduler());
     Duration connectTimeout = options.connectTimeout();
     Scheduler.Timer timer =
-        context
-            .scheduler()
+        SlowStart.timeouts(context.scheduler())
             .schedule(
                 () -> result.completeExceptionally(search.timeoutFailure(connectTimeout)),
                 connectTimeout.toNanos());

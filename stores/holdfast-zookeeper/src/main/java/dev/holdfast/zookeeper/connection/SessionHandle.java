@@ -64,6 +64,7 @@ public final class SessionHandle {
   private final ZooKeeperErrors errors;
   private final long openedAtNanos;
   private final ConnectionCheck check;
+  private final Silence silence;
   private final Client client;
   private final AccessControl access;
   private final CompletableFuture<Void> connected = new CompletableFuture<>();
@@ -95,6 +96,7 @@ public final class SessionHandle {
     this.scheduler = context.scheduler();
     this.clock = context.time()::nanos;
     this.errors = errors;
+    silence = new Silence(clock);
     openedAtNanos = context.time().nanos();
     client = new Client(options.hosts() + options.chroot(), ttl, this::onEvent, servers, config);
     servers.useSessionTimeout(client::getSessionTimeout);
@@ -134,14 +136,28 @@ public final class SessionHandle {
     if (disconnectedAtNanos == null) {
       disconnectedAtNanos = clock.getAsLong();
       if (watcher != null && !stopping.get()) {
-        check.onLoss();
+        check.onLoss(silence.explainsLoss(sessionTimeout));
       }
     }
   }
 
   /** Records a reply or a watch event. */
   public void onActivity() {
+    silence.onActivity();
     check.onActivity();
+  }
+
+  /**
+   * Whether a renewal without a reply must test the connection to keep the leases. A needless test
+   * does harm: a stalled server cannot release the test's socket, which then counts against its
+   * {@code maxClientCnxns} or fills its listen queue, ahead of the session's new connection.
+   *
+   * @param provenNanos the time from which the leases count the session timeout
+   */
+  public boolean renewalNeedsTest(long provenNanos, long roundTripNanos) {
+    // With several servers, the renewal's timeout causes a failover.
+    return options.endpoints().size() == 1
+        && !silence.endsInTime(sessionTimeout, provenNanos, roundTripNanos);
   }
 
   /** Called when a request is likely to time out. */
@@ -152,9 +168,12 @@ public final class SessionHandle {
   }
 
   /** Called just before a request times out. */
-  public void onUnanswered(long sentNanos) {
+  public void onUnanswered(long sentNanos, boolean needsTest) {
     if (sentNanos - connectedAtNanos > 0 && disconnectedAtNanos == null && !stopping.get()) {
-      check.onTimeout(sessionTimeout, this::reconnect);
+      silence.onUnanswered();
+      if (needsTest) {
+        check.onTimeout(sessionTimeout, this::reconnect);
+      }
     }
   }
 
@@ -217,6 +236,7 @@ public final class SessionHandle {
         .whenComplete(
             (done, failure) -> {
               if (failure == null) {
+                silence.onActivity();
                 refreshRefusalLogged = false;
               } else if (!refreshRefusalLogged
                   && errors.of(failure, "") instanceof StoreRefusedException refused) {

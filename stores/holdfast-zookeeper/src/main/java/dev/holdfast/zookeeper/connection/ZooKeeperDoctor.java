@@ -8,6 +8,7 @@ import dev.holdfast.spi.Probes;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.store.support.SlowStart;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -95,8 +96,7 @@ final class ZooKeeperDoctor {
   private CompletableFuture<Void> sync(SessionHandle handle) {
     CompletableFuture<Void> result = new CompletableFuture<>();
     Scheduler.Timer timer =
-        context
-            .scheduler()
+        SlowStart.timeouts(context.scheduler())
             .schedule(
                 () -> result.completeExceptionally(new TimeoutException()),
                 options.timeout().toNanos());

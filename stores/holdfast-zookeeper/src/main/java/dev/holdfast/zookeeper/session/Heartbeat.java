@@ -25,6 +25,7 @@ final class Heartbeat {
   private final LivenessProof proof;
   private final Runnable onIdle;
   private volatile long lastSentNanos;
+  private volatile long roundTripNanos;
   private volatile long connectedNanos;
   private volatile boolean stopped;
   private volatile Scheduler.Timer idleTimer = () -> {};
@@ -78,6 +79,9 @@ final class Heartbeat {
     long connectedAfterNanos = proof.connectionOpenedAfterNanos();
     long sentNanos = time.nanos();
     lastSentNanos = sentNanos;
+    if (!calls.handle().renewalNeedsTest(proof.provenNanos(), roundTripNanos)) {
+      calls.skipConnectionTestFor(deadlineNanos);
+    }
     NodePaths paths = calls.paths();
     Supplier<CompletableFuture<MultiResult>> write =
         () ->
@@ -104,6 +108,7 @@ final class Heartbeat {
               if (!result.ok()) {
                 throw new SessionGoneException();
               }
+              roundTripNanos = time.nanos() - sentNanos;
               proof.recordCommit(sentNanos, connectedAfterNanos, result.lastStat().getMzxid());
             });
   }

@@ -56,7 +56,9 @@ import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.ManagedLease;
+import dev.holdfast.store.support.MemberNames;
 import dev.holdfast.store.support.PauseWait;
+import dev.holdfast.store.support.SharedThreads;
 import dev.holdfast.tck.fixture.ContractDependingOnStore;
 import java.util.Map;
 import java.util.Timer;
@@ -368,10 +370,16 @@ enum ArchitectureRule {
         .and(not(resideInAPackage("dev.holdfast.jdbc")));
   }
 
-  /** The internal classes that every layer may use: parsers, and the waits for futures. */
+  /** The internal classes that every layer may use: parsers, texts, waits and one warning. */
   private static DescribedPredicate<JavaClass> sharedHelpers() {
     return belongToAnyOf(
-        StoreAddress.class, Endpoint.class, DurationText.class, Blocking.class, Futures.class);
+        StoreAddress.class,
+        Endpoint.class,
+        DurationText.class,
+        MemberNames.class,
+        SharedThreads.class,
+        Blocking.class,
+        Futures.class);
   }
 
   ArchRule archRule() {

@@ -50,6 +50,15 @@ final class Exemptions {
               "dev.holdfast.store.support.Signal",
               "It parks a thread that may block, and notifies the thread's pool."),
           Map.entry(
+              "dev.holdfast.store.support.SharedThreads",
+              "It only inspects the thread of the application's call."),
+          Map.entry(
+              "dev.holdfast.store.support.BusyThreads",
+              "It reads the stacks of the threads of a starting client."),
+          Map.entry(
+              "dev.holdfast.store.support.SlowStart",
+              "It remembers the calling thread for BusyThreads."),
+          Map.entry(
               "dev.holdfast.store.support.ClientThreads",
               "It records the threads that others start, and only a closing client waits for them."));
 

@@ -111,7 +111,7 @@ class CommandCountTest {
   }
 
   @Test
-  void largestMultiLock_isAcquiredInOneCommand() throws InterruptedException {
+  void multiLockOf128Members_isAcquiredInOneCommand() throws InterruptedException {
     try (LockClient client = connect(TTL)) {
       List<DistributedLock> members = new ArrayList<>();
       for (int i = 0; i < 128; i++) {

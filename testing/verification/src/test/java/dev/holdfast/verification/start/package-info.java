@@ -1,0 +1,5 @@
+/** Clients in a JVM that starts slowly. */
+@NullMarked
+package dev.holdfast.verification.start;
+
+import org.jspecify.annotations.NullMarked;
