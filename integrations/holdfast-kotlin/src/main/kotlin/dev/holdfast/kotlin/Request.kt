@@ -30,7 +30,7 @@ internal interface Request {
     val expectsCommitBeforeRelease: Boolean get() = false
 
     /** Called after that warning, and may refuse the call. */
-    fun onEarlyRelease() {}
+    fun onEarlyRelease(transaction: String) {}
 
     /**
      * Asks the store for [missing].
@@ -125,8 +125,10 @@ internal class LockRequest(private val lock: DistributedLock, private val givenW
         val future =
             if (givenWait == null) toAcquire.acquireAsync() else toAcquire.acquireAsync(givenWait)
         return object : LeaseAcquisition(future) {
+            private val leases by lazy { missing.zip(handle.members()).toMap() }
+
             override fun leaseOf(claim: Claim): Lease =
-                if (members[claim] === lock) handle else handle.members()[missing.indexOf(claim)]
+                if (members[claim] === lock) handle else leases.getValue(claim)
 
             override fun release(began: Boolean): CompletableFuture<*> {
                 if (began || toAcquire !is ClientHandle) {

@@ -108,10 +108,11 @@ internal class Section(
         currentCoroutineContext().ensureActive()
         val deadline = TimeSource.Monotonic.markNow() + request.wait.toKotlinDuration()
         val holds = HashMap<Claim, Hold>()
+        val enclosingHolds = enclosing.groupBy { it.claim.resource }
         // All calls lock the turn mutexes in name order, so concurrent calls cannot deadlock.
         for (claim in request.claims.sortedBy { it.resource.name }) {
-            enclosing
-                .filter { it.claim.resource == claim.resource }
+            enclosingHolds[claim.resource]
+                .orEmpty()
                 .sortedByDescending { it.depth }
                 .firstOrNull { tryReenter(it, claim, deadline) }
                 ?.let { holds[claim] = Hold(this, it.claim, it.grant, it.lease, it.depth + 1) }
@@ -185,7 +186,7 @@ internal class Section(
                 }
                 work = Work.of(coroutineContext)
                 if (acquisition != null && request.expectsCommitBeforeRelease) {
-                    if (work.checkCallersTransaction(request.methodName)) request.onEarlyRelease()
+                    work.checkCallersTransaction(request.methodName)?.let(request::onEarlyRelease)
                 }
                 if (!isStream) {
                     work.deferDisconnect().await()
@@ -234,7 +235,7 @@ internal class Section(
         }
     }
 
-    private fun requireHeld(holds: List<Hold>) = holds.forEach {
+    private fun requireHeld(holds: List<Hold>) = holds.distinctBy { it.grant }.forEach {
         it.grant.acquisition.requireHeld()
     }
 

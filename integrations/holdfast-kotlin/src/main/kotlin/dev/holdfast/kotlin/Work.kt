@@ -21,8 +21,8 @@ internal open class Work {
     /** The block's context element, which passes this tracker to the publishers that it awaits. */
     open val context: CoroutineContext get() = EmptyCoroutineContext
 
-    /** Warns and returns true if the release will precede the caller's reactive commit. */
-    open fun checkCallersTransaction(methodName: String?) = false
+    /** Warns and returns the name of the caller's reactive transaction, if that commits too late. */
+    open fun checkCallersTransaction(methodName: String?): String? = null
 
     /** Keeps a web client's disconnect from cancelling the block. Await it before the block. */
     open fun deferDisconnect(): CompletableFuture<*> = CompletableFuture.completedFuture(null)

@@ -159,6 +159,21 @@ class NestedCallsTest : RedisFixture() {
     }
 
     @Test
+    fun `multi-locks of a thousand members nest`() = test {
+        fun members(range: IntRange) = client.multiLock(range.map { client.lock("$name$it") })
+        members(0..999).withLock { outer ->
+            members(500..1499).withLock(ZERO) { inner ->
+                assertThat(inner.members()).hasSize(1000)
+                assertThat(inner.name()).endsWith(" and 997 others")
+                assertThat(inner.fencingToken(name + 999)).isEqualTo(outer.fencingToken(name + 999))
+                assertThat(client.withLock(name + 1499, ZERO) { it.name() }).isEqualTo(name + 1499)
+            }
+            assertThat(client.status().held()).hasSize(1000)
+        }
+        assertThat(client.status().held()).isEmpty()
+    }
+
+    @Test
     fun `siblings with overlapping multi-locks lose no update`() = test {
         multiLock("a", "b", "c").withLock {
             repeat(60) { i ->

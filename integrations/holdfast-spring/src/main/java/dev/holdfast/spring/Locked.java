@@ -180,7 +180,7 @@ public @interface Locked {
    * dev.holdfast.LockClient#multiLock(java.util.Collection) multi-lock}: all or none, and without
    * deadlock in any argument order. Each is a template as for {@link #name}. An expression whose
    * value is a collection or an array yields one name per element, as in <code>
-   * product:#{#ids}</code>. A call needs 1 to 128 different names. Read their tokens with {@link
+   * product:#{#ids}</code>. A call needs 1 to 1,024 different names. Read their tokens with {@link
    * Lease#fencingToken(String)}.
    *
    * <p>A template may contain one collection or array; convert another {@code Iterable}, such as a

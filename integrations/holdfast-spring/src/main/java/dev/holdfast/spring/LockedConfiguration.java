@@ -2,6 +2,7 @@ package dev.holdfast.spring;
 
 import dev.holdfast.spring.advice.AdvicePostProcessor;
 import dev.holdfast.spring.cycle.EarlyProxyPostProcessor;
+import dev.holdfast.spring.cycle.LateObjectChecks;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.DataSourcePostProcessor;
 import dev.holdfast.spring.held.EarlyReleases;
@@ -115,6 +116,12 @@ public class LockedConfiguration {
   static EarlyProxyPostProcessor holdfastEarlyProxyPostProcessor(
       ConfigurableApplicationContext context) {
     return new EarlyProxyPostProcessor(context);
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static LateObjectChecks holdfastLateObjectChecks(ConfigurableListableBeanFactory factory) {
+    return new LateObjectChecks(factory);
   }
 
   @Bean

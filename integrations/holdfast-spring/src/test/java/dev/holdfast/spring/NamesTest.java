@@ -115,6 +115,35 @@ class NamesTest {
   }
 
   @Test
+  void thousandNames_areHeldTogether_andABusyOneGivesAShortMessage() throws Exception {
+    int[] ids = IntStream.range(0, 1_000).toArray();
+    Callable<Integer> count = () -> lease().members().size();
+    assertThat(shop.products(ids, () -> shop.reading(ids, count))).isEqualTo(1_000);
+    assertThat(shop.product(500, () -> shop.products(ids, count))).isEqualTo(1_000);
+    try (Lease unused = locks.lock(name(999)).acquire()) {
+      assertThatThrownBy(() -> shop.products(ids, count))
+          .isInstanceOf(LockNotAcquiredException.class)
+          .hasMessageContaining(" and 997 others' was not acquired");
+    }
+    assertThat(locks.status().held()).isEmpty();
+  }
+
+  @Test
+  void template_takesAThousandNames() throws Exception {
+    HoldfastTemplate template = context.getBean(HoldfastTemplate.class);
+    List<String> names = IntStream.range(0, 1_000).mapToObj(NamesTest::name).toList();
+    assertThat(template.lock(names).fair().call(() -> lease().members())).hasSize(1_000);
+
+    HoldfastLock all =
+        template.getMultiLock(names.stream().map(template::getLock).toArray(HoldfastLock[]::new));
+    assertThat(all.tryLock()).isTrue();
+    assertThat(locks.status().held()).hasSize(1_000);
+    all.unlock();
+    assertThat(locks.status().held()).isEmpty();
+    assertThat(all.toString()).endsWith(" and 997 others]");
+  }
+
+  @Test
   void valueThatCannotNameLocks_isRejectedBeforeTheMethodRuns() {
     Map<Object, String> problems =
         Map.of(
@@ -132,8 +161,8 @@ class NamesTest {
             "convert it to a List",
             List.of(new Object()),
             "use an ID",
-            IntStream.range(0, 129).toArray(),
-            "128");
+            IntStream.range(0, 1025).toArray(),
+            "1 to 1024 members");
     problems.forEach(
         (ids, message) ->
             assertThatThrownBy(() -> shop.products(ids, () -> "ran"))

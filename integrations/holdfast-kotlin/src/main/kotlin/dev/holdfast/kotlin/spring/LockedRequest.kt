@@ -10,6 +10,7 @@ import dev.holdfast.kotlin.Request
 import dev.holdfast.kotlin.Resource
 import dev.holdfast.kotlin.Section
 import dev.holdfast.spring.intercept.CoroutineCall
+import dev.holdfast.store.support.MemberNames
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.asExecutor
 import java.time.Duration
@@ -36,16 +37,18 @@ internal class LockedRequest(private val call: CoroutineCall, private val observ
     override val methodName: String = call.methodName()
     override val expectsCommitBeforeRelease = call.expectsCommitBeforeRelease()
 
-    override fun onEarlyRelease() = call.onEarlyRelease()
+    override fun onEarlyRelease(transaction: String) = call.onEarlyRelease(transaction)
 
     override fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*> {
         val held = reentered.associate { it.claim.resource.name to checkNotNull(it.lease) }
         val narrowed = call.narrow(held)
         return object : LeaseAcquisition(narrowed.acquire(observation)) {
+            private val leases by lazy { handle.members().associateBy { it.name() } }
+
             override fun leaseOf(claim: Claim): Lease? = when {
                 call.usesPermits() -> null
                 claims.size == 1 -> handle
-                else -> handle.members().single { it.name() == claim.resource.name }
+                else -> leases.getValue(claim.resource.name)
             }
 
             override fun begin() = narrowed.begin()
@@ -65,4 +68,4 @@ internal fun resource(client: LockClient, name: String, isSemaphore: Boolean) =
     Resource(Claim.clientOf(client.lock(name), otherwise = client), name, isSemaphore)
 
 internal fun Section.leaseFor(call: CoroutineCall): Lease? =
-    if (call.usesPermits()) null else lease(call.names().joinToString())
+    if (call.usesPermits()) null else lease(MemberNames.join(call.names()))

@@ -334,7 +334,7 @@ class RedissonIdiomsTest {
     String longName = "n".repeat(1_025);
     assertThat(redisson.getLock(longName).tryLock()).isTrue();
     assertThatThrownBy(() -> holdfast.lock(longName)).isInstanceOf(IllegalArgumentException.class);
-    List<String> names = IntStream.range(0, 129).mapToObj(i -> name + i).toList();
+    List<String> names = IntStream.range(0, 1_025).mapToObj(i -> name + i).toList();
     assertThat(
             redisson
                 .getMultiLock(names.stream().map(redisson::getLock).toArray(RLock[]::new))

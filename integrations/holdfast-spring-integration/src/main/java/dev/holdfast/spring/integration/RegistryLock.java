@@ -3,6 +3,7 @@ package dev.holdfast.spring.integration;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
+import dev.holdfast.store.support.SharedThreads;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
@@ -72,7 +73,9 @@ class RegistryLock implements Lock {
         || registerHold(acquire(wait.isNegative() ? Duration.ZERO : wait, ttl), ttl);
   }
 
+  /** The first step of every way to lock. */
   private boolean tryReenter(Duration ttl) {
+    SharedThreads.warnIfCurrent(lock::name);
     Hold hold = holds.find(lock.name());
     if (hold == null) {
       return false;

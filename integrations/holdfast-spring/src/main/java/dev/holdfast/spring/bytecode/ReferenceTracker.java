@@ -15,23 +15,40 @@ import org.springframework.asm.Type;
 
 /**
  * Follows one object reference through a method's variables and operand stack, in a single pass.
- * Where branches meet, a slot has the reference if it does in any of them. As in the JVM, a long or
- * a double takes two slots. Confined to one thread.
+ * Where branches meet, a slot has the reference if it does in any of them. A backward jump takes
+ * effect in the next pass. As in the JVM, a long or a double takes two slots. Confined to one
+ * thread.
  */
 abstract class ReferenceTracker extends MethodVisitor implements Opcodes {
 
   /** The bits are the slots that have the reference. */
   private record State(BitSet variables, BitSet stack, int depth) {}
 
+  private record TryBlock(Label start, Label end, Label handler) {}
+
   private final Map<Label, State> jumps = new HashMap<>();
-  private final Map<Label, List<Label>> handlersByStart = new HashMap<>();
+  private final Map<Label, Integer> positions = new HashMap<>();
+  private final List<TryBlock> tryBlocks = new ArrayList<>();
+  private final Map<Integer, BitSet> loops;
+  private boolean foundMoreInLoops;
   private final BitSet variables = new BitSet();
   private final BitSet stack = new BitSet();
   private int depth;
 
   /** Takes the slots of the parameters, including any receiver, that have the reference. */
   ReferenceTracker(BitSet parameters) {
+    this(parameters, new HashMap<>());
+  }
+
+  /**
+   * Prepares one of several passes over a method.
+   *
+   * @param loops shared by the passes: the variables that have the reference at a backward jump, by
+   *     the position of its target among the labels
+   */
+  ReferenceTracker(BitSet parameters, Map<Integer, BitSet> loops) {
     super(SpringAsmInfo.ASM_VERSION);
+    this.loops = loops;
     variables.or(parameters);
   }
 
@@ -44,6 +61,24 @@ abstract class ReferenceTracker extends MethodVisitor implements Opcodes {
 
   int depth() {
     return depth;
+  }
+
+  /** Whether another pass would see the reference in more places. */
+  boolean hasFoundMoreInLoops() {
+    return foundMoreInLoops;
+  }
+
+  boolean isOnTop() {
+    return depth > 0 && stack.get(depth - 1);
+  }
+
+  /** Declares that the last instruction has pushed the reference. */
+  void markTop() {
+    stack.set(depth - 1);
+  }
+
+  void markVariable(int variable) {
+    variables.set(variable);
   }
 
   private BitSet pop(int slots) {
@@ -105,7 +140,12 @@ abstract class ReferenceTracker extends MethodVisitor implements Opcodes {
       case ILOAD, FLOAD -> depth++;
       case LLOAD, DLOAD -> depth += 2;
       case LSTORE, DSTORE -> pop(2);
-      default -> variables.set(variable, pop(1).get(0));
+      default -> {
+        variables.set(variable, pop(1).get(0));
+        if (variables.get(variable)) {
+          reachHandlers();
+        }
+      }
     }
   }
 
@@ -134,18 +174,12 @@ abstract class ReferenceTracker extends MethodVisitor implements Opcodes {
   @Override
   public void visitFieldInsn(int opcode, String owner, String field, String descriptor) {
     int size = Type.getType(descriptor).getSize();
-    switch (opcode) {
-      case GETSTATIC -> depth += size;
-      case PUTSTATIC -> pop(size);
-      case GETFIELD -> {
-        replace(1, size);
-        stack.set(depth - 1, isInField(owner, field));
-      }
-      default -> {
-        if (pop(1 + size).get(1)) {
-          onFieldStore(owner, field);
-        }
-      }
+    int receiver = opcode == GETFIELD || opcode == PUTFIELD ? 1 : 0;
+    if (opcode == GETFIELD || opcode == GETSTATIC) {
+      replace(receiver, size);
+      stack.set(depth - 1, isInField(owner, field));
+    } else if (pop(receiver + size).get(receiver)) {
+      onFieldStore(owner, field);
     }
   }
 
@@ -210,7 +244,7 @@ abstract class ReferenceTracker extends MethodVisitor implements Opcodes {
 
   @Override
   public void visitTryCatchBlock(Label start, Label end, Label handler, @Nullable String type) {
-    handlersByStart.computeIfAbsent(start, absent -> new ArrayList<>()).add(handler);
+    tryBlocks.add(new TryBlock(start, end, handler));
   }
 
   @Override
@@ -221,13 +255,28 @@ abstract class ReferenceTracker extends MethodVisitor implements Opcodes {
       stack.or(jump.stack());
       depth = jump.depth();
     }
-    for (Label handler : handlersByStart.getOrDefault(label, List.of())) {
-      // A handler's stack has only the exception.
-      stateAt(handler, 1).variables().or(variables);
+    variables.or(loops.getOrDefault(positions.size(), new BitSet()));
+    positions.put(label, positions.size());
+    reachHandlers();
+  }
+
+  private void reachHandlers() {
+    for (TryBlock block : tryBlocks) {
+      if (positions.containsKey(block.start()) && !positions.containsKey(block.end())) {
+        // A handler's stack has only the exception.
+        stateAt(block.handler(), 1).variables().or(variables);
+      }
     }
   }
 
   private void jumpTo(Label target) {
+    Integer passed = positions.get(target);
+    if (passed != null) {
+      BitSet known = loops.computeIfAbsent(passed, absent -> new BitSet());
+      int before = known.cardinality();
+      known.or(variables);
+      foundMoreInLoops |= known.cardinality() > before;
+    }
     State state = stateAt(target, depth);
     state.variables().or(variables);
     state.stack().or(stack);

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.bytecode;
 
+import dev.holdfast.spring.bytecode.ThisFlow.Site;
 import dev.holdfast.spring.report.Warning;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,12 +23,21 @@ import org.springframework.asm.Type;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.util.ReflectionUtils;
 
-/** Scans bytecode for self-invocations of {@code @Locked} methods, which bypass the proxy. */
+/**
+ * Scans bytecode for self-invocations of {@code @Locked} methods, which bypass the proxy. It lists
+ * the calls on the bean's class, and reports those whose receiver may be the bean itself.
+ */
 public final class SelfCalls {
+
+  /** A call on the bean's class. */
+  private record Candidate(String caller, String callee, Site site, boolean isSuper) {}
 
   private final Set<String> signatures;
   private final BiConsumer<Warning, String> report;
-  private final Set<Class<?>> scanned = new HashSet<>();
+  private final Class<?> beanType;
+  private final Set<String> hierarchy = new HashSet<>();
+  private final List<ClassReader> files = new ArrayList<>();
+  private final List<Candidate> candidates = new ArrayList<>();
 
   /**
    * Prepares the scan of a bean's class.
@@ -37,6 +47,7 @@ public final class SelfCalls {
    */
   public SelfCalls(Class<?> type, Set<String> annotated, BiConsumer<Warning, String> report) {
     this.report = report;
+    this.beanType = type;
     signatures = new HashSet<>(annotated);
     // Also match bridge methods, because code in a generic supertype calls the erased signature.
     for (Method method : ReflectionUtils.getAllDeclaredMethods(type)) {
@@ -61,9 +72,33 @@ public final class SelfCalls {
     return caller + " calls " + callee;
   }
 
-  /** Scans the class files of the class, its supertypes and their inner classes. */
-  public void scanHierarchy(@Nullable Class<?> type) {
-    if (type != null && type != Object.class && scanned.add(type)) {
+  /**
+   * Scans the class files of the class, its supertypes and their inner classes.
+   *
+   * @param proxy the bean as its callers see it; null if it does not exist yet
+   * @return the names of the methods that call an annotated one through the proxy
+   */
+  public Set<String> scan(@Nullable Object proxy) {
+    scanHierarchy(beanType);
+    if (candidates.isEmpty()) {
+      return Set.of();
+    }
+    ThisFlow flow = new ThisFlow(hierarchy, files, proxy);
+    Set<String> reported = new HashSet<>();
+    Set<String> throughProxy = new HashSet<>();
+    for (Candidate call : candidates) {
+      String description = describe(call.caller(), call.callee());
+      if (!call.isSuper() && !flow.mayBeOnThis(call.site())) {
+        throughProxy.add(call.caller());
+      } else if (reported.add(description)) {
+        report.accept(Warning.SELF_INVOCATION, description);
+      }
+    }
+    return throughProxy;
+  }
+
+  private void scanHierarchy(@Nullable Class<?> type) {
+    if (type != null && type != Object.class && hierarchy.add(Type.getInternalName(type))) {
       if (!isGenerated(type)) {
         new CallScanner(type, Type.getInternalName(type)).scan();
       }
@@ -84,7 +119,6 @@ public final class SelfCalls {
     private final Class<?> type;
     private final String typeName;
     private final String scannedClassName;
-    private final List<String> found = new ArrayList<>();
     private final List<String> nestedClassNames = new ArrayList<>();
     private boolean canReachBeanInstance;
 
@@ -100,7 +134,9 @@ public final class SelfCalls {
       String unreadable = null;
       try (InputStream bytes = type.getResourceAsStream("/" + scannedClassName + ".class")) {
         if (bytes != null) {
-          new ClassReader(bytes).accept(this, ClassReader.SKIP_FRAMES);
+          ClassReader file = new ClassReader(bytes);
+          file.accept(this, ClassReader.SKIP_FRAMES);
+          files.add(file);
         } else if (scannedClassName.equals(typeName)) {
           // A nested class that is missing beside its outer class cannot be loaded either.
           unreadable = "its class loader does not provide the file";
@@ -108,7 +144,6 @@ public final class SelfCalls {
       } catch (IOException | RuntimeException failure) {
         unreadable = failure.toString();
       }
-      found.forEach(call -> report.accept(Warning.SELF_INVOCATION, call));
       if (unreadable != null) {
         String name = scannedClassName.replace('/', '.');
         report.accept(Warning.UNREADABLE_CLASS, name + " (" + unreadable + ")");
@@ -162,7 +197,7 @@ public final class SelfCalls {
                       && !(caller.equals(name) && signatures.contains(caller + descriptor))
                   : opcode != Opcodes.INVOKESTATIC && callOwner.equals(typeName);
           if (onSelf && signatures.contains(name + callDescriptor)) {
-            found.add(describe(caller, name));
+            add(name, callDescriptor, /* isSuper= */ opcode == Opcodes.INVOKESPECIAL);
           }
         }
 
@@ -176,9 +211,15 @@ public final class SelfCalls {
                     || handle.getTag() == Opcodes.H_INVOKEINTERFACE)
                 && handle.getOwner().equals(typeName)
                 && signatures.contains(handle.getName() + handle.getDesc())) {
-              found.add(describe(caller, handle.getName()));
+              add(handle.getName(), handle.getDesc(), /* isSuper= */ false);
             }
           }
+        }
+
+        private void add(String callee, String calleeDescriptor, boolean isSuper) {
+          Site site =
+              new Site(scannedClassName, caller + descriptor, typeName, callee + calleeDescriptor);
+          candidates.add(new Candidate(caller, callee, site, isSuper));
         }
       };
     }

@@ -1,4 +1,7 @@
-/** Makes the callbacks of beans in circular references take their locks. Not public API. */
+/**
+ * Handles objects that Spring creates in an unusual way: beans in circular references, and objects
+ * whose class no bean definition shows. Not public API.
+ */
 @NullMarked
 package dev.holdfast.spring.cycle;
 

@@ -8,6 +8,7 @@ import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Reporter.Finding;
 import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -125,6 +126,11 @@ public record LockedMethod(
   /** Calls the reporter, with this method as the place. */
   public void report(Warning warning, @Nullable Object... details) {
     reporter.report(warning, methodName, details);
+  }
+
+  /** Like {@link #report}, for a mistake that the named transaction takes part in. */
+  public void reportInTransaction(Warning warning, String transaction) {
+    reporter.reportInTransaction(transaction, new Finding(warning, methodName, List.of()));
   }
 
   public boolean exclusive() {

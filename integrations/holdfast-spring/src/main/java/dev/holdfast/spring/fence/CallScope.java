@@ -58,7 +58,7 @@ final class CallScope implements AutoCloseable {
     }
   }
 
-  private void fenceUnproxiedSources(int propagation) throws SQLException {
+  private void fenceUnproxiedSources(int propagation) {
     for (FencedManager manager : call.setup.managers()) {
       if (manager.proxyBypassable
           && propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
@@ -76,12 +76,20 @@ final class CallScope implements AutoCloseable {
         cleanupSteps.push(bound::close);
       }
     }
+  }
+
+  /** Follows {@link #open}. See {@link FencedManager#beforeCall}. */
+  void prepareProviders(int propagation) {
     boolean transactional =
         propagation == TransactionDefinition.PROPAGATION_REQUIRED
             || propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
             || propagation == TransactionDefinition.PROPAGATION_NESTED;
-    for (FencedManager manager : call.setup.managers()) {
-      manager.beforeCall(call, !transactional && manager == call.setup.primary());
+    try {
+      for (FencedManager manager : call.setup.managers()) {
+        manager.beforeCall(call, !transactional && manager == call.setup.primary());
+      }
+    } catch (SQLException error) {
+      throw Fencing.translate("Prepare the fenced call", error);
     }
   }
 

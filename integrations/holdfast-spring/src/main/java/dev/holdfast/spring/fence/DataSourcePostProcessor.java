@@ -34,6 +34,10 @@ public final class DataSourcePostProcessor implements BeanPostProcessor {
     this.hasFencedMethod = SingletonSupplier.of(hasFencedMethod::getAsBoolean);
   }
 
+  boolean proxiesBeans() {
+    return hasFencedMethod.get();
+  }
+
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
     if (JPA_PRESENT) {

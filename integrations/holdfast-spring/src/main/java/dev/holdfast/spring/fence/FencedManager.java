@@ -108,7 +108,7 @@ final class FencedManager {
     if (current != null && current != attachedSource && !DataSourceProxy.isAlwaysFenced(current)) {
       throw call.rejectAsUnfenceable(
           "its transaction manager was given another data source, which has no proxy. "
-              + Fencing.PROXY_HINT,
+              + call.setup.proxyAdvice().of(current),
           null);
     }
   }

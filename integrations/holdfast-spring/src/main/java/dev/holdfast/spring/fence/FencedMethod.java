@@ -133,68 +133,81 @@ public final class FencedMethod {
   }
 
   /**
-   * Runs the body under a lease that the calling thread holds.
+   * Runs the body under leases that the calling thread holds, in one nested call for each.
    *
-   * @param keepsLock whether the lease is held until the caller's transaction ends
+   * @param keepsLock whether the leases are held until the caller's transaction ends
    */
   public @Nullable Object run(
-      Lease lease, String store, boolean exclusive, Duration waitFor, boolean keepsLock, Body body)
+      List<Lease> leases,
+      String store,
+      boolean exclusive,
+      Duration waitFor,
+      boolean keepsLock,
+      Body body)
       throws Throwable {
-    if (isFenced(lease, exclusive)) {
-      return body.run();
-    }
-    if (keepsLock && joinsNonTestTransaction() && !JoinedTransaction.isCommitting()) {
-      return runJoined(lease, store, exclusive, waitFor, body);
-    }
-    checkCallersTransaction(false);
-    if (joinsCallersTransaction()) {
-      // Only a test-managed transaction can be joined here. The test commits or rolls it back, so
-      // there is no commit to check.
-      return body.run();
-    }
-    MethodCall call = newCall(lease, store, exclusive, waitFor, MethodCall.current());
-    Object result;
-    try {
-      result =
-          run(
-              call,
-              () -> {
-                Object value = body.run();
-                call.requireFreshReads();
-                return value;
-              });
-    } finally {
-      if (call.outcome.hasFencedStatement()) {
-        hasFencedStatement = true;
-      }
-    }
-    if (!hasFencedStatement) {
-      Reporter.LOG_ONLY.report(Warning.NOTHING_FENCED, methodName);
-    }
-    return result;
+    ExitSteps exits = new ExitSteps();
+    return exits.runAfter(
+        () -> {
+          CallScope innermost = null;
+          for (Lease lease : leases) {
+            if (isFenced(lease, exclusive)) {
+              continue;
+            }
+            if (keepsLock && joinsNonTestTransaction() && !JoinedTransaction.isCommitting()) {
+              join(lease, store, exclusive, waitFor, exits);
+              continue;
+            }
+            checkCallersTransaction(false);
+            // Only a test-managed transaction can be joined here. The test commits or rolls it
+            // back, so there is no commit to check.
+            if (!joinsCallersTransaction()) {
+              innermost =
+                  begin(newCall(lease, store, exclusive, waitFor, MethodCall.current()), exits);
+            }
+          }
+          if (innermost != null) {
+            // It covers the calls around it, so that each token is recorded once.
+            innermost.prepareProviders(propagation);
+          }
+          return body.run();
+        });
   }
 
-  private @Nullable Object runJoined(
-      Lease lease, String store, boolean exclusive, Duration waitFor, Body body) throws Throwable {
+  private CallScope begin(MethodCall call, ExitSteps exits) {
+    exits.onReturn(
+        () -> {
+          if (!hasFencedStatement) {
+            Reporter.LOG_ONLY.report(Warning.NOTHING_FENCED, methodName);
+          }
+        });
+    exits.always(
+        () -> {
+          if (call.outcome.hasFencedStatement()) {
+            hasFencedStatement = true;
+          }
+        });
+    CallScope scope = enter(call, exits);
+    exits.onReturn(call::requireFreshReads);
+    return scope;
+  }
+
+  private void join(
+      Lease lease, String store, boolean exclusive, Duration waitFor, ExitSteps exits) {
     JoinedTransaction joined = JoinedTransaction.current();
     MethodCall outer = joined == null ? MethodCall.current() : joined.lastJoinedCall();
     FencedCall earlier = outer == null ? null : outer.callChain.find(lease, exclusive);
     if (outer != null && earlier != null) {
-      return run(outer, () -> runWhileHeld(outer, earlier, body));
+      enter(outer, exits).prepareProviders(propagation);
+      requireHeldThroughout(outer, earlier, exits);
+      return;
     }
     JoinedTransaction transaction =
         JoinedTransaction.requireJoinable(fencing.setup(methodName), methodName);
     MethodCall call = newCall(lease, store, exclusive, waitFor, outer);
-    try {
-      return run(
-          call,
-          () -> {
-            transaction.join(call);
-            return runWhileHeld(call, call, body);
-          });
-    } finally {
-      call.markReturned();
-    }
+    exits.always(call::markReturned);
+    enter(call, exits).prepareProviders(propagation);
+    transaction.join(call);
+    requireHeldThroughout(call, call, exits);
   }
 
   /**
@@ -204,14 +217,15 @@ public final class FencedMethod {
    * @param leaseOwner the call that first fenced this method's lease: {@code call} itself, or an
    *     earlier call in its chain
    */
-  private static @Nullable Object runWhileHeld(MethodCall call, FencedCall leaseOwner, Body body)
-      throws Throwable {
-    call.requireActiveLeases();
-    leaseOwner.requireOwnLease();
-    Object result = body.run();
-    call.requireActiveLeases();
-    leaseOwner.requireOwnLease();
-    return result;
+  private static void requireHeldThroughout(
+      MethodCall call, FencedCall leaseOwner, ExitSteps exits) {
+    Runnable check =
+        () -> {
+          call.requireActiveLeases();
+          leaseOwner.requireOwnLease();
+        };
+    check.run();
+    exits.onReturn(check);
   }
 
   private MethodCall newCall(
@@ -231,14 +245,12 @@ public final class FencedMethod {
     return new MethodCall(methodName, lease, store, exclusive, wait, setup, outer);
   }
 
-  private @Nullable Object run(MethodCall call, Body body) throws Throwable {
-    try (CallScope scope = new CallScope(call)) {
-      scope.open(propagation);
-      Object result = body.run();
-      scope.onNormalReturn();
-      return result;
-    } catch (Throwable failure) {
-      throw call.translateFailure(failure, declaringClass);
-    }
+  private CallScope enter(MethodCall call, ExitSteps exits) {
+    exits.onFailure(failure -> call.translateFailure(failure, declaringClass));
+    CallScope scope = new CallScope(call);
+    exits.always(scope::close);
+    scope.open(propagation);
+    exits.onReturn(scope::onNormalReturn);
+    return scope;
   }
 }

@@ -52,10 +52,6 @@ import org.springframework.util.ObjectUtils;
  */
 public final class Fencing {
 
-  static final String PROXY_HINT =
-      "Declare the data source as a bean of a class that is not final, and give the @Bean methods"
-          + " of fenced services their class as the return type";
-
   private static final Logger LOGGER = System.getLogger(Fencing.class.getName());
 
   /**
@@ -69,6 +65,7 @@ public final class Fencing {
       List<FencedManager> managers,
       @Nullable FencedManager primary,
       List<DataSource> bypassableSources,
+      ProxyAdvice proxyAdvice,
       Fencer fencer,
       FencingTimeouts timeouts,
       TestTransactions testTransactions) {
@@ -245,14 +242,19 @@ public final class Fencing {
           methodName, "the application has no JDBC or JPA transaction manager with a data source");
     }
     managers.sort(Comparator.comparing(it -> it.transactionManager == primary));
-    proxyTemplates();
+    DataSourcePostProcessor proxies =
+        beans.getBeanProvider(DataSourcePostProcessor.class).getIfUnique();
+    ProxyAdvice advice =
+        new ProxyAdvice(singletons(DataSource.class), proxies == null || proxies.proxiesBeans());
+    proxyTemplates(advice);
     FencingTimeouts timeouts =
         beans.getBeanProvider(FencingTimeouts.class).getIfAvailable(FencingTimeouts::defaults);
     Setup created =
         new Setup(
             managers,
             managers.stream().filter(it -> it.transactionManager == primary).findAny().orElse(null),
-            bypassableSources(managers),
+            bypassableSources(managers, advice),
+            advice,
             fencer(timeouts),
             timeouts,
             beans.getBeanProvider(TestTransactions.class).getIfAvailable(() -> () -> false));
@@ -264,24 +266,24 @@ public final class Fencing {
     }
   }
 
-  private List<DataSource> bypassableSources(List<FencedManager> managers) {
+  private List<DataSource> bypassableSources(List<FencedManager> managers, ProxyAdvice advice) {
     Map<Object, DataSource> sources = new LinkedHashMap<>();
     managers.stream().filter(it -> it.proxyBypassable).forEach(it -> addProxy(sources, it.source));
     singletons(DataSource.class).stream()
         .filter(Fencing::lacksProxy)
         .forEach(it -> addProxy(sources, it));
-    sources.values().forEach(Fencing::warnOfMissingProxy);
+    sources.values().forEach(it -> warnOfMissingProxy(it, advice));
     return List.copyOf(sources.values());
   }
 
   /** Finds the data sources that only a {@code JdbcTemplate} bean refers to. */
-  private void proxyTemplates() {
+  private void proxyTemplates(ProxyAdvice advice) {
     for (JdbcTemplate template : singletons(JdbcTemplate.class)) {
       DataSource source = template.getDataSource();
       if (source != null && lacksProxy(source)) {
         DataSource proxy = DataSourceProxy.of(source);
         template.setDataSource(proxy);
-        warnOfMissingProxy(proxy);
+        warnOfMissingProxy(proxy, advice);
       }
     }
   }
@@ -290,10 +292,11 @@ public final class Fencing {
     return DataSourceProxy.needsProxy(source) && !DataSourceProxy.isAlwaysFenced(source);
   }
 
-  private static void warnOfMissingProxy(DataSource proxy) {
+  private static void warnOfMissingProxy(DataSource proxy, ProxyAdvice advice) {
     DataSource source = ((FencedDataSource) proxy).unfenced();
     String key = ObjectUtils.identityToString(source);
-    Reporter.LOG_ONLY.report(Warning.UNPROXIED_DATA_SOURCE, key, source.getClass(), PROXY_HINT);
+    Reporter.LOG_ONLY.report(
+        Warning.UNPROXIED_DATA_SOURCE, key, source.getClass(), advice.of(source));
   }
 
   private <T> List<T> singletons(Class<T> type) {

@@ -99,7 +99,7 @@ final class JoinedTransaction implements TransactionSynchronization {
           methodName,
           "its caller's transaction uses a data source that has no proxy, so it may have read stale"
               + " data unnoticed. "
-              + Fencing.PROXY_HINT);
+              + setup.proxyAdvice().of(manager.source));
     }
     return new JoinedTransaction(manager, connection);
   }

@@ -43,7 +43,9 @@ final class ManagerListener implements TransactionExecutionListener {
     if (manager.providerBypassesProxy && manager.routesLazily()) {
       throw call.rejectAsUnfenceable(
           "its JPA provider chooses the database at a statement that Holdfast cannot see. Declare"
-              + " the data source or the LocalContainerEntityManagerFactoryBean as a bean",
+              + " the LocalContainerEntityManagerFactoryBean as a bean, or let the data source get"
+              + " a proxy. "
+              + call.setup.proxyAdvice().of(manager.source),
           null);
     }
     call.openTransactions.push(

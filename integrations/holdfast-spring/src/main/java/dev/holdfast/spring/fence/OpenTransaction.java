@@ -60,7 +60,7 @@ final class OpenTransaction implements TransactionSynchronization {
           call.rejectAsUnfenceable(
               "it suspended its transaction (NOT_SUPPORTED) on a data source that has no proxy,"
                   + " so what ran meanwhile was not checked. "
-                  + Fencing.PROXY_HINT,
+                  + call.setup.proxyAdvice().of(manager.source),
               null);
     }
   }

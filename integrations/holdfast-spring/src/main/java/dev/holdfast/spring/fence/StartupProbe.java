@@ -180,7 +180,7 @@ record StartupProbe(
     return DataSourceProxy.isAlwaysFenced(wrapper)
             && !handler.target.isWrapperFor(FencedConnection.FencedProxy.class)
         ? "its data source wraps a proxied bean, but returns connections that have no proxy. "
-            + Fencing.PROXY_HINT
+            + ProxyAdvice.DECLARE_BEAN
         : null;
   }
 }

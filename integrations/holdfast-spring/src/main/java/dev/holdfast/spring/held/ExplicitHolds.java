@@ -165,7 +165,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     }
     String message =
         ("Unlock of '%s': thread %s has not locked it%s through getLock, or has already unlocked"
-                + " it. Call unlock() only after lock() or a successful tryLock()")
+                + " it. Call unlock() only after lock() or a successful tryLock(), on the same thread")
             .formatted(
                 missing.name(),
                 Thread.currentThread().getName(),

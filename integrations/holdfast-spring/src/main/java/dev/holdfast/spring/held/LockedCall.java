@@ -6,6 +6,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +43,7 @@ public record LockedCall(
 
   /** The lock's name, or all names of a multi-lock; for messages. */
   public String name() {
-    return String.join(", ", names);
+    return MemberNames.join(names);
   }
 
   public List<String> namesToAcquire() {

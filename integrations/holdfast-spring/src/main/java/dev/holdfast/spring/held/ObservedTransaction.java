@@ -3,7 +3,9 @@ package dev.holdfast.spring.held;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Reporter.Finding;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -20,8 +22,8 @@ final class ObservedTransaction implements TransactionSynchronization {
   private static final ThreadLocal<@Nullable ObservedTransaction> CURRENT = new ThreadLocal<>();
 
   private final Reporter reporter;
-  private final String name = OpenTransactions.currentName();
-  private final Set<Finding> releases = new LinkedHashSet<>();
+  private final Set<Finding> findings = new LinkedHashSet<>();
+  private String name = "";
   private @Nullable Long resumedNanos;
   private boolean completing;
   private volatile boolean ended;
@@ -58,8 +60,15 @@ final class ObservedTransaction implements TransactionSynchronization {
   void onRelease(long acquiredNanos, Warning warning, String place, String remedy) {
     // Work that suspends this transaction under the lock, as REQUIRES_NEW does, has its own commit.
     if (mayStillCommit() && (resumedNanos == null || resumedNanos - acquiredNanos <= 0)) {
-      releases.add(new Finding(warning, place, remedy));
+      add(new Finding(warning, place, List.of(remedy)));
     }
+  }
+
+  void add(Finding finding) {
+    if (name.isEmpty()) {
+      name = ThreadTransaction.name();
+    }
+    findings.add(finding);
   }
 
   @Override
@@ -75,7 +84,7 @@ final class ObservedTransaction implements TransactionSynchronization {
 
   @Override
   public void beforeCommit(boolean readOnly) {
-    reporter.reportAtCommit(name, releases, /* committed= */ false);
+    reporter.reportAtCommit(name, findings, /* committed= */ false);
   }
 
   @Override
@@ -86,7 +95,7 @@ final class ObservedTransaction implements TransactionSynchronization {
   /** Also logs the releases in other callbacks that ran before the commit. */
   @Override
   public void afterCommit() {
-    reporter.reportAtCommit(name, releases, /* committed= */ true);
+    reporter.reportAtCommit(name, findings, /* committed= */ true);
   }
 
   @Override

@@ -5,11 +5,13 @@ import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.Snapshots;
 import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Reporter.Finding;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Libraries;
 import dev.holdfast.spring.support.Switches;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.TransactionDefinition;
@@ -17,8 +19,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Handles locks acquired inside the caller's transaction. Decides whether they are held until the
- * transaction ends, and warns once per method if they do not protect it. Thread-safe. This class
- * loads without spring-tx.
+ * transaction ends, and warns once per method and transaction if they do not protect it.
+ * Thread-safe. This class loads without spring-tx.
  */
 public final class OpenTransactions {
 
@@ -76,7 +78,7 @@ public final class OpenTransactions {
   /** The open transaction's name, for messages; usually the method that began it. */
   public static String currentName() {
     return Objects.requireNonNullElse(
-        TransactionSynchronizationManager.getCurrentTransactionName(), "A transaction");
+        TransactionSynchronizationManager.getCurrentTransactionName(), ThreadTransaction.UNNAMED);
   }
 
   /** Whether a synchronous call's locks are to be held until the thread's transaction ends. */
@@ -113,7 +115,9 @@ public final class OpenTransactions {
     } else if (!method.isJudgedAtRelease()
         && method.expectsCommitBeforeRelease()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      method.report(Warning.EARLY_RELEASE, adviceOnEarlyRelease(method));
+      List<String> details = List.of(adviceOnEarlyRelease(method));
+      Finding release = new Finding(Warning.EARLY_RELEASE, method.methodName(), details);
+      report(method.reporter(), ThreadTransaction.name(), release);
     }
   }
 
@@ -160,7 +164,7 @@ public final class OpenTransactions {
         && method.expectsCommitBeforeRelease()
         && ThreadTransaction.isOpen()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      method.report(Warning.COROUTINE_IN_TRANSACTION);
+      method.reportInTransaction(Warning.COROUTINE_IN_TRANSACTION, ThreadTransaction.name());
     }
     if (defaultRelease == Release.AFTER_TRANSACTION
         && method.options().release() == Release.DEFAULT) {
@@ -181,16 +185,25 @@ public final class OpenTransactions {
         || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())) {
       return;
     }
+    String transaction = ThreadTransaction.name();
     // Asking the connection for its isolation level can take a round trip.
     if (declared != null
-        || (reporter.needsCheck(Warning.STALE_SNAPSHOT, caller)
+        || (reporter.needsCheck(Warning.STALE_SNAPSHOT, caller, transaction)
             && Snapshots.isolationKeepsSnapshot())) {
       boolean untracked = SPRING_JDBC_PRESENT && Snapshots.hasUntrackedConnection();
-      reporter.report(
-          Warning.STALE_SNAPSHOT,
-          caller,
-          untracked ? TRACKING_ADVICE : "Acquire",
-          refreshes ? "" : REFRESH_ADVICE);
+      List<String> details =
+          List.of(
+              untracked ? TRACKING_ADVICE : "Acquire",
+              refreshes ? "" : REFRESH_ADVICE,
+              transaction.isEmpty() || transaction.equals(caller) ? "" : " (" + transaction + ")");
+      report(reporter, transaction, new Finding(Warning.STALE_SNAPSHOT, caller, details));
+    }
+  }
+
+  /** Only the commit shows whether an exempt transaction was listed for a release of its own. */
+  private static void report(Reporter reporter, String transaction, Finding finding) {
+    if (reporter.reportInTransaction(transaction, finding) && ThreadTransaction.isOpen()) {
+      ObservedTransaction.current(reporter).add(finding);
     }
   }
 }

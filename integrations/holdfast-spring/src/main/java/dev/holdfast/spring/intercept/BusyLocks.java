@@ -6,6 +6,7 @@ import dev.holdfast.LockView;
 import dev.holdfast.QueueHead;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.store.support.MemberNames;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -38,7 +39,7 @@ final class BusyLocks {
         return notAcquired(client, name, call.waitFor(), head);
       }
     }
-    return notAcquired(client, call.name(), call.waitFor(), Optional.empty());
+    return notAcquired(client, MemberNames.join(call.names()), call.waitFor(), Optional.empty());
   }
 
   private static LockNotAcquiredException notAcquired(

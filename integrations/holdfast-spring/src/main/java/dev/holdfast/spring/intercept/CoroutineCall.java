@@ -64,8 +64,8 @@ public final class CoroutineCall {
     return call.method().expectsCommitBeforeRelease();
   }
 
-  public void onEarlyRelease() {
-    call.method().report(Warning.EARLY_REACTIVE_RELEASE);
+  public void onEarlyRelease(String transaction) {
+    call.method().reportInTransaction(Warning.EARLY_REACTIVE_RELEASE, transaction);
   }
 
   public Object target() {

@@ -11,7 +11,6 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -121,7 +120,7 @@ record LifeCycle(
         proxied.setArguments(
             call.method().withLease(proxied.getArguments(), scope.hold::exposeLease));
       }
-      Object result = runFenced(scope.hold.members().iterator(), scope);
+      Object result = runFenced(scope);
       scope.checkKept();
       return result;
     }
@@ -132,17 +131,17 @@ record LifeCycle(
    * callers lock the database rows that store the fencing tokens in the same order, and cannot
    * deadlock on them.
    */
-  private @Nullable Object runFenced(Iterator<Lease> leases, ThreadScope scope) throws Throwable {
+  private @Nullable Object runFenced(ThreadScope scope) throws Throwable {
     FencedMethod fenced = call.method().fenced();
-    return fenced == null || !leases.hasNext()
+    return fenced == null
         ? invokeMethod(scope)
         : fenced.run(
-            leases.next(),
+            scope.hold.members(),
             call.client().store(),
             call.method().exclusive(),
             call.waitFor(),
             call.keepsLocks(),
-            () -> runFenced(leases, scope));
+            () -> invokeMethod(scope));
   }
 
   /**

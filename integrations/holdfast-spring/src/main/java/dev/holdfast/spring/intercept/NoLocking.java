@@ -5,6 +5,7 @@ import dev.holdfast.NotHeldException;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.declaration.LockOptions;
+import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -79,7 +80,7 @@ public final class NoLocking implements Locking {
   @Override
   public void unlock(TemplateLock lock) {
     if (!isHeldByCurrentThread(lock)) {
-      String name = String.join(", ", lock.names());
+      String name = MemberNames.join(lock.names());
       throw new NotHeldException("Unlock of '" + name + "': this thread has no hold", name, STORE);
     }
     keys(lock).forEach(key -> holds.get().computeIfPresent(key, (it, n) -> n > 1 ? n - 1 : null));

@@ -60,9 +60,12 @@ final class ReactiveCalls {
 
   private Flux<Object> execute(ContextView context) {
     LockedMethod method = call.method();
-    if (method.expectsCommitBeforeRelease()
-        && CallersTransaction.check(context, method.methodName())) {
-      method.report(Warning.EARLY_REACTIVE_RELEASE);
+    String transaction =
+        method.expectsCommitBeforeRelease()
+            ? CallersTransaction.check(context, method.methodName())
+            : null;
+    if (transaction != null) {
+      method.reportInTransaction(Warning.EARLY_REACTIVE_RELEASE, transaction);
     }
     // The resource is the request rather than the lease, so that a subscription that is cancelled
     // just as the lock is granted still releases it. It comes from a callable, so that a

@@ -14,8 +14,10 @@ import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.held.RecentLosses;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
 import dev.holdfast.store.support.ManagedLease;
+import dev.holdfast.store.support.SharedThreads;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
@@ -53,6 +55,10 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
     Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
     LockedMethod method = interceptor.methods.templateCall(caller, options.build(), null);
     LockedCall call = interceptor.resolveTemplate(method, null, lock.names());
+    if (SharedThreads.isCurrent()) {
+      String thread = Thread.currentThread().getName();
+      method.reporter().report(Warning.SHARED_THREAD, SharedThreads.callingMethod(), thread);
+    }
     Lease lease = null;
     if (!call.namesToAcquire().isEmpty()) {
       lease = interceptor.acquisition.acquire(call).orElse(null);

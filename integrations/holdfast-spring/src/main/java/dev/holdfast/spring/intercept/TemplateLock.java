@@ -2,6 +2,7 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.Locked.Mode;
+import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -128,6 +129,6 @@ public record TemplateLock(Locking locking, List<String> names, Mode mode, boole
 
   @Override
   public String toString() {
-    return "HoldfastLock[" + String.join(", ", names) + (mode == Mode.READ ? ", read]" : "]");
+    return "HoldfastLock[" + MemberNames.join(names) + (mode == Mode.READ ? ", read]" : "]");
   }
 }

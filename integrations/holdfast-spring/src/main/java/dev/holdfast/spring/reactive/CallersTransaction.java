@@ -23,15 +23,15 @@ public final class CallersTransaction {
    * @param caller the Reactor context of the call's subscriber
    * @param methodName the annotated method; null for a Kotlin {@code withLock} block, which is
    *     reported once per transaction name
-   * @return whether the release is early
+   * @return the transaction's name, or empty if it has none; null unless the release is early
    */
-  public static boolean check(ContextView caller, @Nullable String methodName) {
+  public static @Nullable String check(ContextView caller, @Nullable String methodName) {
     TransactionContext transaction =
         SPRING_TX_PRESENT ? caller.getOrDefault(TransactionContext.class, null) : null;
     if (transaction == null
         || !transaction.isActualTransactionActive()
         || transaction.isCurrentTransactionReadOnly()) {
-      return false;
+      return null;
     }
     if (methodName == null) {
       String subject =
@@ -39,6 +39,6 @@ public final class CallersTransaction {
               + Objects.requireNonNullElse(transaction.getCurrentTransactionName(), "a coroutine");
       Reporter.LOG_ONLY.report(Warning.EARLY_REACTIVE_RELEASE, subject);
     }
-    return true;
+    return Objects.requireNonNullElse(transaction.getCurrentTransactionName(), "");
   }
 }

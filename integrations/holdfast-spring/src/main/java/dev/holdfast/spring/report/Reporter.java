@@ -9,11 +9,14 @@ import dev.holdfast.spring.support.ThreadTransaction;
 import java.lang.System.Logger.Level;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -34,8 +37,11 @@ public final class Reporter {
   /** By warning. The fence's warnings share one entry. */
   private static final Map<Object, Set<String>> SEEN = new ConcurrentHashMap<>();
 
-  /** A mistake that counts only if its transaction commits. That one's name is a second detail. */
-  public record Finding(Warning warning, String place, String detail) {}
+  /** The form of the names that Spring gives to transactions, of which there are only so many. */
+  private static final Pattern METHOD_NAME = Pattern.compile("([\\w$]+\\.)*\\p{Lu}[\\w$]*\\.[^.]+");
+
+  /** A mistake that counts only if its transaction commits. That one's name is a further detail. */
+  public record Finding(Warning warning, String place, List<String> details) {}
 
   private final StrictMode strict;
   private final BooleanSupplier warnOnUnproxied;
@@ -58,24 +64,78 @@ public final class Reporter {
    * @param place the warning's subject, such as a method or a property; exemptions name its text
    */
   public void report(Warning warning, Object place, @Nullable Object... details) {
+    warn(warning, place, details);
+    String name = String.valueOf(place);
+    if (fails(warning, name)) {
+      fail(warning, warning.format(place, details), StrictMode.exemptionAdvice(name));
+    }
+  }
+
+  /** Like {@link #report}, but never fails. */
+  public void warn(Warning warning, Object place, @Nullable Object... details) {
     String name = String.valueOf(place);
     boolean exemptible = warning.rule.severity() != Severity.LOGS && strict.offersExemptions();
     if (!(exemptible && strict.isExempt(name)) && isDue(warning, name, details)) {
       String text = warning.format(place, details);
       log(warning.rule.logger(), exemptible ? join(text, StrictMode.exemptionAdvice(name)) : text);
     }
-    if (fails(warning, name)) {
-      fail(warning, warning.format(place, details), StrictMode.exemptionAdvice(name));
+  }
+
+  /**
+   * Reports a mistake that the caller's transaction takes part in. A helper may lock for many
+   * transactions, so each of them is reported, and can be exempted.
+   *
+   * @param transaction its name; empty if that is unknown
+   * @return whether only the transaction's exemption has prevented the report
+   */
+  public boolean reportInTransaction(String transaction, Finding finding) {
+    Warning warning = finding.warning;
+    String place = finding.place;
+    String method = methodOf(transaction);
+    if (strict.isExempt(place) || (!method.isEmpty() && strict.isExempt(method))) {
+      return !strict.isExempt(place);
     }
+    boolean due = isDue(warning, key(place, transaction));
+    boolean fails = fails(warning, place, method);
+    if (due || fails) {
+      String text = describe(finding, transaction);
+      String advice = exemptionAdvice(warning, place, method);
+      if (due) {
+        log(warning.rule.logger(), strict.offersExemptions() ? join(text, advice) : text);
+      }
+      if (fails) {
+        fail(warning, text, advice);
+      }
+    }
+    return false;
+  }
+
+  private static String key(String place, String transaction) {
+    return METHOD_NAME.matcher(transaction).matches() ? place + transaction : place;
+  }
+
+  private static String exemptionAdvice(Warning warning, String place, String method) {
+    if (method.isEmpty() || method.equals(place)) {
+      return StrictMode.exemptionAdvice(place);
+    }
+    // An old snapshot depends on the transaction alone. A release can be safe for every caller.
+    return warning == Warning.STALE_SNAPSHOT
+        ? StrictMode.exemptionAdvice(method)
+        : StrictMode.exemptionAdvice(place, method);
+  }
+
+  /** Empty for a name that an exemption cannot list. */
+  private static String methodOf(String transaction) {
+    return transaction.contains(".") ? transaction : "";
   }
 
   /** Reports a transaction's findings together, because its name can exempt them too. */
   public void reportAtCommit(String transaction, Collection<Finding> findings, boolean committed) {
-    boolean isMethod = transaction.contains(".");
+    boolean isMethod = !methodOf(transaction).isEmpty();
     // A helper may lock for many transactions, so each of those can be exempted. But if the
     // transaction's method has a finding itself, its exemption must not hide the others.
     boolean silences = isMethod && findings.stream().noneMatch(it -> it.place.equals(transaction));
-    Function<Finding, String> text = it -> it.warning.format(it.place, it.detail, transaction);
+    Function<Finding, String> text = it -> describe(it, transaction);
     Function<Finding, String> advice =
         it ->
             silences
@@ -83,22 +143,33 @@ public final class Reporter {
                 : StrictMode.exemptionAdvice(it.place);
     for (Finding it : findings) {
       boolean exempt = strict.isExempt(it.place) || (silences && strict.isExempt(transaction));
-      if (!exempt && isDue(it.warning, it.place + transaction, it.detail)) {
+      if (!exempt && isDue(it.warning, it.place + transaction)) {
         log(it.warning.rule.logger(), join(text.apply(it), advice.apply(it)));
       }
     }
     for (Finding it : findings) {
-      if (!committed
-          && fails(it.warning, it.place)
-          && (!isMethod || strict.appliesTo(transaction))) {
+      if (!committed && fails(it.warning, it.place, methodOf(transaction))) {
         fail(it.warning, text.apply(it), advice.apply(it));
       }
     }
   }
 
-  /** Whether to run a costly check: once per place, or every time if its finding would fail. */
-  public boolean needsCheck(Warning warning, String place) {
-    return !strict.isExempt(place) && (fails(warning, place) || isFirst(warning, "check " + place));
+  private static String describe(Finding finding, String transaction) {
+    String name = transaction.isEmpty() ? ThreadTransaction.UNNAMED : transaction;
+    Object[] details = Stream.concat(finding.details.stream(), Stream.of(name)).toArray();
+    String text = finding.warning.format(finding.place, details);
+    boolean named = text.startsWith(name + " ") || text.contains("(" + name + ")");
+    return transaction.isEmpty() || named ? text : join(text, "The transaction is " + name);
+  }
+
+  /**
+   * Whether to run a costly check: once per place and transaction, or every time if its finding
+   * would fail.
+   */
+  public boolean needsCheck(Warning warning, String place, String transaction) {
+    return !strict.isExempt(place)
+        && (fails(warning, place, methodOf(transaction))
+            || isFirst(warning, "check " + key(place, transaction)));
   }
 
   /** Logs a {@link CallWarning} of the fence once per key, or every time if that is null. */
@@ -135,6 +206,10 @@ public final class Reporter {
     Severity severity = warning.rule.severity();
     return (severity == Severity.FAILS || severity == Severity.FAILS_COMMIT)
         && strict.appliesTo(place);
+  }
+
+  private boolean fails(Warning warning, String place, String method) {
+    return fails(warning, place) && (method.isEmpty() || strict.appliesTo(method));
   }
 
   private static void fail(Warning warning, String text, String advice) {

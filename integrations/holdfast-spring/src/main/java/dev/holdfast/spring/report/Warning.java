@@ -26,7 +26,8 @@ public enum Warning {
   SELF_INVOCATION(
       new Rule("intercept.LockedChecks", IF_WARN_ON_UNPROXIED, FAILS),
       "In {1}, {2} on an object of the same class: self-invocation bypasses the proxy and takes no"
-          + " lock. Move the method to another bean"),
+          + " lock. Move the method to another bean, or call it through a @Lazy field of this bean''s"
+          + " type"),
   UNREADABLE_CLASS(
       new Rule("intercept.LockedChecks", IF_WARN_ON_UNPROXIED, LOGS_UNLESS_EXEMPT),
       "{1} cannot be checked for self-invocation, which would take no lock. Make this class file"
@@ -139,7 +140,7 @@ public enum Warning {
           + " such transaction, and declare release = AFTER_METHOD to confirm"),
   STALE_SNAPSHOT(
       new Rule("intercept.OpenTransactions", ONCE_PER_PLACE, FAILS_COMMIT),
-      "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE. If that has"
+      "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE{3}. If that has"
           + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
           + " wrote. {1} the lock before its first statement or outside it, or give the caller"
           + " @Transactional(isolation = READ_COMMITTED){2}"),
@@ -236,6 +237,13 @@ public enum Warning {
       "{0} is called within a transaction, and its lock is released before that is committed: the"
           + " next holder may not see what was written. A reactive transaction cannot keep a lock,"
           + " so acquire the lock around the transaction"),
+  /** It does not fail, because code that unlocks before it yields the thread is correct. */
+  SHARED_THREAD(
+      new Rule("intercept.LockedChecks", ONCE_PER_PLACE, LOGS_UNLESS_EXEMPT),
+      "{0} takes a lock from getLock on thread {1}, which many requests share. This lock belongs to"
+          + " the thread, so it does not exclude those that run there before the unlock. Put @Locked"
+          + " on a method that returns the Mono or Flux, or run the code from lock to unlock as one"
+          + " task on a thread that may block"),
   UNPROXIED_CONNECTION_FACTORY(
       new Rule("reactive.ConnectionFactoryPostProcessor", EVERY_TIME, LOGS),
       "The R2DBC connection factory ''{0}'' ({1}) cannot be proxied, so a lock is released without"

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
@@ -73,8 +74,8 @@ record LockedChecks(
       checkPermits(locked);
       checkReadOnly(method, locked);
     }
-    Set<String> selfCalls = new HashSet<>(checkSelfCalls(unfenced, false));
-    selfCalls.addAll(checkSelfCalls(fenced.keySet(), true));
+    Set<String> selfCalls = new HashSet<>(checkSelfCalls(instance, unfenced, false));
+    selfCalls.addAll(checkSelfCalls(instance, fenced.keySet(), true));
     new KotlinChecks(type, reporter, selfCalls).run();
     // Skip lazy beans, which have no instance yet. For them, the first call creates the table of
     // fencing tokens, by which time the database migrations have run.
@@ -115,7 +116,8 @@ record LockedChecks(
   }
 
   /** Returns the descriptions of what it has reported. */
-  private Set<String> checkSelfCalls(Set<String> signatures, boolean fenced) {
+  private Set<String> checkSelfCalls(
+      @Nullable Object instance, Set<String> signatures, boolean fenced) {
     if (signatures.isEmpty()) {
       return Set.of();
     }
@@ -127,7 +129,7 @@ record LockedChecks(
           refuseOrReport(fenced, problem, place, type.getName(), detail);
           reported.add(detail);
         };
-    new SelfCalls(type, signatures, report).scanHierarchy(type);
+    new SelfCalls(type, signatures, report).scan(instance);
     return reported;
   }
 

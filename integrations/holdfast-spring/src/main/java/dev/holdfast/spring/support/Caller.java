@@ -1,5 +1,8 @@
 package dev.holdfast.spring.support;
 
+import java.lang.StackWalker.StackFrame;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -34,6 +37,37 @@ public record Caller(Class<?> type, String method) {
           "dev.holdfast.spring.intercept.StoreLocking",
           "dev.holdfast.spring.intercept.TemplateCall",
           "dev.holdfast.spring.intercept.TemplateLock");
+
+  private static final String TRANSACTION_TEMPLATE =
+      "org.springframework.transaction.support.TransactionTemplate";
+
+  /** The classes between the application and that one, as in a call with {@code inTransaction}. */
+  private static final Pattern FORWARDS_TRANSACTION =
+      Pattern.compile(
+          "(java|org\\.springframework\\.transaction\\.support)\\..*|dev\\.holdfast\\.(guard\\.fence"
+              + "\\..*|spring\\.((intercept|fence)\\.[^.]*|HoldfastTemplate\\$Call))");
+
+  /**
+   * The application's method that runs the callback of a {@code TransactionTemplate}. Empty if such
+   * callbacks are nested, because the stack does not show which of them has begun the transaction.
+   */
+  public static Optional<Caller> ofTransactionTemplate() {
+    List<StackFrame> callers = new ArrayList<>();
+    boolean inTemplate = false;
+    for (StackFrame frame : STACK.walk(Stream::toList)) {
+      if (frame.getClassName().equals(TRANSACTION_TEMPLATE)) {
+        inTemplate = true;
+      } else if (inTemplate && !FORWARDS_TRANSACTION.matcher(frame.getClassName()).matches()) {
+        inTemplate = false;
+        callers.add(frame);
+      }
+    }
+    return callers.stream()
+        .filter(it -> callers.size() == 1)
+        .filter(it -> !it.getClassName().matches("(jdk|org\\.springframework)\\..*"))
+        .map(it -> new Caller(it.getDeclaringClass(), it.getMethodName()))
+        .findFirst();
+  }
 
   /** The method that calls the template, or one of its locks. */
   public static Optional<Caller> ofTemplate() {

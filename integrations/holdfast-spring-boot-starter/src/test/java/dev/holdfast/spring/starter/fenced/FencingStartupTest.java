@@ -18,10 +18,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -231,6 +233,28 @@ class FencingStartupTest {
   @ValueSource(classes = {SelfCall.class, GenericCall.class, SuperCall.class, InnerCall.class})
   void selfInvocation_failsStartup(Class<?> bean) {
     assertFails(runner(jdbc, bean), "other calls run");
+  }
+
+  static class OwnProxy {
+    @Lazy @Autowired OwnProxy self;
+    @Autowired DataSourceTransactionManager manager;
+
+    @Locked(name = "k", fenced = true)
+    public void run() {
+      new JdbcTemplate(manager.getDataSource()).update("INSERT INTO note VALUES (1)");
+    }
+
+    public void other() {
+      self.run();
+    }
+  }
+
+  @Test
+  void callThroughTheOwnProxy_starts_andIsFenced() {
+    jdbc.execute("CREATE TABLE note (id INT)");
+    runner(jdbc, OwnProxy.class).run(context -> context.getBean(OwnProxy.class).other());
+    assertThat(jdbc.queryForList("SELECT * FROM note")).hasSize(1);
+    assertThat(jdbc.queryForList("SELECT * FROM holdfast_guard")).hasSize(1);
   }
 
   @Test

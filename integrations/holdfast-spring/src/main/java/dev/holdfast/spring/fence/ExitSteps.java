@@ -1,0 +1,78 @@
+package dev.holdfast.spring.fence;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps that follow a body, last added first. They act like nested {@code try} blocks, of which
+ * a thread's stack could not take one set for each of a thousand locks. Confined to one thread.
+ */
+final class ExitSteps {
+
+  @FunctionalInterface
+  private interface Step {
+    /** Returns the failure for the next step; null stands for none. */
+    @Nullable Throwable run(@Nullable Throwable failure);
+  }
+
+  private final Deque<Step> steps = new ArrayDeque<>();
+
+  /** Adds an action that runs only if nothing has failed. */
+  void onReturn(Runnable action) {
+    steps.push(
+        failure -> {
+          if (failure == null) {
+            action.run();
+          }
+          return failure;
+        });
+  }
+
+  /** Adds a translation of the failure, if there is one. */
+  void onFailure(UnaryOperator<Throwable> translation) {
+    steps.push(failure -> failure == null ? null : translation.apply(failure));
+  }
+
+  /** Adds an action that always runs. An earlier failure suppresses that of the action. */
+  @SuppressWarnings("ReferenceEquality") // An exception cannot suppress itself.
+  void always(Runnable action) {
+    steps.push(
+        failure -> {
+          try {
+            action.run();
+          } catch (Throwable second) {
+            if (failure == null) {
+              return second;
+            }
+            if (second != failure) {
+              failure.addSuppressed(second);
+            }
+          }
+          return failure;
+        });
+  }
+
+  /** Runs the body, which may add steps, and then all steps. */
+  @Nullable Object runAfter(FencedMethod.Body body) throws Throwable {
+    Object result = null;
+    Throwable failure = null;
+    try {
+      result = body.run();
+    } catch (Throwable thrown) {
+      failure = thrown;
+    }
+    while (!steps.isEmpty()) {
+      try {
+        failure = steps.pop().run(failure);
+      } catch (Throwable thrown) {
+        failure = thrown;
+      }
+    }
+    if (failure != null) {
+      throw failure;
+    }
+    return result;
+  }
+}

@@ -1,0 +1,119 @@
+package dev.holdfast.spring.cases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.Locks;
+import dev.holdfast.spring.TestApplication;
+import dev.holdfast.spring.Warnings;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.config.AutowireCapableBeanFactory;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Scope;
+
+/** A class that no bean definition shows is checked when Spring first creates an object of it. */
+class LateObjectsTest {
+
+  private static final String STORE = "memory://LateObjectsTest";
+  private static final Map<String, Object> STRICT = Map.of("holdfast.spring.strict", true);
+
+  static class SelfCalling {
+    public void caller() {
+      callee();
+    }
+
+    @Locked("callee")
+    public void callee() {}
+  }
+
+  static class Unproxyable {
+    @SuppressWarnings("UnusedMethod")
+    @Locked("private")
+    private void privateMethod() {}
+
+    @Locked("final")
+    public final void finalMethod() {}
+  }
+
+  /** Has the shape of Spring's QuartzJobBean. */
+  @Locked("template")
+  static class TemplateMethod {
+    public final boolean execute(Object context) {
+      return holdsLock();
+    }
+
+    public boolean holdsLock() {
+      return Locks.currentLease().isPresent();
+    }
+  }
+
+  static class HidingPrototype {
+    @Bean
+    @Scope("prototype")
+    Object hidden() {
+      return new SelfCalling();
+    }
+  }
+
+  static class CreatingAtStartup {
+    CreatingAtStartup(AutowireCapableBeanFactory beans) {
+      beans.createBean(SelfCalling.class);
+    }
+  }
+
+  @Test
+  void methodsThatBypassTheProxy_areReportedOncePerClass() {
+    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+        var context = TestApplication.start(STORE, HidingPrototype.class)) {
+      for (int i = 0; i < 2; i++) {
+        context.getBean("hidden");
+        context.getBeanFactory().createBean(Unproxyable.class);
+      }
+
+      assertThat(warnings.texts())
+          .hasSize(3)
+          .anyMatch(it -> it.contains("caller calls callee"))
+          .anyMatch(it -> it.contains("privateMethod() is @Locked and private"))
+          .anyMatch(it -> it.contains("finalMethod() is @Locked and final"));
+    }
+  }
+
+  @Test
+  void objectCreatedDuringStartup_isReported() {
+    try (Warnings warnings = new Warnings("intercept.LockedChecks")) {
+      TestApplication.start(STORE, CreatingAtStartup.class).close();
+
+      assertThat(warnings.texts()).singleElement().asString().contains("caller calls callee");
+    }
+  }
+
+  @Test
+  void classOfABean_isNotReportedAgain() {
+    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+        var context = TestApplication.start(STORE, SelfCalling.class)) {
+      context.getBeanFactory().createBean(SelfCalling.class);
+
+      assertThat(warnings.texts()).hasSize(1);
+    }
+  }
+
+  @Test
+  void strictMode_onlyWarns() {
+    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+        var context = TestApplication.start(STORE, STRICT, HidingPrototype.class)) {
+      assertThat(context.getBean("hidden")).isInstanceOf(SelfCalling.class);
+      assertThat(warnings.texts()).hasSize(1);
+    }
+  }
+
+  @Test
+  void callFromAFinalMethod_takesTheLock_andIsNotReported() {
+    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+        var context = TestApplication.start(STORE, STRICT, HidingPrototype.class)) {
+      assertThat(context.getBeanFactory().createBean(TemplateMethod.class).execute(context))
+          .isTrue();
+      assertThat(warnings.texts()).isEmpty();
+    }
+  }
+}
