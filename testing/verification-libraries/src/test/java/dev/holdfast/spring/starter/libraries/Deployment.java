@@ -22,6 +22,7 @@ import java.util.concurrent.Phaser;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.springframework.boot.Banner;
 import org.springframework.boot.WebApplicationType;
@@ -51,6 +52,7 @@ final class Deployment implements AutoCloseable {
   private final TcpProxy redisProxy;
   private final List<ConfigurableApplicationContext> instances = new ArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
+  private String autoConfigurations = AUTO_CONFIGURATIONS;
 
   Deployment(Servers servers, Database database, Store store) {
     this.database = database;
@@ -63,31 +65,46 @@ final class Deployment implements AutoCloseable {
     return await().atMost(TIMEOUT).pollInSameThread().pollInterval(Duration.ofMillis(20));
   }
 
-  /** Starts another instance, and returns its service. */
-  <T> T start(Class<T> service, String... properties) {
+  /** Also applies the auto-configurations of one of Boot's modules, such as {@code batch}. */
+  Deployment autoConfiguring(String module) {
+    autoConfigurations += "|org\\.springframework\\.boot\\." + module + "\\..*";
+    return this;
+  }
+
+  static SpringApplicationBuilder application(Class<?> service) {
+    return new SpringApplicationBuilder(Application.class, service)
+        .web(WebApplicationType.NONE)
+        .bannerMode(Banner.Mode.OFF)
+        .registerShutdownHook(false);
+  }
+
+  /** The properties of another instance. Later ones replace earlier ones. */
+  String[] settings(String... properties) {
     int redisPort = instances.isEmpty() ? redisProxy.port() : redis.port();
     String storeUrl = store == Store.SQL ? database.url() : "redis://127.0.0.1:" + redisPort;
     String unusedConfigurations =
         ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
-            .filter(name -> !name.matches(AUTO_CONFIGURATIONS))
+            .filter(name -> !name.matches(autoConfigurations))
             .collect(Collectors.joining(","));
+    Stream<String> defaults =
+        Stream.of(
+            "holdfast.url=" + storeUrl,
+            "holdfast.jdbc.initialize-schema=always",
+            // No lease expires or is renewed, and no wait ends on a busy machine.
+            "holdfast.session.ttl=10m",
+            "holdfast.jdbc.timeout=20s",
+            "holdfast.fencing.max-wait=20s",
+            "spring.autoconfigure.exclude=" + unusedConfigurations,
+            "spring.datasource.dynamic.enabled=false",
+            "spring.datasource.hikari.minimum-idle=1",
+            "logging.level.root=error");
+    return Stream.concat(defaults, Stream.of(properties)).toArray(String[]::new);
+  }
+
+  /** Starts another instance, and returns its service. */
+  <T> T start(Class<T> service, String... properties) {
     ConfigurableApplicationContext context =
-        new SpringApplicationBuilder(Application.class, service)
-            .web(WebApplicationType.NONE)
-            .bannerMode(Banner.Mode.OFF)
-            .registerShutdownHook(false)
-            .properties(
-                "holdfast.url=" + storeUrl,
-                "holdfast.jdbc.initialize-schema=always",
-                // No lease expires or is renewed, and no wait ends on a busy machine.
-                "holdfast.session.ttl=10m",
-                "holdfast.jdbc.timeout=20s",
-                "holdfast.fencing.max-wait=20s",
-                "spring.datasource.dynamic.enabled=false",
-                "spring.datasource.hikari.minimum-idle=1",
-                "logging.level.root=error")
-            .properties(properties)
-            .run("--spring.autoconfigure.exclude=" + unusedConfigurations);
+        application(service).properties(settings(properties)).run();
     instances.add(context);
     return context.getBean(service);
   }
@@ -166,6 +183,21 @@ final class Deployment implements AutoCloseable {
       redisProxy.dropPush(1);
       locks(1).revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
     }
+  }
+
+  void revokeCurrentLease() {
+    revoke(Locks.currentLease().orElseThrow());
+  }
+
+  /** Returns when the holder can commit nothing more under a fence. */
+  void revoke(Lease lease) {
+    try {
+      locks(0).revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
+    } catch (InterruptedException interrupted) {
+      throw new IllegalStateException(interrupted);
+    }
+    // The SQL store tells the holder only at its next renewal, but the fence reads the lock's row.
+    eventually().until(() -> store == Store.SQL || !lease.isHeld());
   }
 
   private LockClient locks(int instance) {

@@ -1,0 +1,25 @@
+package dev.holdfast.spring.starter.libraries;
+
+import dev.holdfast.spring.Locked;
+import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.stereotype.Service;
+import org.springframework.transaction.annotation.Transactional;
+
+// Quoted in docs/recipes.md.
+@Service
+class SalesBook {
+  @Autowired JdbcTemplate jdbc;
+
+  @Locked(names = "product:#{#sales.![key()]}", fenced = true)
+  @Transactional
+  public void apply(List<ConsumerRecord<String, String>> sales) {
+    for (var sale : sales) {
+      String query = "SELECT stock FROM product WHERE id = ?";
+      int left = jdbc.queryForObject(query, int.class, sale.key()) - Integer.parseInt(sale.value());
+      jdbc.update("UPDATE product SET stock = ? WHERE id = ?", left, sale.key());
+    }
+  }
+}
