@@ -4,7 +4,6 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spring.intercept.LockedInterceptor;
 import dev.holdfast.spring.intercept.Locking;
 import dev.holdfast.spring.intercept.NoLocking;
-import dev.holdfast.spring.intercept.StoreLocking;
 import dev.holdfast.spring.intercept.TemplateCall;
 import dev.holdfast.spring.intercept.TemplateLock;
 import dev.holdfast.spring.jpa.PersistenceContexts;
@@ -43,7 +42,7 @@ public class HoldfastTemplate {
   /** There is no interceptor if Holdfast is disabled. */
   @Autowired
   HoldfastTemplate(Optional<LockedInterceptor> interceptor) {
-    this(interceptor.<Locking>map(StoreLocking::new).orElseGet(NoLocking::disabled));
+    this(interceptor.map(LockedInterceptor::templateLocking).orElseGet(NoLocking::disabled));
     PersistenceContexts.observeIf(interceptor::isPresent);
   }
 

@@ -57,7 +57,8 @@ public final class Locks {
    * again, use {@link #acquireForTransaction}.
    *
    * <p>With JPA or MyBatis, always use {@link #acquireForTransaction} instead. Otherwise, a query
-   * under the lock can return what the transaction read before it, and an update is lost.
+   * under the lock can return what the transaction read before it, and an update is lost. {@link
+   * HoldfastTemplate#getLock} also avoids that, and needs no call of this method.
    *
    * @param lease a lease from an {@code acquire} method of any kind of lock
    * @throws IllegalStateException if the thread has no open transaction; the lease is closed
@@ -70,8 +71,9 @@ public final class Locks {
    * Like {@link #releaseAfterTransaction}, but defers one {@link DistributedLock#unlock} call.
    * Until the transaction ends, the thread can lock again without waiting.
    *
-   * <p>With JPA or MyBatis, use {@link #acquireForTransaction} instead, because {@code lock()}
-   * leaves stale rows in their caches.
+   * <p>Prefer {@link HoldfastTemplate#getLock}, whose {@code unlock()} waits for the commit by
+   * itself. With JPA or MyBatis, always use that or {@link #acquireForTransaction}, because the
+   * client's {@code lock()} leaves stale rows in their caches.
    *
    * @param lock a lock that the calling thread owns
    * @throws IllegalStateException if the thread has no open transaction; the lock is unlocked

@@ -139,15 +139,20 @@ public record LockedMethod(
 
   /** Returns the lock, or the multi-lock of several names, with this method's options. */
   public DistributedLock lock(LockClient locks, List<String> lockNames) {
-    List<DistributedLock> members =
-        lockNames.stream()
-            .map(name -> exclusive() ? locks.lock(name) : locks.readWriteLock(name).readLock())
-            .toList();
-    DistributedLock lock = members.size() == 1 ? members.get(0) : locks.multiLock(members);
+    DistributedLock lock = lock(locks, lockNames, exclusive());
     if (options.fair()) {
       lock = lock.fair();
     }
     return options.lease().map(lock::leaseTime).orElse(lock);
+  }
+
+  /** Returns the lock, or the multi-lock of several names, without options. */
+  public static DistributedLock lock(LockClient locks, List<String> names, boolean exclusive) {
+    List<DistributedLock> members =
+        names.stream()
+            .map(name -> exclusive ? locks.lock(name) : locks.readWriteLock(name).readLock())
+            .toList();
+    return members.size() == 1 ? members.get(0) : locks.multiLock(members);
   }
 
   /**

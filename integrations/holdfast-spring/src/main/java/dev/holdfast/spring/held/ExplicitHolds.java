@@ -125,12 +125,12 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     return found;
   }
 
-  /** The group that an unlock would use for each of the call's locks that has a hold. */
-  private Map<LockId, Group> groupsOf(LockedCall call) {
-    List<LockId> keys = call.ids();
+  /** The group that an unlock would use for each of the locks that has a hold. */
+  private Map<LockId, Group> groupsOf(LockNames names) {
+    List<LockId> keys = names.ids();
     Map<LockId, Group> groups = new LinkedHashMap<>();
     for (LockId key : keys) {
-      Group group = find(key, keys, call.method().exclusive());
+      Group group = find(key, keys, names.exclusive());
       if (group != null) {
         groups.put(key, group);
       }
@@ -141,25 +141,25 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   /**
    * Returns the grants that {@link #remove} would give up.
    *
-   * @throws IllegalMonitorStateException unless each of the call's locks has a hold in its mode
+   * @throws IllegalMonitorStateException unless each of the locks has a hold in its mode
    */
-  public static Map<LockId, Grant> require(LockedCall call) {
+  public static Map<LockId, Grant> require(LockNames names) {
     ExplicitHolds holds = Objects.requireNonNullElseGet(current(), ExplicitHolds::new);
-    Map<LockId, Group> groups = holds.groupsOf(call);
+    Map<LockId, Group> groups = holds.groupsOf(names);
     Map<LockId, Grant> found = new LinkedHashMap<>();
-    for (LockId key : call.ids()) {
+    for (LockId key : names.ids()) {
       if (!groups.containsKey(key)) {
-        throw holds.failureOfUnlock(call, key);
+        throw holds.failureOfUnlock(names, key);
       }
       found.put(key, holds.grant(key));
     }
     return found;
   }
 
-  private IllegalMonitorStateException failureOfUnlock(LockedCall call, LockId missing) {
+  private IllegalMonitorStateException failureOfUnlock(LockNames names, LockId missing) {
     LockLostException lost = losses.failureOfUnlock(missing);
     if (lost != null) {
-      losses.forget(call.ids());
+      losses.forget(names.ids());
       exitIfEmpty();
       return lost;
     }
@@ -169,15 +169,15 @@ public final class ExplicitHolds implements HeldLocks.Scope {
             .formatted(
                 missing.name(),
                 Thread.currentThread().getName(),
-                call.method().exclusive() ? "" : " for reading");
+                names.exclusive() ? "" : " for reading");
     return new NotHeldException(message, missing.name(), missing.client().store());
   }
 
-  /** Ends one hold of each of the call's locks, and releases those that nothing else holds. */
-  public static void remove(LockedCall call) {
+  /** Ends one hold of each of the locks, and releases those that nothing else holds. */
+  public static void remove(LockNames names) {
     ExplicitHolds holds = Objects.requireNonNull(current());
-    holds.groupsOf(call).forEach(holds::decrement);
-    holds.finish(call.ids());
+    holds.groupsOf(names).forEach(holds::decrement);
+    holds.finish(names.ids());
   }
 
   private void decrement(LockId key, Group group) {
@@ -217,25 +217,25 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     }
   }
 
-  /** Whether each of the call's locks has a hold in its mode. Their leases may be lost. */
-  public static boolean hasHolds(LockedCall call) {
+  /** Whether each of the locks has a hold in its mode. Their leases may be lost. */
+  public static boolean hasHolds(LockNames names) {
     ExplicitHolds holds = current();
-    return holds != null && holds.groupsOf(call).size() == call.names().size();
+    return holds != null && holds.groupsOf(names).size() == names.names().size();
   }
 
-  /** The leases of those of the call's locks that have a hold in any mode. */
-  public static List<Lease> leasesOf(LockedCall call) {
+  /** The leases of those of the locks that have a hold in any mode. */
+  public static List<Lease> leasesOf(List<LockId> keys) {
     ExplicitHolds holds = current();
     return holds == null
         ? List.of()
-        : call.ids().stream().filter(holds.grants::containsKey).map(holds::lease).toList();
+        : keys.stream().filter(holds.grants::containsKey).map(holds::lease).toList();
   }
 
-  /** Ends the holds of the call's lost locks. The thread may then skip its unlock. */
-  public static void observeLosses(LockedCall call) {
+  /** Ends the holds of the lost locks. The thread may then skip its unlock. */
+  public static void observeLosses(LockNames names) {
     ExplicitHolds holds = current();
     if (holds != null) {
-      for (LockId key : call.ids()) {
+      for (LockId key : names.ids()) {
         if (holds.isLost(key)) {
           holds.endLostOnUse(key);
         }
@@ -327,16 +327,12 @@ public final class ExplicitHolds implements HeldLocks.Scope {
    */
   public static void releaseWhenUnlocked(
       List<LockId> keys, Lease lease, Runnable releaseAll, Consumer<Lease> releaseMember) {
-    if (holdsAny(keys)) {
+    ExplicitHolds holds = current();
+    if (holds != null && keys.stream().anyMatch(holds.entries::containsKey)) {
       new PendingRelease(keys, lease, releaseAll, releaseMember).releaseUnused(keys);
     } else {
       releaseAll.run();
     }
-  }
-
-  public static boolean holdsAny(List<LockId> keys) {
-    ExplicitHolds holds = current();
-    return holds != null && keys.stream().anyMatch(holds.entries::containsKey);
   }
 
   @Override

@@ -156,6 +156,12 @@ public final class HeldLocks {
     return holders(Scope.class, key).anyMatch(it -> !(it instanceof KeptLocks));
   }
 
+  /** Whether a transaction or a hold has one of the locks, so that a call cannot release it. */
+  public static boolean outlivesCall(List<LockId> keys) {
+    return scopes(Scope.class)
+        .anyMatch(it -> !(it instanceof Hold) && keys.stream().anyMatch(it.grants()::containsKey));
+  }
+
   static boolean isKept(LockId key) {
     return holders(KeptLocks.class, key).findAny().isPresent();
   }

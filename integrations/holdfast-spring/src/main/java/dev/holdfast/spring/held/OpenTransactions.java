@@ -81,6 +81,12 @@ public final class OpenTransactions {
         TransactionSynchronizationManager.getCurrentTransactionName(), ThreadTransaction.UNNAMED);
   }
 
+  /** Whether the thread's transaction can keep a lock until it has stored all of its writes. */
+  public static boolean canKeepLocks() {
+    Phase phase = phase();
+    return phase == Phase.OPEN || phase == Phase.COMPLETING;
+  }
+
   /** Whether a synchronous call's locks are to be held until the thread's transaction ends. */
   public static boolean keepsLocks(LockedCall call, Release defaultRelease) {
     LockedMethod method = call.method();

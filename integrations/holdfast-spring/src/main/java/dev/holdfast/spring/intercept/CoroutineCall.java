@@ -100,7 +100,7 @@ public final class CoroutineCall {
 
   /** Registers the call as in flight, until {@link #release}. */
   public void begin() {
-    cycle.holding().begin();
+    cycle.release().begin();
   }
 
   /** Invokes the next advice or the function, with these arguments and this lease. */
@@ -121,7 +121,7 @@ public final class CoroutineCall {
    *     started, so that the lock's minimum hold time must be cancelled
    */
   public CompletableFuture<Void> release(Lease lease, Executor blocking) {
-    return cycle.holding().releaseAsync(lease, null, blocking);
+    return cycle.release().releaseAsync(lease, null, blocking);
   }
 
   /** Whether a busy lock leads to the fallback or skips the call. */

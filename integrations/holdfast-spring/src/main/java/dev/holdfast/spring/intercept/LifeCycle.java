@@ -2,9 +2,11 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.declaration.DeferredWork;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import java.lang.System.Logger;
@@ -23,23 +25,46 @@ import org.springframework.aop.support.AopUtils;
 
 /**
  * Runs one invocation between the steps {@link Acquisition}, {@link ThreadScope} and {@link
- * Holding}. They know nothing of the invocation, so they also work without one.
+ * CallRelease}. They know nothing of the invocation, so they also work without one.
  *
  * <p>{@link #runBlocking} takes these steps on the caller's thread. {@link ReactiveCalls} and
  * {@link CoroutineCall} take them one after another without blocking, each on any thread.
  */
 record LifeCycle(
-    LockedCall call, MethodInvocation invocation, Acquisition acquisition, Holding holding) {
+    LockedCall call, MethodInvocation invocation, Acquisition acquisition, CallRelease release) {
 
   private static final Logger LOGGER = System.getLogger(LifeCycle.class.getName());
 
   LifeCycle(LockedCall call, MethodInvocation invocation, Acquisition acquisition) {
-    this(call, invocation, acquisition, new Holding(acquisition.calls(), call));
+    this(call, invocation, acquisition, new CallRelease(acquisition.calls(), call));
+  }
+
+  /** Runs the call, or returns the publisher or coroutine that will. */
+  @Nullable Object start() throws Throwable {
+    LockedMethod method = call.method();
+    return switch (method.result()) {
+      case VALUE -> {
+        Object result = runBlocking();
+        DeferredWork.warnIfAsynchronous(result, method.methodName(), method.reporter());
+        yield result;
+      }
+      case MONO, FLUX -> ReactiveCalls.publisher(this);
+      case FLOW -> Coroutines.support().lockedFlow(new CoroutineCall(this));
+      case SUSPEND -> {
+        HeldLocks.refuseIfHeld(call);
+        yield Coroutines.support().invokeSuspending(new CoroutineCall(this));
+      }
+      case STAGE -> {
+        Coroutines.refuseIfHeldByCoroutine(call);
+        HeldLocks.refuseIfHeld(call);
+        yield runBlocking();
+      }
+    };
   }
 
   /** Runs a method that returns a value or a future. */
   @SuppressWarnings("FutureReturnValueIgnored") // The future is returned to the method's caller.
-  @Nullable Object runBlocking() throws Throwable {
+  private @Nullable Object runBlocking() throws Throwable {
     if (call.namesToAcquire().isEmpty()) {
       return run(null);
     }
@@ -51,19 +76,19 @@ record LifeCycle(
     }
     Object result;
     try {
-      holding.beginBlocking(lease);
+      release.beginBlocking(lease);
       result = run(lease);
       if (returnsFuture) {
         StageCalls.awaitPlainFuture(result);
       }
     } catch (Throwable failure) {
-      holding.releaseUnlessKept(lease, failure);
+      release.releaseUnlessKept(lease, failure);
       throw failure;
     }
     if (returnsFuture && result instanceof CompletionStage<?> work) {
-      return StageCalls.thenRelease(work, it -> holding.releaseAsync(lease, it, Runnable::run));
+      return StageCalls.thenRelease(work, it -> release.releaseAsync(lease, it, Runnable::run));
     }
-    holding.releaseUnlessKept(lease, null);
+    release.releaseUnlessKept(lease, null);
     return result;
   }
 

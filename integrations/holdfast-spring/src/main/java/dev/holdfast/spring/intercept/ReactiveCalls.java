@@ -32,7 +32,7 @@ final class ReactiveCalls {
 
   private final LifeCycle cycle;
   private final LockedCall call;
-  private final Holding holding;
+  private final CallRelease release;
   private final LockedWork work;
   // Set by run() or end(), whichever comes first. If end() wins, the method is never invoked.
   private final AtomicBoolean runOrEndCalled = new AtomicBoolean();
@@ -46,7 +46,7 @@ final class ReactiveCalls {
             : template.invocation();
     cycle = new LifeCycle(template.call(), invocation, template.acquisition());
     call = cycle.call();
-    holding = cycle.holding();
+    release = cycle.release();
     work = new LockedWork(context);
   }
 
@@ -80,7 +80,7 @@ final class ReactiveCalls {
         .onErrorResume(
             LockNotAcquiredException.class,
             // Once the method has begun, the exception is its own.
-            busy -> holding.hasBegun() ? Mono.error(busy) : invoke(() -> cycle.onBusy(() -> busy)));
+            busy -> release.hasBegun() ? Mono.error(busy) : invoke(() -> cycle.onBusy(() -> busy)));
   }
 
   private Mono<Lease> granted(CompletableFuture<Lease> request, ContextView context) {
@@ -99,7 +99,7 @@ final class ReactiveCalls {
       return Mono.empty();
     }
     try {
-      holding.begin();
+      release.begin();
       return invoke(() -> cycle.run(lease));
     } finally {
       methodReturned.complete(null);
@@ -119,7 +119,7 @@ final class ReactiveCalls {
         .then(Mono.fromFuture(() -> work.end(completed), true))
         .then(
             Mono.fromFuture(
-                () -> holding.releaseAsync(Futures.resultOf(request), null, blocking), true));
+                () -> release.releaseAsync(Futures.resultOf(request), null, blocking), true));
   }
 
   /** The method or its fallback. */

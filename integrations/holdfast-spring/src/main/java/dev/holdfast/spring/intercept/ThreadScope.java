@@ -36,7 +36,7 @@ final class ThreadScope implements AutoCloseable {
     method = call.method();
     refresh = call.options().refreshEntities() && mayHaveStaleEntities(call, acquired);
     hold = Hold.of(call, acquired);
-    explicit = ExplicitHolds.leasesOf(call);
+    explicit = ExplicitHolds.leasesOf(call.ids());
     OnLost onLost = call.options().onLost();
     interrupt = onLost == OnLost.INTERRUPT ? new InterruptOnLoss(call, acquired) : null;
     HeldLocks.enter(hold);

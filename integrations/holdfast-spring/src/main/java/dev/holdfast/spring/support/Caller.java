@@ -34,7 +34,8 @@ public record Caller(Class<?> type, String method) {
   private static final Set<String> TEMPLATE =
       Set.of(
           "dev.holdfast.spring.HoldfastTemplate$Call",
-          "dev.holdfast.spring.intercept.StoreLocking",
+          "dev.holdfast.spring.intercept.CallResolver",
+          "dev.holdfast.spring.intercept.TemplateLocking",
           "dev.holdfast.spring.intercept.TemplateCall",
           "dev.holdfast.spring.intercept.TemplateLock");
 

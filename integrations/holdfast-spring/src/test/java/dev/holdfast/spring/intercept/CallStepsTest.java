@@ -9,10 +9,11 @@ import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.TestApplication;
 import dev.holdfast.spring.declaration.LockOptions;
+import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.held.LockedCall;
-import dev.holdfast.spring.support.Caller;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -35,11 +36,13 @@ class CallStepsTest {
       TestApplication.start(store, Service.class);
 
   @AutoClose private final LockClient other = LockClient.connect(store);
-  private final LockedInterceptor interceptor = context.getBean(LockedInterceptor.class);
+  private final TemplateLocking locking =
+      (TemplateLocking) context.getBean(LockedInterceptor.class).templateLocking();
 
   @Test
   void annotationAndTemplate_haveTheSameDefaults() throws Exception {
-    var method = interceptor.methods.find(Service.class.getMethod("run"), Service.class);
+    var method =
+        context.getBean(LockedMethods.class).find(Service.class.getMethod("run"), Service.class);
 
     assertThat(method.orElseThrow().options()).isEqualTo(new LockOptions.Builder().build());
   }
@@ -76,18 +79,15 @@ class CallStepsTest {
 
   /** Returns the steps that release the lock. */
   private Runnable acquire(String name) throws InterruptedException {
-    var options = new LockOptions.Builder();
-    options.release(Locked.Release.AFTER_TRANSACTION);
-    var caller = new Caller(CallStepsTest.class, "acquire");
-    var method = interceptor.methods.templateCall(caller, options.build(), null);
-    LockedCall call = interceptor.resolveTemplate(method, null, List.of(name));
-    Lease lease = interceptor.acquisition.acquire(call).orElseThrow();
-    var holding = new Holding(interceptor.acquisition.calls(), call);
-    holding.beginBlocking(lease);
+    var lock = new TemplateLock(locking, List.of(name), Locked.Mode.EXCLUSIVE, false);
+    LockedCall call = locking.resolver().ofLock(lock, Duration.ZERO, Optional.empty());
+    Lease lease = locking.acquisition().acquire(call).orElseThrow();
+    var release = new CallRelease(locking.acquisition().calls(), call);
+    release.beginBlocking(lease);
     var scope = new ThreadScope(call, lease);
     return () -> {
       scope.close();
-      holding.releaseUnlessKept(lease, null);
+      release.releaseUnlessKept(lease, null);
     };
   }
 }

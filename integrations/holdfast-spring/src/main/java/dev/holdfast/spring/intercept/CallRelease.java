@@ -9,7 +9,7 @@ import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
-import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
@@ -18,17 +18,16 @@ import dev.holdfast.store.support.ManagedLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time from a call's acquisition to its release, for which shutdown waits. It may end on
- * another thread than the one that began it.
+ * Releases a call's lease, and makes shutdown wait until then. The release may run on another
+ * thread than the acquisition.
  */
-final class Holding {
+final class CallRelease {
 
   private static final Logger LOGGER = System.getLogger(LifeCycle.class.getName());
 
@@ -36,7 +35,7 @@ final class Holding {
   private final LockedCall call;
   private volatile @Nullable RunningCall running;
 
-  Holding(GuardedCalls calls, LockedCall call) {
+  CallRelease(GuardedCalls calls, LockedCall call) {
     this.calls = calls;
     this.call = call;
   }
@@ -62,18 +61,21 @@ final class Holding {
     return running != null;
   }
 
-  /** Releases the lease now, unless a transaction keeps it or the thread has yet to unlock it. */
-  void releaseUnlessKept(Lease lease, @Nullable Throwable failure) {
-    List<LockId> keys = call.idsToAcquire();
-    Runnable later =
+  /** Leaves the release to whichever ends last: the thread's holds, or its transaction. */
+  void handOverToUnlock(Lease lease) {
+    Runnable whenUnlocked =
         () ->
             ExplicitHolds.releaseWhenUnlocked(
-                keys, lease, () -> release(lease, null), this::releaseMember);
-    if (KeptLocks.takeOver(call, lease, later)) {
-      return;
+                call.idsToAcquire(), lease, () -> release(lease, null), this::releaseMember);
+    if (!KeptLocks.takeOver(call, lease, whenUnlocked)) {
+      whenUnlocked.run();
     }
-    if (ExplicitHolds.holdsAny(keys)) {
-      later.run();
+  }
+
+  /** Releases the lease now, unless a transaction keeps it or the thread has yet to unlock it. */
+  void releaseUnlessKept(Lease lease, @Nullable Throwable failure) {
+    if (HeldLocks.outlivesCall(call.idsToAcquire())) {
+      handOverToUnlock(lease);
       return;
     }
     RunningCall begun = running;

@@ -3,19 +3,17 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
-import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.declaration.LockOptions;
-import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.held.KeptLocks;
+import dev.holdfast.spring.held.LockNames;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.held.RecentLosses;
 import dev.holdfast.spring.report.Warning;
-import dev.holdfast.spring.support.Caller;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.SharedThreads;
 import java.time.Duration;
@@ -29,39 +27,29 @@ import org.jspecify.annotations.Nullable;
  * Gives the template's calls and locks the steps of a {@code @Locked} method. Acquiring a lock is a
  * call whose work adds an {@link ExplicitHolds explicit hold}, which then takes over the release.
  */
-public record StoreLocking(LockedInterceptor interceptor) implements Locking {
-
-  private static final Caller UNKNOWN_CALLER = new Caller(TemplateCall.class, "execute");
-
-  /** That of a row lock in MySQL. It outlasts the default TTL of a crashed holder's session. */
+record TemplateLocking(CallResolver resolver, Acquisition acquisition) implements Locking {
+  /**
+   * MySQL's default timeout for a row lock. It outlasts the default TTL of a crashed holder's
+   * session.
+   */
   private static final Duration MIN_WAIT_IN_TRANSACTION = Duration.ofSeconds(50);
 
   @Override
   public @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable {
-    Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
-    if (options.permits() > 0) {
-      LockedMethod.rejectWithPermits(call.names.size() > 1, "names", caller.place());
-    }
-    LockedMethod method = interceptor.methods.templateCall(caller, options, call.propagation());
-    return interceptor.start(interceptor.resolveTemplate(method, call.client(), call.names), call);
+    return new LifeCycle(resolver.ofTemplate(call, options), call, acquisition).start();
   }
 
   @Override
   public boolean acquire(TemplateLock lock, Optional<Duration> wait, Optional<Duration> leaseTime)
       throws InterruptedException {
-    LockOptions.Builder options = options(lock);
-    options.waitFor(Optional.of(wait.orElseGet(this::waitOfUntimedLock)));
-    options.lease(leaseTime);
-    Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
-    LockedMethod method = interceptor.methods.templateCall(caller, options.build(), null);
-    LockedCall call = interceptor.resolveTemplate(method, null, lock.names());
+    LockedCall call = resolver.ofLock(lock, wait.orElseGet(this::waitOfUntimedLock), leaseTime);
     if (SharedThreads.isCurrent()) {
       String thread = Thread.currentThread().getName();
-      method.reporter().report(Warning.SHARED_THREAD, SharedThreads.callingMethod(), thread);
+      call.method().reporter().report(Warning.SHARED_THREAD, SharedThreads.callingMethod(), thread);
     }
     Lease lease = null;
     if (!call.namesToAcquire().isEmpty()) {
-      lease = interceptor.acquisition.acquire(call).orElse(null);
+      lease = acquisition.acquire(call).orElse(null);
       if (lease == null && wait.isEmpty()) {
         throw untimedLockFailure(call);
       } else if (lease == null) {
@@ -69,12 +57,12 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
       }
     }
     try {
-      addHoldAndPassOn(call, lease);
+      holdUntilUnlock(call, lease);
       return true;
     } catch (LockLostException lost) {
       // If a reentered hold has just expired, the next attempt ends it and acquires the lock. So
       // there is at most one further attempt per name.
-      if (ExplicitHolds.leasesOf(call).stream().anyMatch(ExplicitHolds::hasLeaseTimeEnded)) {
+      if (ExplicitHolds.leasesOf(call.ids()).stream().anyMatch(ExplicitHolds::hasLeaseTimeEnded)) {
         return acquire(lock, wait, leaseTime);
       }
       throw lost;
@@ -86,7 +74,7 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
    */
   private Duration waitOfUntimedLock() {
     return OpenTransactions.isOpenOrInCallback()
-        ? Collections.max(List.of(MIN_WAIT_IN_TRANSACTION, interceptor.defaultWait()))
+        ? Collections.max(List.of(MIN_WAIT_IN_TRANSACTION, resolver.defaultWait()))
         : ChronoUnit.FOREVER.getDuration();
   }
 
@@ -101,22 +89,22 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
         message, busy.lockName(), busy.store(), busy.view().orElse(null));
   }
 
-  /** Takes the steps of {@link LifeCycle#runBlocking} that follow the acquisition. */
-  private void addHoldAndPassOn(LockedCall call, @Nullable Lease acquired) {
+  /** Takes the steps of a blocking {@link LifeCycle} that follow the acquisition. */
+  private void holdUntilUnlock(LockedCall call, @Nullable Lease acquired) {
     if (acquired == null) {
       addHold(call, null);
       return;
     }
-    Holding holding = new Holding(interceptor.acquisition.calls(), call);
+    CallRelease release = new CallRelease(acquisition.calls(), call);
     try {
-      holding.beginBlocking(acquired);
-      acquired.onLost(holding::end); // A lost lock may never be unlocked.
+      release.beginBlocking(acquired);
+      acquired.onLost(release::end); // A lost lock may never be unlocked.
       addHold(call, acquired);
     } catch (Throwable failure) {
-      holding.releaseUnlessKept(acquired, failure);
+      release.releaseUnlessKept(acquired, failure);
       throw failure;
     }
-    holding.releaseUnlessKept(acquired, null);
+    release.handOverToUnlock(acquired);
   }
 
   private static void addHold(LockedCall call, @Nullable Lease acquired) {
@@ -133,56 +121,40 @@ public record StoreLocking(LockedInterceptor interceptor) implements Locking {
 
   @Override
   public void unlock(TemplateLock lock) {
-    LockedCall call = describe(lock);
-    var grants = ExplicitHolds.require(call);
+    LockNames names = resolver.namesOf(lock);
+    var grants = ExplicitHolds.require(names);
     try {
       // The lock may have been acquired before this transaction began.
-      boolean keep = OpenTransactions.keepsLocks(call, Release.AFTER_TRANSACTION);
-      KeptLocks.handOver(grants, keep, /* failOnLoss= */ true);
+      KeptLocks.handOver(grants, OpenTransactions.canKeepLocks(), /* failOnLoss= */ true);
       grants.values().forEach(it -> it.lease().requireRemaining(Duration.ZERO));
     } catch (LockLostException lost) {
       // The lease's own message is meant for work that has yet to start.
-      LockId key = call.lockId(lost.lockName());
+      LockId key = names.id(lost.lockName());
       Grant grant = grants.getOrDefault(key, grants.values().iterator().next());
       throw RecentLosses.failure(key, grant.lease(), lost.reason());
     } finally {
-      ExplicitHolds.remove(call);
+      ExplicitHolds.remove(names);
     }
   }
 
   @Override
   public boolean isHeldByCurrentThread(TemplateLock lock) {
-    LockedCall call = describe(lock);
-    ExplicitHolds.observeLosses(call);
-    return ExplicitHolds.hasHolds(call);
+    LockNames names = resolver.namesOf(lock);
+    ExplicitHolds.observeLosses(names);
+    return ExplicitHolds.hasHolds(names);
   }
 
   @Override
   public boolean isLocked(TemplateLock lock) {
-    LockedCall call = describe(lock);
+    LockNames names = resolver.namesOf(lock);
     boolean locked =
-        (ExplicitHolds.hasHolds(call)
-                && ExplicitHolds.leasesOf(call).stream().anyMatch(Lease::isHeld))
-            || call.lock().isLocked();
+        (ExplicitHolds.hasHolds(names)
+                && ExplicitHolds.leasesOf(names.ids()).stream().anyMatch(Lease::isHeld))
+            || names.lock().isLocked();
     if (!locked) {
       // Code that tests isLocked() && isHeldByCurrentThread() now skips its unlock.
-      ExplicitHolds.observeLosses(call);
+      ExplicitHolds.observeLosses(names);
     }
     return locked;
-  }
-
-  /** Resolves only the client and the names, for a method that acquires nothing. */
-  private LockedCall describe(TemplateLock lock) {
-    LockOptions options = options(lock).build();
-    LockedMethod method = interceptor.methods.templateCall(UNKNOWN_CALLER, options, null);
-    return interceptor.describeTemplate(method, lock.names());
-  }
-
-  private static LockOptions.Builder options(TemplateLock lock) {
-    LockOptions.Builder options = new LockOptions.Builder();
-    options.mode(lock.mode());
-    options.fair(lock.fair());
-    options.release(Release.AFTER_TRANSACTION);
-    return options;
   }
 }

@@ -1,0 +1,155 @@
+package dev.holdfast.spring.intercept;
+
+import dev.holdfast.LockClient;
+import dev.holdfast.spring.Locked.Mode;
+import dev.holdfast.spring.Locked.Release;
+import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.ReleaseSettings;
+import dev.holdfast.spring.declaration.LockName;
+import dev.holdfast.spring.declaration.LockOptions;
+import dev.holdfast.spring.declaration.LockedMethod;
+import dev.holdfast.spring.declaration.LockedMethods;
+import dev.holdfast.spring.declaration.ResultKind;
+import dev.holdfast.spring.held.HeldLocks;
+import dev.holdfast.spring.held.LockNames;
+import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.spring.held.OpenTransactions;
+import dev.holdfast.spring.support.Caller;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/**
+ * Turns an annotated method's invocation, a template call or a {@code lock()} into a {@link
+ * LockedCall}. It adds the client, the settings, and the locks that the calling thread already
+ * holds. Thread-safe.
+ */
+final class CallResolver {
+  private static final Caller UNKNOWN_CALLER = new Caller(TemplateCall.class, "execute");
+
+  private final ConfigurableListableBeanFactory beans;
+  private final LockedMethods methods;
+  private final Supplier<LockedSettings> settings;
+  private final Supplier<ReleaseSettings> releaseSettings;
+  private final Map<String, LockClient> clients = new ConcurrentHashMap<>();
+
+  /** Clients and settings are looked up lazily. */
+  CallResolver(
+      ConfigurableListableBeanFactory beans,
+      LockedMethods methods,
+      Supplier<LockedSettings> settings,
+      Supplier<ReleaseSettings> releaseSettings) {
+    this.beans = beans;
+    this.methods = methods;
+    this.settings = settings;
+    this.releaseSettings = releaseSettings;
+  }
+
+  /** Empty if the method has no annotation. */
+  Optional<LockedCall> ofAnnotation(MethodInvocation invocation) {
+    Object target = invocation.getThis();
+    if (target == null) {
+      return Optional.empty();
+    }
+    Class<?> targetClass = AopUtils.getTargetClass(target);
+    LockedMethod method = methods.find(invocation.getMethod(), targetClass).orElse(null);
+    if (method == null) {
+      return Optional.empty();
+    }
+    LockClient client = client(method.declaration().client());
+    @Nullable Object[] args = invocation.getArguments();
+    List<LockName> templates = method.declaration().names();
+    List<String> names =
+        templates.stream().flatMap(it -> it.evaluate(target, args, targetClass).stream()).toList();
+    if (names.isEmpty()) {
+      throw new IllegalArgumentException(
+          "%s: the collections in the names %s are empty, so there is nothing to lock"
+              .formatted(method.methodName(), templates));
+    }
+    return Optional.of(resolve(method, client, names));
+  }
+
+  /** Also runs the checks that startup runs for an annotation. */
+  LockedCall ofTemplate(TemplateCall call, LockOptions options) {
+    Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
+    if (options.permits() > 0) {
+      LockedMethod.rejectWithPermits(call.names.size() > 1, "names", caller.place());
+    }
+    LockedMethod method = methods.templateCall(caller, options, call.propagation());
+    method.checkMinimumHold(defaultWait());
+    LockClient client = call.client();
+    return resolve(method, client == null ? client("") : client, call.names);
+  }
+
+  /** The call's method is the application's, which is acquiring the lock. */
+  LockedCall ofLock(TemplateLock lock, Duration wait, Optional<Duration> leaseTime) {
+    LockOptions.Builder options = new LockOptions.Builder();
+    options.mode(lock.mode());
+    options.fair(lock.fair());
+    options.release(Release.AFTER_TRANSACTION);
+    options.waitFor(Optional.of(wait));
+    options.lease(leaseTime);
+    Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
+    return resolve(methods.templateCall(caller, options.build(), null), client(""), lock.names());
+  }
+
+  /** For an unlock or a query, which are not calls. */
+  LockNames namesOf(TemplateLock lock) {
+    return new LockNames(client(""), fullNames(lock.names()), lock.mode() != Mode.READ);
+  }
+
+  Duration defaultWait() {
+    return settings.get().defaultWait();
+  }
+
+  /** Applies the settings. A blocking call also reenters the locks that its thread holds. */
+  private LockedCall resolve(LockedMethod method, LockClient client, List<String> names) {
+    Duration wait = method.options().waitFor().orElse(defaultWait());
+    LockedCall call = new LockedCall(method, client, fullNames(names), Map.of(), wait, false);
+    Release defaultRelease = releaseSettings.get().defaultRelease();
+    if (method.result() != ResultKind.VALUE) {
+      OpenTransactions.checkAsynchronous(method, defaultRelease);
+      return call;
+    }
+    Coroutines.refuseIfHeldByCoroutine(call);
+    return call.within(HeldLocks.find(call), OpenTransactions.keepsLocks(call, defaultRelease));
+  }
+
+  private List<String> fullNames(List<String> names) {
+    String prefix = settings.get().keyPrefix();
+    return names.stream().map(it -> prefix + it).distinct().sorted().toList();
+  }
+
+  private LockClient client(String name) {
+    LockClient client = clients.get(name);
+    if (client == null) {
+      client =
+          name.isEmpty() ? beans.getBean(LockClient.class) : beans.getBean(name, LockClient.class);
+    }
+    return client;
+  }
+
+  /**
+   * Looks up the beans that calls need during shutdown. Spring 6.1 no longer provides a bean while
+   * it destroys those that depend on it. Lazy clients are not created.
+   */
+  void rememberBeans() {
+    var unused = List.of(settings.get(), releaseSettings.get());
+    String[] names = beans.getBeanNamesForType(LockClient.class, false, false);
+    for (String name : names) {
+      if (beans.containsSingleton(name)) {
+        clients.put(name, beans.getBean(name, LockClient.class));
+      }
+    }
+    if (clients.size() == names.length) {
+      beans.getBeanProvider(LockClient.class).ifUnique(client -> clients.put("", client));
+    }
+  }
+}
