@@ -92,6 +92,21 @@ public abstract class FencedCall extends Claim {
     activeCalls.add(this);
   }
 
+  /** Makes this new call replace one of the same lease, whose enclosing calls have changed. */
+  public void replace(FencedCall earlier) {
+    takeOverHistory(earlier);
+    if (earlier.outcome.hasFencedStatement()) {
+      outcome.sawStatement();
+    }
+    if (earlier.outcome.mayHaveCommitted()) {
+      markMayHaveCommitted();
+    }
+    if (earlier.rejection != null) {
+      rejection = earlier.rejection;
+      callChain.get(0).hasRejection = true;
+    }
+  }
+
   /** Called when a call that has joined its caller's transaction returns or throws. */
   public void markReturned() {
     returned = true;

@@ -23,8 +23,8 @@ public abstract class Claim {
   public final Duration maxWait;
 
   final CallClock clock;
-  final GuardRowHistory history;
-  private final long startNanos;
+  GuardRowHistory history;
+  private long startNanos;
 
   /** Whether a primary was found that has all lock rows and no guard table. */
   private boolean lockRowsSuffice;
@@ -36,6 +36,14 @@ public abstract class Claim {
     this.clock = clock;
     this.history = new GuardRowHistory(lease, exclusive, this::rejectAsRetryable);
     this.startNanos = clock.nanos();
+  }
+
+  /** Takes over what an earlier claim of the same lease has read, which must still be validated. */
+  protected final void takeOverHistory(Claim earlier) {
+    history = earlier.history;
+    history.rejectWith(this::rejectAsRetryable);
+    startNanos = earlier.startNanos;
+    lockRowsSuffice = earlier.lockRowsSuffice;
   }
 
   /** The claim that speaks for a list: the innermost call's. */

@@ -22,7 +22,7 @@ public final class GuardRowHistory {
 
   private final Lease lease;
   private final boolean exclusive;
-  private final Function<String, RuntimeException> rejectAsRetryable;
+  private Function<String, RuntimeException> rejectAsRetryable;
 
   /** The row as last seen, under its lock, on a primary. */
   private @Nullable Row onPrimary;
@@ -51,6 +51,11 @@ public final class GuardRowHistory {
       Lease lease, boolean exclusive, Function<String, RuntimeException> rejectAsRetryable) {
     this.lease = lease;
     this.exclusive = exclusive;
+    this.rejectAsRetryable = rejectAsRetryable;
+  }
+
+  /** Called when another claim of the same lease takes this history over. */
+  public void rejectWith(Function<String, RuntimeException> rejectAsRetryable) {
     this.rejectAsRetryable = rejectAsRetryable;
   }
 
