@@ -261,6 +261,19 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   }
 
   @Override
+  public Optional<Duration> leaseTimeLeft() {
+    long nanos = lease.untilDeadlineNanos(client.nanos());
+    return nanos == Long.MAX_VALUE
+        ? Optional.empty()
+        : Optional.of(Duration.ofNanos(Math.max(0, nanos)));
+  }
+
+  @Override
+  public Lease uncloseable() {
+    return UncloseableLease.ofThread(this);
+  }
+
+  @Override
   public void closeAlone() {
     close();
   }

@@ -10,6 +10,7 @@ import dev.holdfast.engine.lease.AsyncAcquisition;
 import dev.holdfast.engine.lease.BlockingAcquisition;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.lease.LeaseServices;
+import dev.holdfast.engine.lease.UncloseableLease;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.CachedGrant;
 import dev.holdfast.engine.queue.EngineLease;

@@ -3,7 +3,7 @@ package dev.holdfast.engine.multilock;
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.lease.LeaseHandle;
-import dev.holdfast.engine.lock.UncloseableLease;
+import dev.holdfast.engine.lease.UncloseableLease;
 import dev.holdfast.engine.session.CallbackFutures;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -275,7 +275,7 @@ public final class EngineLease {
   }
 
   /** Nanoseconds until its lease time ends; unlimited if it has none. */
-  private long untilDeadlineNanos(long nowNanos) {
+  public long untilDeadlineNanos(long nowNanos) {
     LeaseTimers current = timers;
     return current != null && current.hasDeadline()
         ? current.deadlineNanos() - nowNanos

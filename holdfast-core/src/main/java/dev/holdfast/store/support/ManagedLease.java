@@ -1,6 +1,8 @@
 package dev.holdfast.store.support;
 
+import dev.holdfast.Lease;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * What an integration needs to make the lease of a single lock reentrant. The members of a
@@ -25,6 +27,12 @@ public interface ManagedLease {
    * acquiring thread's {@code lock()} then waits for it, instead of throwing.
    */
   void markExposed();
+
+  /** What is left of the lease time, which may exceed the session's TTL; empty if there is none. */
+  Optional<Duration> leaseTimeLeft();
+
+  /** A view for the application, which must release the lock with {@code unlock()}. */
+  Lease uncloseable();
 
   /** Releases this lock, but no other member of its multi-lock. */
   void closeAlone();

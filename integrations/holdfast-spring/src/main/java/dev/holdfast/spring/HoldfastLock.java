@@ -1,5 +1,7 @@
 package dev.holdfast.spring;
 
+import dev.holdfast.Lease;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
@@ -10,7 +12,7 @@ import java.util.concurrent.locks.Lock;
  *
  * <pre>{@code
  * // In a @Transactional method:
- * HoldfastLock lock = holdfast.getLock("stock:" + id);
+ * HoldfastLock lock = holdfast.getLock("stock:" + id).fenced();
  * if (!lock.tryLock(5, TimeUnit.SECONDS)) {
  *   throw new IllegalStateException("busy");
  * }
@@ -27,14 +29,14 @@ import java.util.concurrent.locks.Lock;
  * belong to the thread and the name, not to this object, and may end in any order.
  *
  * <ul>
- *   <li><b>It is not fenced.</b> A transaction that keeps it rolls back if it is known to be lost,
- *       but a holder that pauses after that check still commits. A fenced method inside it is
- *       fenced.
+ *   <li><b>Only {@link #fenced()} makes it survive a pause.</b> Without that, a transaction that
+ *       locks or unlocks it rolls back if it is known to be lost. Other transactions commit, and so
+ *       does a holder that pauses after that check.
  *   <li><b>It lasts until the commit,</b> as a row lock does. Transactions that lock the same names
  *       in opposite orders can wait for each other until one wait ends. Take a lock that protects
  *       no rows from {@link dev.holdfast.LockClient}.
  *   <li><b>It does not refresh a snapshot.</b> At REPEATABLE READ, lock before the transaction's
- *       first statement. Otherwise, a warning is logged.
+ *       first statement. Otherwise, a warning is logged, and a fenced lock is refused.
  * </ul>
  *
  * <p>A method that acquires throws {@link dev.holdfast.LockLostException} if it would reenter a
@@ -42,6 +44,27 @@ import java.util.concurrent.locks.Lock;
  * including one that the transaction still keeps.
  */
 public interface HoldfastLock extends Lock {
+
+  /**
+   * Returns this lock with fencing. From its {@code lock} to its {@code unlock}, the thread's JDBC
+   * work is fenced as in a {@linkplain Locked#fenced fenced method}. That includes the whole of
+   * each transaction that is open meanwhile, and statements outside a transaction.
+   *
+   * <p>Once the lock is lost, statements and commits throw {@link FencedRollbackException}, or
+   * {@link PartialCommitException} if an earlier write may have been committed. They keep failing
+   * until each hold has ended: by {@link #unlock}, by a false result of {@link
+   * #isHeldByCurrentThread}, or with its web request. So do not fence a lock that is meant to
+   * expire, such as a cooldown.
+   *
+   * <p>It needs {@code holdfast.fencing.template=true} and the guard table. What cannot be fenced
+   * throws {@link LockedDeclarationException} before it writes.
+   *
+   * @return a lock with the same name and mode, not yet acquired
+   * @throws UnsupportedOperationException if a third-party implementation does not override this
+   */
+  default HoldfastLock fenced() {
+    throw unsupported("fenced");
+  }
 
   /**
    * Acquires the lock, which is renewed until it is released. An interrupt does not end the wait.
@@ -58,7 +81,7 @@ public interface HoldfastLock extends Lock {
    * Like {@link #lock()}, with a lease time.
    *
    * @param leaseTime -1 or 0 for renewal. Otherwise the lock expires after this time, which must
-   *     last until the commit. A reentry extends a shorter lease time, but does not start to renew
+   *     last until the unlock. A reentry extends a shorter lease time, but does not start to renew
    * @param unit its unit
    * @throws IllegalArgumentException if the lease time is below -1, or positive and shorter than a
    *     millisecond
@@ -91,16 +114,77 @@ public interface HoldfastLock extends Lock {
    * Whether the calling thread has a hold to {@link #unlock}, and its lease is valid. A lock that
    * only a {@link Locked} method, a template call or the transaction holds does not count.
    *
-   * @return false also after a loss, which ends the hold, so that the thread may skip its unlock
+   * @return false also after a loss, which ends the hold, so that the thread may skip its unlock. A
+   *     {@linkplain #fenced fenced} lock does not fence the transactions that begin after that
    */
   boolean isHeldByCurrentThread();
 
   /**
    * Queries whether anyone holds the lock, as {@link dev.holdfast.DistributedLock#isLocked} does.
    *
-   * @return the state at the time of the query; for a multi-lock, whether any member is held
+   * @return the state at the time of the query; for a multi-lock, whether any member is held. A
+   *     {@linkplain #fenced fenced} hold of the calling thread counts until it ends, even if it is
+   *     lost
    */
   boolean isLocked();
+
+  /**
+   * {@return the name without the key prefix; for a multi-lock, all names, separated by commas}
+   *
+   * @throws UnsupportedOperationException if a third-party implementation does not override this
+   */
+  default String getName() {
+    throw unsupported("getName");
+  }
+
+  /**
+   * How many holds the calling thread has to {@link #unlock}. Does not query the store.
+   *
+   * @return zero after a loss, except that a {@linkplain #fenced fenced} hold counts until it ends
+   * @throws UnsupportedOperationException if a third-party implementation does not override this
+   */
+  default int getHoldCount() {
+    throw unsupported("getHoldCount");
+  }
+
+  /**
+   * Queries how long the lock lasts without renewal. The thread that holds it with a lease time
+   * gets the rest of that time. Otherwise the result is at most the holder's session TTL.
+   *
+   * @return milliseconds; -2 if the lock is free; -1 for a held lock of a unit test
+   * @throws UnsupportedOperationException if a third-party implementation does not override this
+   */
+  default long remainTimeToLive() {
+    throw unsupported("remainTimeToLive");
+  }
+
+  /**
+   * Frees the lock, whoever holds it. The calling thread's own holds all end as by {@link #unlock},
+   * so their release still waits for the commit. Other holders are revoked, as by {@link
+   * dev.holdfast.DistributedLock#forceUnlock}. <b>That includes the next holder, if the calling
+   * thread has lost the lock</b>, so end a critical section with {@code unlock()}.
+   *
+   * @return false if the lock was free
+   * @throws UnsupportedOperationException if a third-party implementation does not override this
+   */
+  default boolean forceUnlock() {
+    throw unsupported("forceUnlock");
+  }
+
+  /**
+   * The lease of the calling thread's hold, for the guards of Redis, files and HTTP. It may be
+   * passed to other threads, but cannot be closed: {@link #unlock} releases it.
+   *
+   * @return the lease, even if it was lost; empty if the hold has ended, or Holdfast is disabled
+   * @throws UnsupportedOperationException if a third-party implementation does not override this
+   */
+  default Optional<Lease> currentLease() {
+    throw unsupported("currentLease");
+  }
+
+  private UnsupportedOperationException unsupported(String method) {
+    return new UnsupportedOperationException(getClass().getName() + " does not support " + method);
+  }
 
   /**
    * Not supported.

@@ -85,7 +85,7 @@ public class HoldfastTemplate {
 
   /**
    * Returns a lock that acquires all the given locks or none, in the order of their names. It is
-   * fair if one of them is.
+   * fair if one of them is, and fenced if one of them is.
    *
    * @param locks at least one lock of this template; either all or none of them are read locks
    * @return the lock, not yet acquired
@@ -95,7 +95,8 @@ public class HoldfastTemplate {
   }
 
   private HoldfastLock newLock(String name, Locked.Mode mode, boolean fair) {
-    return new TemplateLock(locking, checked(Collections.singleton(name)), mode, fair);
+    return new TemplateLock(
+        locking, checked(Collections.singleton(name)), mode, fair, /* isFenced= */ false);
   }
 
   /**

@@ -68,7 +68,8 @@ public class LockedConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static TransactionManagerPostProcessor holdfastTransactionManagerPostProcessor(
       ConfigurableListableBeanFactory factory) {
-    return new TransactionManagerPostProcessor(factory);
+    return new TransactionManagerPostProcessor(
+        factory, Switches.isOn(factory, Switches.FENCED_TEMPLATE));
   }
 
   @Bean

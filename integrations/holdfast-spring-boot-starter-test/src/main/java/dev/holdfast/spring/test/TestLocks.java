@@ -34,7 +34,8 @@ public final class TestLocks {
    *
    * <p>It takes no real lock: threads do not exclude each other, nothing is fenced, and {@code
    * Locks.currentLease()} is empty. A lock from {@code getLock} counts its holds, so an unlock
-   * without a hold fails.
+   * without a hold fails. It may be {@code fenced()}, its lease is never lost, and its {@code
+   * forceUnlock()} frees a busy name.
    *
    * @param busyNames the locks that are busy, without any key prefix. A call for one of them ends
    *     as if its wait had elapsed, and {@code lock()} throws {@code LockNotAcquiredException}

@@ -43,16 +43,23 @@ final class CallScope implements AutoCloseable {
   }
 
   void open(int propagation) {
+    completedConnections.addAll(prepareManagers(call));
+    fenceUnproxiedSources(propagation);
+  }
+
+  /** Checks their proxies, and commits the writes of earlier completion callbacks. */
+  static List<FencedConnection> prepareManagers(MethodCall call) {
+    List<FencedConnection> completed = new ArrayList<>();
     try {
       for (FencedManager manager : call.setup.managers()) {
         manager.requireProxy(call);
         FencedConnection connection = manager.completedConnection();
         if (connection != null) {
           connection.tracked().transaction().end.commitPending();
-          completedConnections.add(connection);
+          completed.add(connection);
         }
       }
-      fenceUnproxiedSources(propagation);
+      return completed;
     } catch (SQLException error) {
       throw Fencing.translate("Prepare the fenced call", error);
     }

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * The steps that follow a body, last added first. They act like nested {@code try} blocks, of which
@@ -63,6 +64,22 @@ final class ExitSteps {
     } catch (Throwable thrown) {
       failure = thrown;
     }
+    failure = runSteps(failure);
+    if (failure != null) {
+      throw failure;
+    }
+    return result;
+  }
+
+  /** Runs the steps without a body. */
+  void run() {
+    Throwable failure = runSteps(null);
+    if (failure != null) {
+      ReflectionUtils.rethrowRuntimeException(failure);
+    }
+  }
+
+  private @Nullable Throwable runSteps(@Nullable Throwable failure) {
     while (!steps.isEmpty()) {
       try {
         failure = steps.pop().run(failure);
@@ -70,9 +87,6 @@ final class ExitSteps {
         failure = thrown;
       }
     }
-    if (failure != null) {
-      throw failure;
-    }
-    return result;
+    return failure;
   }
 }

@@ -40,7 +40,7 @@ public final class FencedMethod {
   private static final Duration MIN_WAIT = Duration.ofSeconds(1);
 
   private final Fencing fencing;
-  private final String methodName;
+  final String methodName;
   private final Class<?> declaringClass;
   private final int propagation;
 
@@ -103,21 +103,25 @@ public final class FencedMethod {
                 + " method or through the template's inTransaction. In a @Transactional test, add"
                 + " holdfast-spring-boot-starter-test");
       }
-      JoinedTransaction.requireJoinable(fencing.setup(methodName), methodName);
+      JoinedTransaction.requireJoinable(setup(), methodName);
     }
     // Refuse a call from an afterCompletion callback of a JPA transaction. The method would join
     // the finished transaction, and its changes would never be written.
     if (!TransactionSynchronizationManager.isSynchronizationActive()
         && (propagation == TransactionDefinition.PROPAGATION_REQUIRED
             || propagation == TransactionDefinition.PROPAGATION_MANDATORY)
-        && fencing.setup(methodName).managers().stream()
+        && setup().managers().stream()
             .anyMatch(it -> it.jpa && Jpa.isInTransaction(it.transactionManager))) {
       throw unfenceableError(methodName, AFTER_COMMIT_MESSAGE);
     }
   }
 
+  Fencing.Setup setup() {
+    return fencing.setup(methodName);
+  }
+
   private boolean joinsNonTestTransaction() {
-    return joinsCallersTransaction() && !fencing.setup(methodName).testTransactions().isActive();
+    return joinsCallersTransaction() && !setup().testTransactions().isActive();
   }
 
   private boolean joinsCallersTransaction() {
@@ -146,6 +150,8 @@ public final class FencedMethod {
       Body body)
       throws Throwable {
     ExitSteps exits = new ExitSteps();
+    HoldFence.Dependency dependency = new HoldFence.Dependency();
+    exits.always(dependency::end);
     return exits.runAfter(
         () -> {
           CallScope innermost = null;
@@ -169,6 +175,7 @@ public final class FencedMethod {
             // It covers the calls around it, so that each token is recorded once.
             innermost.prepareProviders(propagation);
           }
+          dependency.begin();
           return body.run();
         });
   }
@@ -201,8 +208,7 @@ public final class FencedMethod {
       requireHeldThroughout(outer, earlier, exits);
       return;
     }
-    JoinedTransaction transaction =
-        JoinedTransaction.requireJoinable(fencing.setup(methodName), methodName);
+    JoinedTransaction transaction = JoinedTransaction.requireJoinable(setup(), methodName);
     MethodCall call = newCall(lease, store, exclusive, waitFor, outer);
     exits.always(call::markReturned);
     enter(call, exits).prepareProviders(propagation);
@@ -228,14 +234,14 @@ public final class FencedMethod {
     exits.onReturn(check);
   }
 
-  private MethodCall newCall(
+  MethodCall newCall(
       Lease lease, String store, boolean exclusive, Duration waitFor, @Nullable MethodCall outer) {
     if (ThreadCalls.plain() != null) {
       throw unfenceableError(
           methodName,
           "it is called inside a FencedDatabase call, which could not report its commits. Call it before or after that");
     }
-    Fencing.Setup setup = fencing.setup(methodName);
+    Fencing.Setup setup = setup();
     // Limit the wait for database row locks to the method's waitFor, but allow at least MIN_WAIT:
     // even a method that does not wait for its lock may have to wait for another transaction's
     // commit. The configured maximum caps both.

@@ -22,7 +22,10 @@ final class ManagerListener implements TransactionExecutionListener {
 
   final FencedManager manager;
 
-  /** Maps each joined transaction that is committing or rolling back to its last fenced call. */
+  /**
+   * The last fenced call of each transaction that is committing or rolling back, if no method
+   * around that transaction would translate its failure.
+   */
   private final Map<TransactionExecution, MethodCall> completingCalls = new ConcurrentHashMap<>();
 
   ManagerListener(FencedManager manager) {
@@ -39,7 +42,10 @@ final class ManagerListener implements TransactionExecutionListener {
     if (suspended != null) {
       suspended.suspendedWithoutTransaction = false;
     }
-    call.requireLeases();
+    if (!call.isHold) {
+      // Under a hold, this transaction may be that of the helper that unlocks.
+      call.requireLeases();
+    }
     if (manager.providerBypassesProxy && manager.routesLazily()) {
       throw call.rejectAsUnfenceable(
           "its JPA provider chooses the database at a statement that Holdfast cannot see. Declare"
@@ -192,10 +198,11 @@ final class ManagerListener implements TransactionExecutionListener {
 
   @Override
   public void beforeRollback(TransactionExecution transaction) {
-    JoinedTransaction joined = startCompleting(transaction);
-    if (joined != null) {
+    startCompleting(transaction);
+    MethodCall call = completingCalls.get(transaction);
+    if (call != null) {
       try {
-        joined.lastJoinedCall().requireLeases();
+        call.requireLeases();
       } catch (RuntimeException ignored) {
         // Let the rollback proceed. The call has remembered this exception, and finishCompleting
         // throws it if the rollback fails.
@@ -204,12 +211,16 @@ final class ManagerListener implements TransactionExecutionListener {
   }
 
   /**
-   * Returns the transaction if a fenced call has joined it, and remembers that call for {@link
-   * #finishCompleting}.
+   * Returns the transaction if a fenced call has joined it, and remembers that call, or that of a
+   * hold, for {@link #finishCompleting}.
    */
   private @Nullable JoinedTransaction startCompleting(TransactionExecution transaction) {
     JoinedTransaction joined = transaction.isNewTransaction() ? JoinedTransaction.current() : null;
     if (joined == null || joined.manager.source != manager.source) {
+      OpenTransaction open = HoldFence.isActive() ? find(transaction) : null;
+      if (open != null) {
+        completingCalls.put(transaction, open.call);
+      }
       return null;
     }
     completingCalls.put(transaction, joined.lastJoinedCall());
@@ -217,14 +228,14 @@ final class ManagerListener implements TransactionExecutionListener {
   }
 
   /**
-   * If the commit or rollback failed and a joined call was rejected, throws the rejection. The
-   * failure may only mean that the database ended the session while this process was paused, so the
-   * caller should see the lost lock instead.
+   * If the commit or rollback failed and the remembered call was rejected, throws the rejection.
+   * The failure may only mean that the database ended the session while this process was paused, so
+   * the caller should see the lost lock instead.
    */
   private void finishCompleting(TransactionExecution transaction, @Nullable Throwable failure) {
-    MethodCall joinedCall = completingCalls.remove(transaction);
-    if (joinedCall != null && failure != null) {
-      joinedCall.throwIfCallChainRejected();
+    MethodCall call = completingCalls.remove(transaction);
+    if (call != null && failure != null) {
+      call.throwIfCallChainRejected();
     }
   }
 

@@ -29,7 +29,10 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.transaction.TransactionException;
 
-/** One call of a {@code @Locked(fenced = true)} method. Confined to its thread. */
+/**
+ * One call of a {@code @Locked(fenced = true)} method, or the time for which a {@link HoldFence}
+ * fences a lease. Confined to its thread.
+ */
 final class MethodCall extends FencedCall {
 
   final Fencing.Setup setup;
@@ -38,6 +41,12 @@ final class MethodCall extends FencedCall {
    * The unfinished Spring transactions, innermost first. Shared by all calls in {@link #callChain}.
    */
   final Deque<OpenTransaction> openTransactions;
+
+  /** How many running methods and open transactions have begun with this as the current call. */
+  int dependents;
+
+  /** Whether it lasts until an unlock, and not until a method returns. */
+  boolean isHold;
 
   MethodCall(
       String methodName,
@@ -139,10 +148,13 @@ final class MethodCall extends FencedCall {
    */
   private RuntimeException lossException(String lockName, Throwable cause) {
     CallOutcome whole = wholeOutcome();
+    // The thread may be running a later task, if this code has never unlocked.
+    String subject =
+        isHold ? methodName + ", whose thread commits nothing until it unlocks," : methodName;
     return whole.mayHaveCommitted()
-        ? new PartialCommitException(methodName, lockName, store, cause)
+        ? new PartialCommitException(subject, lockName, store, cause)
         : FencedRollbackException.withOutcome(
-            methodName, lockName, store, cause, whole.describeRollback());
+            subject, lockName, store, cause, whole.describeRollback());
   }
 
   /** Returns the exception to throw to the caller of a method that has failed. */

@@ -10,13 +10,13 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The lease passed to a multi-lock method if enclosing calls already hold some of its locks. It is
- * a view: each member is released by the call that acquired it. Immutable.
+ * The lease of several locks that may have been acquired separately. It is a view: each member is
+ * released by the code that acquired it. Immutable.
  */
-record CombinedLease(String name, List<Lease> members) implements Lease {
+public record CombinedLease(String name, List<Lease> members) implements Lease {
 
   /** Combines leases, which are sorted by name. A single lease is returned as it is. */
-  static Lease of(String name, List<Lease> members) {
+  public static Lease of(String name, List<Lease> members) {
     return members.size() == 1 ? members.get(0) : new CombinedLease(name, members);
   }
 
@@ -82,6 +82,6 @@ record CombinedLease(String name, List<Lease> members) implements Lease {
 
   private UnsupportedOperationException notReleasable() {
     return new UnsupportedOperationException(
-        "The locks " + name + " are released by the @Locked methods that acquired them");
+        "The locks " + name + " are released by the calls that acquired them, or by unlock()");
   }
 }

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.held;
 
 import dev.holdfast.LockLostException;
+import dev.holdfast.spring.fence.TransactionWatch;
 import dev.holdfast.spring.support.Libraries;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.Collections;
@@ -34,29 +35,42 @@ final class CommitListener implements TransactionExecutionListener {
           && Libraries.hasClass("org.springframework.orm.jpa.EntityManagerHolder");
 
   private final AbstractPlatformTransactionManager manager;
+  private final boolean fencesLocks;
 
   /** Failures of a check inside JPA's commit, until that has ended. */
   private final Map<TransactionExecution, LockLostException> wrappedFailures =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  private CommitListener(AbstractPlatformTransactionManager manager) {
+  private CommitListener(AbstractPlatformTransactionManager manager, boolean fencesLocks) {
     this.manager = manager;
+    this.fencesLocks = fencesLocks;
   }
 
   /** Makes a listener the last one, if the bean is a transaction manager or a proxy of one. */
-  static void addTo(Object bean) {
+  static void addTo(Object bean, boolean fencesLocks) {
     Object target =
         bean instanceof TransactionManager ? AopProxyUtils.getSingletonTarget(bean) : null;
     if (target != null) {
-      addTo(target);
+      addTo(target, fencesLocks);
     } else if (bean instanceof AbstractPlatformTransactionManager manager
         // The fields of a generated subclass, such as a mock, may be uninitialized.
         && manager.getTransactionExecutionListeners() != null) {
       List<TransactionExecutionListener> listeners =
           new CopyOnWriteArrayList<>(manager.getTransactionExecutionListeners());
       listeners.removeIf(CommitListener.class::isInstance);
-      listeners.add(new CommitListener(manager));
+      listeners.add(new CommitListener(manager, fencesLocks));
       manager.setTransactionExecutionListeners(listeners);
+    }
+  }
+
+  /** The fence's own listener may be added only by the first lock, inside this transaction. */
+  @Override
+  public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+    if (fencesLocks
+        && failure == null
+        && runsCallbacks(transaction)
+        && ThreadTransaction.isOpen()) {
+      var unused = TransactionWatch.register();
     }
   }
 

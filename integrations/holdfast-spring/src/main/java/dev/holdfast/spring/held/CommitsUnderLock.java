@@ -89,7 +89,7 @@ public final class CommitsUnderLock {
     if (isUnder(lease, LAST_COMMIT.get())) {
       return ". " + subject + " committed under this lock, and is not undone" + NO_RETRY;
     }
-    return isUnder(lease, LAST_POSSIBLE_COMMIT.get())
+    return isUnder(lease, LAST_POSSIBLE_COMMIT.get()) || FencedHolds.mayHaveCommittedUnder(lease)
         ? ". Other work has run under this lock, and may have been committed" + NO_RETRY
         : "";
   }

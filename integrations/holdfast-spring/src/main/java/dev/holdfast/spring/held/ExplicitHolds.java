@@ -53,6 +53,9 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     final List<Group> groups = new ArrayList<>(1);
     @Nullable Refresh refresh;
     @Nullable PendingRelease release;
+
+    /** Whether the code that has locked is known to have ended, so that it cannot store more. */
+    boolean abandoned;
   }
 
   /** Keeps a refresh of entities in force while one of its locks has a hold. */
@@ -163,6 +166,12 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       exitIfEmpty();
       return lost;
     }
+    for (Lease fenced : FencedHolds.leasesOf(names)) {
+      if (!fenced.isHeld()) {
+        LossReason reason = fenced.lossReason().orElse(LossReason.EXPIRED);
+        return RecentLosses.failure(names.id(fenced.name()), fenced, reason);
+      }
+    }
     String message =
         ("Unlock of '%s': thread %s has not locked it%s through getLock, or has already unlocked"
                 + " it. Call unlock() only after lock() or a successful tryLock(), on the same thread")
@@ -223,6 +232,34 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     return holds != null && holds.groupsOf(names).size() == names.names().size();
   }
 
+  /** The holds that each of the locks has in its mode. */
+  public static long count(LockNames names) {
+    ExplicitHolds holds = current();
+    if (holds == null || !hasHolds(names)) {
+      return 0;
+    }
+    return names.ids().stream()
+        .mapToLong(
+            key ->
+                holds.entry(key).groups.stream()
+                    .filter(group -> group.exclusive == names.exclusive())
+                    .mapToLong(group -> group.counts.getOrDefault(key, 0L))
+                    .sum())
+        .min()
+        .orElseThrow();
+  }
+
+  /** Lets later tasks of the thread lock again when these locks are lost, now or later. */
+  static void abandon(List<LockId> keys) {
+    ExplicitHolds holds = current();
+    if (holds != null) {
+      keys.forEach(holds.losses::markObserved);
+      keys.stream()
+          .filter(holds.entries::containsKey)
+          .forEach(it -> holds.entry(it).abandoned = true);
+    }
+  }
+
   /** The leases of those of the locks that have a hold in any mode. */
   public static List<Lease> leasesOf(List<LockId> keys) {
     ExplicitHolds holds = current();
@@ -251,13 +288,14 @@ public final class ExplicitHolds implements HeldLocks.Scope {
    *     the loss is observed: with a new token, it could store what was read before the loss
    */
   public static void checkReentry(LockId key, boolean fenced) {
+    FencedHolds.checkReentry(key);
     ExplicitHolds holds = current();
     if (holds == null) {
       return;
     }
     if (holds.isLost(key)) {
       Lease lease = holds.lease(key);
-      boolean expected = hasLeaseTimeEnded(lease);
+      boolean expected = hasLeaseTimeEnded(lease) || holds.entry(key).abandoned;
       LossReason reason = holds.endLostOnUse(key);
       if (!expected && !fenced) {
         throw RecentLosses.failure(key, lease, reason);
@@ -282,7 +320,10 @@ public final class ExplicitHolds implements HeldLocks.Scope {
    * may be that of an earlier task, which never meant to unlock.
    */
   private LossReason endLostOnUse(LockId key) {
-    if (ThreadTransaction.isOpen() && !hasLeaseTimeEnded(lease(key))) {
+    if (ThreadTransaction.isOpen()
+        && !hasLeaseTimeEnded(lease(key))
+        && !entry(key).abandoned
+        && !FencedHolds.isFenced(key)) {
       KeptLocks.ofCurrentTransaction().requireAtCommit(lease(key));
     }
     return endLost(key);
@@ -297,6 +338,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       evictionOrder.remove(group);
     }
     losses.add(affected, lostKey, lease(lostKey), reason);
+    affected.stream().filter(key -> entry(key).abandoned).forEach(losses::markObserved);
     try {
       finish(List.copyOf(affected));
     } catch (RuntimeException failure) {

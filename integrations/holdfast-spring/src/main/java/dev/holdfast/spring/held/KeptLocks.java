@@ -96,9 +96,10 @@ public final class KeptLocks implements HeldLocks.Scope {
           if (current != null && running.stream().allMatch(it -> it.result() == ResultKind.VALUE)) {
             current.grants.putIfAbsent(key, grant);
           }
-          // Fencing checks the leases of fenced methods.
+          // Fencing checks the leases of fenced methods and holds.
           if (failOnLoss
               && HeldLocks.isKept(key)
+              && !FencedHolds.isFenced(key)
               && running.stream().allMatch(it -> it.fenced() == null)) {
             checked.add(grant.lease());
           }

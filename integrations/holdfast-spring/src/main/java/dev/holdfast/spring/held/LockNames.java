@@ -21,6 +21,11 @@ public record LockNames(LockClient client, List<String> names, boolean exclusive
     return names.stream().map(this::id).toList();
   }
 
+  /** Each lock by itself. */
+  public List<LockNames> members() {
+    return names.stream().map(name -> new LockNames(client, List.of(name), exclusive)).toList();
+  }
+
   /** The client's lock, for queries. */
   public DistributedLock lock() {
     return LockedMethod.lock(client, names, exclusive);

@@ -68,12 +68,15 @@ public final class RecentLosses {
     return failure(lost, reason, CommitsUnderLock.warning(lease));
   }
 
-  private static LockLostException failure(LockId lost, LossReason reason, String advice) {
+  static String describe(LossReason reason) {
     // EXPIRED also stands for a lease that the store has not confirmed in time.
-    String what = reason == LossReason.EXPIRED ? "may have expired" : "was lost (" + reason + ")";
+    return reason == LossReason.EXPIRED ? "may have expired" : "was lost (" + reason + ")";
+  }
+
+  private static LockLostException failure(LockId lost, LossReason reason, String advice) {
     String message =
         "Lock '%s' %s before thread %s unlocked it, so its work may be unprotected%s"
-            .formatted(lost.name(), what, Thread.currentThread().getName(), advice);
+            .formatted(lost.name(), describe(reason), Thread.currentThread().getName(), advice);
     return new LockLostException(message, lost.name(), lost.client().store(), reason);
   }
 }

@@ -8,8 +8,10 @@ import org.springframework.beans.factory.config.SingletonBeanRegistry;
 /**
  * Adds listeners to transaction managers. One checks the kept locks just before a commit. The other
  * holds a lock from a JDBC commit callback until the callback's writes are committed. Stateless.
+ *
+ * @param fencesLocks whether the application can use {@code HoldfastLock.fenced()}
  */
-public record TransactionManagerPostProcessor(SingletonBeanRegistry singletons)
+public record TransactionManagerPostProcessor(SingletonBeanRegistry singletons, boolean fencesLocks)
     implements BeanPostProcessor, SmartInitializingSingleton {
 
   @Override
@@ -38,9 +40,9 @@ public record TransactionManagerPostProcessor(SingletonBeanRegistry singletons)
     }
   }
 
-  private static void addCommitListener(Object bean) {
+  private void addCommitListener(Object bean) {
     if (ThreadTransaction.SPRING_TX_PRESENT) {
-      CommitListener.addTo(bean);
+      CommitListener.addTo(bean, fencesLocks);
     }
   }
 }

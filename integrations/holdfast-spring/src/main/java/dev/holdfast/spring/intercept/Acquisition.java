@@ -2,6 +2,7 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.spring.fence.FencedLease;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
@@ -23,6 +24,21 @@ record Acquisition(GuardedCalls calls, Semaphores semaphores, Supplier<LockAcqui
     } else {
       OpenTransactions.check(call);
     }
+    return await(call);
+  }
+
+  /** Like {@link #acquire}, for a {@code HoldfastLock}. */
+  Optional<Lease> acquireForHold(LockedCall call) throws InterruptedException {
+    FencedMethod fenced = call.method().fenced();
+    if (fenced != null) {
+      FencedLease.checkFenceable(fenced);
+    } else {
+      OpenTransactions.check(call);
+    }
+    return await(call);
+  }
+
+  private Optional<Lease> await(LockedCall call) throws InterruptedException {
     PauseWait pause = pauseWait();
     for (; ; Thread.sleep(PauseWait.DELAY_MILLIS)) {
       try {

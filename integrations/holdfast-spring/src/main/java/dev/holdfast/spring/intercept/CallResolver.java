@@ -93,6 +93,7 @@ final class CallResolver {
     LockOptions.Builder options = new LockOptions.Builder();
     options.mode(lock.mode());
     options.fair(lock.fair());
+    options.fenced(lock.isFenced());
     options.release(Release.AFTER_TRANSACTION);
     options.waitFor(Optional.of(wait));
     options.lease(leaseTime);

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.Lease;
 import dev.holdfast.spring.declaration.LockOptions;
 import java.time.Duration;
 import java.util.Optional;
@@ -7,6 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Serves the calls and locks of {@code HoldfastTemplate}, on the caller's thread. Thread-safe. */
 public interface Locking {
+  /** What {@link #remainTimeToLive} returns for a free lock. */
+  long FREE = -2;
+
+  /** What it returns for a lock whose expiry is not known. */
+  long NO_EXPIRY = -1;
 
   /** Lets the call proceed under its lock, unless that stays busy. */
   @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable;
@@ -25,4 +31,12 @@ public interface Locking {
   boolean isHeldByCurrentThread(TemplateLock lock);
 
   boolean isLocked(TemplateLock lock);
+
+  long holdCount(TemplateLock lock);
+
+  long remainTimeToLive(TemplateLock lock);
+
+  boolean forceUnlock(TemplateLock lock);
+
+  Optional<Lease> currentLease(TemplateLock lock);
 }

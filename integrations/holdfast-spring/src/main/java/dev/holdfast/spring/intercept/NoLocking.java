@@ -1,17 +1,23 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.declaration.LockOptions;
+import dev.holdfast.spring.held.CombinedLease;
 import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,32 +33,42 @@ public final class NoLocking implements Locking {
 
   private record Key(String name, Mode mode) {}
 
+  private record Holds(Lease lease, int count) {}
+
   private final boolean unitTest;
-  private final Set<String> busy;
+
+  /** Thread-safe. */
+  private final Set<String> busy = ConcurrentHashMap.newKeySet();
+
+  private final AtomicLong lastToken = new AtomicLong();
 
   @SuppressWarnings("ThreadLocalUsage") // Each template has its own locks.
-  private final ThreadLocal<Map<Key, Integer>> holds = ThreadLocal.withInitial(LinkedHashMap::new);
+  private final ThreadLocal<Map<Key, Holds>> holds = ThreadLocal.withInitial(LinkedHashMap::new);
 
-  private NoLocking(boolean unitTest, Set<String> busy) {
+  private NoLocking(boolean unitTest, List<String> busy) {
     this.unitTest = unitTest;
-    this.busy = busy;
+    this.busy.addAll(busy);
   }
 
   public static Locking disabled() {
-    return new NoLocking(false, Set.of());
+    return new NoLocking(false, List.of());
   }
 
   /** Accepts fenced calls, and finds the given names busy without waiting. */
   public static Locking forTests(List<String> busy) {
-    return new NoLocking(true, Set.copyOf(busy));
+    return new NoLocking(true, busy);
   }
 
   @Override
   public @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable {
-    if (options.fenced() && !unitTest) {
+    requireFenceable(options.fenced());
+    return isFree(call.names, /* required= */ !options.skipIfBusy()) ? call.proceed() : null;
+  }
+
+  private void requireFenceable(boolean fenced) {
+    if (fenced && !unitTest) {
       throw new LockedDeclarationException("A call cannot be fenced: Holdfast is disabled");
     }
-    return isFree(call.names, /* required= */ !options.skipIfBusy()) ? call.proceed() : null;
   }
 
   private boolean isFree(List<String> names, boolean required) {
@@ -66,11 +82,15 @@ public final class NoLocking implements Locking {
 
   @Override
   public boolean acquire(TemplateLock lock, Optional<Duration> wait, Optional<Duration> leaseTime) {
+    requireFenceable(lock.isFenced());
     if (!isFree(lock.names(), /* required= */ wait.isEmpty())) {
       return false;
     }
-    Map<Key, Integer> counts = holds.get();
-    keys(lock).forEach(key -> counts.merge(key, 1, Integer::sum));
+    Map<Key, Holds> counts = holds.get();
+    for (Key key : keys(lock)) {
+      Holds first = new Holds(new UnitTestLease(key.name, lastToken.incrementAndGet()), 1);
+      counts.merge(key, first, (old, unused) -> new Holds(old.lease, old.count + 1));
+    }
     while (counts.size() > MAX_HOLDS) {
       counts.remove(counts.keySet().iterator().next());
     }
@@ -83,7 +103,12 @@ public final class NoLocking implements Locking {
       String name = MemberNames.join(lock.names());
       throw new NotHeldException("Unlock of '" + name + "': this thread has no hold", name, STORE);
     }
-    keys(lock).forEach(key -> holds.get().computeIfPresent(key, (it, n) -> n > 1 ? n - 1 : null));
+    for (Key key : keys(lock)) {
+      holds
+          .get()
+          .computeIfPresent(
+              key, (it, old) -> old.count > 1 ? new Holds(old.lease, old.count - 1) : null);
+    }
   }
 
   @Override
@@ -95,6 +120,39 @@ public final class NoLocking implements Locking {
   public boolean isLocked(TemplateLock lock) {
     return !isFree(lock.names(), /* required= */ false)
         || (unitTest && isHeldByCurrentThread(lock));
+  }
+
+  @Override
+  public long holdCount(TemplateLock lock) {
+    return holdsOf(lock).stream().mapToInt(Holds::count).min().orElse(0);
+  }
+
+  @Override
+  public long remainTimeToLive(TemplateLock lock) {
+    return isLocked(lock) ? NO_EXPIRY : FREE;
+  }
+
+  @Override
+  public boolean forceUnlock(TemplateLock lock) {
+    boolean own = holds.get().keySet().removeAll(Set.copyOf(keys(lock)));
+    return busy.removeAll(lock.names()) || own;
+  }
+
+  /** Empty if Holdfast is disabled, because an invented token could pass a real guard. */
+  @Override
+  public Optional<Lease> currentLease(TemplateLock lock) {
+    List<Lease> leases =
+        holdsOf(lock).stream().map(Holds::lease).sorted(Comparator.comparing(Lease::name)).toList();
+    return unitTest && !leases.isEmpty()
+        ? Optional.of(CombinedLease.of(MemberNames.join(lock.names()), leases))
+        : Optional.empty();
+  }
+
+  /** Empty unless the thread holds each of the locks. */
+  private List<Holds> holdsOf(TemplateLock lock) {
+    return isHeldByCurrentThread(lock)
+        ? keys(lock).stream().map(key -> Objects.requireNonNull(holds.get().get(key))).toList()
+        : List.of();
   }
 
   private static List<Key> keys(TemplateLock lock) {

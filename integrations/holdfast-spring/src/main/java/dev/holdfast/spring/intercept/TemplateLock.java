@@ -1,5 +1,6 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.Lease;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.store.support.MemberNames;
@@ -14,7 +15,8 @@ import java.util.concurrent.locks.Condition;
  *
  * @param names distinct, and without the key prefix
  */
-public record TemplateLock(Locking locking, List<String> names, Mode mode, boolean fair)
+public record TemplateLock(
+    Locking locking, List<String> names, Mode mode, boolean fair, boolean isFenced)
     implements HoldfastLock {
 
   private static final Optional<Duration> NO_LIMIT = Optional.empty();
@@ -36,7 +38,17 @@ public record TemplateLock(Locking locking, List<String> names, Mode mode, boole
               + locks);
     }
     List<String> names = members.stream().flatMap(it -> it.names.stream()).distinct().toList();
-    return new TemplateLock(locking, names, mode, members.stream().anyMatch(it -> it.fair));
+    return new TemplateLock(
+        locking,
+        names,
+        mode,
+        members.stream().anyMatch(it -> it.fair),
+        members.stream().anyMatch(it -> it.isFenced));
+  }
+
+  @Override
+  public HoldfastLock fenced() {
+    return new TemplateLock(locking, names, mode, fair, /* isFenced= */ true);
   }
 
   @Override
@@ -123,12 +135,38 @@ public record TemplateLock(Locking locking, List<String> names, Mode mode, boole
   }
 
   @Override
+  public String getName() {
+    return String.join(", ", names);
+  }
+
+  @Override
+  public int getHoldCount() {
+    return (int) Math.min(locking.holdCount(this), Integer.MAX_VALUE);
+  }
+
+  @Override
+  public long remainTimeToLive() {
+    return locking.remainTimeToLive(this);
+  }
+
+  @Override
+  public boolean forceUnlock() {
+    return locking.forceUnlock(this);
+  }
+
+  @Override
+  public Optional<Lease> currentLease() {
+    return locking.currentLease(this);
+  }
+
+  @Override
   public Condition newCondition() {
     throw new UnsupportedOperationException("A distributed lock has no conditions");
   }
 
   @Override
   public String toString() {
-    return "HoldfastLock[" + MemberNames.join(names) + (mode == Mode.READ ? ", read]" : "]");
+    String options = (mode == Mode.READ ? ", read" : "") + (isFenced ? ", fenced" : "");
+    return "HoldfastLock[" + MemberNames.join(names) + options + "]";
   }
 }

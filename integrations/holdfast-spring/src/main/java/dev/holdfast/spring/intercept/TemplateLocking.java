@@ -4,8 +4,11 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.declaration.LockOptions;
+import dev.holdfast.spring.held.CombinedLease;
 import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
+import dev.holdfast.spring.held.FencedHolds;
+import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.held.KeptLocks;
@@ -15,12 +18,15 @@ import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.held.RecentLosses;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.store.support.ManagedLease;
+import dev.holdfast.store.support.MemberNames;
 import dev.holdfast.store.support.SharedThreads;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +48,20 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   @Override
   public boolean acquire(TemplateLock lock, Optional<Duration> wait, Optional<Duration> leaseTime)
       throws InterruptedException {
+    try {
+      if (lock.isFenced()) {
+        FencedHolds.requireAllHeld();
+      }
+      return acquireOrReenter(lock, wait, leaseTime);
+    } catch (LockLostException lost) {
+      FencedHolds.onFailedReentry(resolver.namesOf(lock));
+      throw lost;
+    }
+  }
+
+  private boolean acquireOrReenter(
+      TemplateLock lock, Optional<Duration> wait, Optional<Duration> leaseTime)
+      throws InterruptedException {
     LockedCall call = resolver.ofLock(lock, wait.orElseGet(this::waitOfUntimedLock), leaseTime);
     if (SharedThreads.isCurrent()) {
       String thread = Thread.currentThread().getName();
@@ -49,7 +69,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
     }
     Lease lease = null;
     if (!call.namesToAcquire().isEmpty()) {
-      lease = acquisition.acquire(call).orElse(null);
+      lease = acquisition.acquireForHold(call).orElse(null);
       if (lease == null && wait.isEmpty()) {
         throw untimedLockFailure(call);
       } else if (lease == null) {
@@ -63,7 +83,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
       // If a reentered hold has just expired, the next attempt ends it and acquires the lock. So
       // there is at most one further attempt per name.
       if (ExplicitHolds.leasesOf(call.ids()).stream().anyMatch(ExplicitHolds::hasLeaseTimeEnded)) {
-        return acquire(lock, wait, leaseTime);
+        return acquireOrReenter(lock, wait, leaseTime);
       }
       throw lost;
     }
@@ -115,13 +135,35 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
     }
     call.reentered().values().forEach(CommitsUnderLock::requireHeld);
     try (ThreadScope scope = new ThreadScope(call, acquired)) {
-      ExplicitHolds.add(call, scope.hold.grants(), scope.refreshEntitiesUntilUnlock());
+      // The refresh reads, so the fence must begin first.
+      Map<LockId, Grant> grants = scope.hold.grants();
+      FencedHolds.add(
+          call, grants, () -> ExplicitHolds.add(call, grants, scope.refreshEntitiesUntilUnlock()));
     }
   }
 
   @Override
   public void unlock(TemplateLock lock) {
     LockNames names = resolver.namesOf(lock);
+    LockLostException failedReentry = FencedHolds.takeFailedReentry(names);
+    if (failedReentry != null) {
+      throw failedReentry;
+    }
+    unlock(names);
+  }
+
+  private static void unlock(LockNames names) {
+    boolean fenced = FencedHolds.isEndedByUnlock(names);
+    try {
+      endExplicitHold(names);
+    } finally {
+      if (fenced) {
+        FencedHolds.remove(names);
+      }
+    }
+  }
+
+  private static void endExplicitHold(LockNames names) {
     var grants = ExplicitHolds.require(names);
     try {
       // The lock may have been acquired before this transaction began.
@@ -140,15 +182,26 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   @Override
   public boolean isHeldByCurrentThread(TemplateLock lock) {
     LockNames names = resolver.namesOf(lock);
+    if (FencedHolds.takeFailedReentry(names) != null) {
+      return false;
+    }
+    boolean fenced = FencedHolds.isEndedByUnlock(names);
     ExplicitHolds.observeLosses(names);
-    return ExplicitHolds.hasHolds(names);
+    boolean held = ExplicitHolds.hasHolds(names);
+    if (fenced && !held) {
+      // The code now skips its unlock. Enclosing code has its own hold, and stays fenced.
+      FencedHolds.remove(names);
+    }
+    return held;
   }
 
   @Override
   public boolean isLocked(TemplateLock lock) {
     LockNames names = resolver.namesOf(lock);
+    // A lost fenced hold counts, because only the query that follows in such code may end it.
     boolean locked =
-        (ExplicitHolds.hasHolds(names)
+        FencedHolds.isEndedByUnlock(names)
+            || (ExplicitHolds.hasHolds(names)
                 && ExplicitHolds.leasesOf(names.ids()).stream().anyMatch(Lease::isHeld))
             || names.lock().isLocked();
     if (!locked) {
@@ -156,5 +209,64 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
       ExplicitHolds.observeLosses(names);
     }
     return locked;
+  }
+
+  @Override
+  public long holdCount(TemplateLock lock) {
+    LockNames names = resolver.namesOf(lock);
+    ExplicitHolds.observeLosses(names);
+    return Math.max(ExplicitHolds.count(names), FencedHolds.count(names));
+  }
+
+  @Override
+  public long remainTimeToLive(TemplateLock lock) {
+    LockNames names = resolver.namesOf(lock);
+    // The store reports at most the session's TTL, so prefer the thread's own lease time.
+    Duration remaining =
+        ExplicitHolds.leasesOf(names.ids()).stream()
+            .filter(Lease::isHeld)
+            .flatMap(
+                it ->
+                    it instanceof ManagedLease own ? own.leaseTimeLeft().stream() : Stream.empty())
+            .max(Duration::compareTo)
+            .orElseGet(() -> names.lock().remaining());
+    return remaining.isZero() ? FREE : Math.max(1, remaining.toMillis());
+  }
+
+  @Override
+  public boolean forceUnlock(TemplateLock lock) {
+    boolean ended = false;
+    for (LockNames member : resolver.namesOf(lock).members()) {
+      ended |= forceUnlock(member);
+    }
+    return ended;
+  }
+
+  private static boolean forceUnlock(LockNames single) {
+    ExplicitHolds.observeLosses(single);
+    boolean own = ExplicitHolds.hasHolds(single);
+    while (ExplicitHolds.hasHolds(single)) {
+      unlock(single);
+    }
+    FencedHolds.clear(single);
+    // The next holder may already have the lock, or the thread's transaction may still need it.
+    boolean done =
+        own && (single.exclusive() || HeldLocks.find(single.ids().get(0), false) != null);
+    return done || single.lock().forceUnlock() || own;
+  }
+
+  @Override
+  public Optional<Lease> currentLease(TemplateLock lock) {
+    LockNames names = resolver.namesOf(lock);
+    List<Lease> leases =
+        ExplicitHolds.hasHolds(names)
+            ? ExplicitHolds.leasesOf(names.ids())
+            : FencedHolds.leasesOf(names);
+    if (leases.size() < names.names().size()) {
+      return Optional.empty();
+    }
+    List<Lease> views =
+        leases.stream().map(it -> it instanceof ManagedLease own ? own.uncloseable() : it).toList();
+    return Optional.of(CombinedLease.of(MemberNames.join(names.names()), views));
   }
 }

@@ -79,7 +79,7 @@ class CallStepsTest {
 
   /** Returns the steps that release the lock. */
   private Runnable acquire(String name) throws InterruptedException {
-    var lock = new TemplateLock(locking, List.of(name), Locked.Mode.EXCLUSIVE, false);
+    var lock = new TemplateLock(locking, List.of(name), Locked.Mode.EXCLUSIVE, false, false);
     LockedCall call = locking.resolver().ofLock(lock, Duration.ZERO, Optional.empty());
     Lease lease = locking.acquisition().acquire(call).orElseThrow();
     var release = new CallRelease(locking.acquisition().calls(), call);

@@ -1,8 +1,7 @@
-package dev.holdfast.engine.lock;
+package dev.holdfast.engine.lease;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
-import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.session.LimitedLog;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.store.support.ManagedLease;
@@ -143,6 +142,16 @@ public record UncloseableLease(Lease lease, String howToRelease)
   @Override
   public void markExposed() {
     ((ManagedLease) lease).markExposed();
+  }
+
+  @Override
+  public Optional<Duration> leaseTimeLeft() {
+    return ((ManagedLease) lease).leaseTimeLeft();
+  }
+
+  @Override
+  public Lease uncloseable() {
+    return ofThread(lease);
   }
 
   @Override

@@ -1,0 +1,46 @@
+package dev.holdfast.spring.intercept;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LossReason;
+import java.time.Duration;
+import java.util.Optional;
+
+/** The lease of a lock in a unit test. No store knows it, so it is never lost. */
+record UnitTestLease(String name, long fencingToken) implements Lease {
+
+  @Override
+  public boolean isHeld() {
+    return true;
+  }
+
+  @Override
+  public Duration remaining() {
+    return Duration.ofDays(1);
+  }
+
+  @Override
+  public void requireRemaining(Duration atLeast) {}
+
+  @Override
+  public void onLost(Runnable listener) {}
+
+  @Override
+  public Optional<LossReason> lossReason() {
+    return Optional.empty();
+  }
+
+  @Override
+  public boolean closeAfter(Duration time) {
+    throw notCloseable();
+  }
+
+  @Override
+  public void close() {
+    throw notCloseable();
+  }
+
+  private UnsupportedOperationException notCloseable() {
+    return new UnsupportedOperationException(
+        "The lease of '" + name + "' is owned by a thread: release it with unlock()");
+  }
+}

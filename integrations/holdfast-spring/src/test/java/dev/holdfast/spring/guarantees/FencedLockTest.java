@@ -1,0 +1,104 @@
+package dev.holdfast.spring.guarantees;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.LockedDeclarationException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Runs the rules for fenced locks with JDBC and JPA. */
+class FencedLockTest {
+
+  @Nested
+  class Jdbc extends FencedLockContract {
+
+    @Test
+    void writeInACallback_isCommittedBeforeItsUnlock() {
+      assertStores(1, transaction(afterCommit(under("a", deposit))));
+      assertStores(1, transaction(afterCompletion(under("a", deposit))));
+      assertStores(2, locking("a"), transaction(deposit, unlocking("a"), afterCommit(deposit)));
+    }
+
+    @Test
+    void transactionOfAManagerThatIsNoBean_isFenced() {
+      var own = new TransactionTemplate(new DataSourceTransactionManager(jdbc.getDataSource()));
+      Runnable work = steps(deposit, unlocking("a"));
+
+      assertStores(1, locking("a"), () -> own.executeWithoutResult(it -> work.run()));
+      locking("a").run();
+      assertRolledBack(() -> own.executeWithoutResult(it -> steps(work, overtaking("a")).run()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void uncommittedWrite_cannotBeCommittedAfterTheHold(boolean lost) throws SQLException {
+      try (Connection connection = jdbc.getDataSource().getConnection()) {
+        connection.setAutoCommit(false);
+        var own = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
+        Runnable write = () -> own.update("UPDATE account SET balance = 1");
+
+        if (lost) {
+          under("a", write, losing("a")).run();
+          assertThatThrownBy(connection::commit).isInstanceOf(FencedRollbackException.class);
+        } else {
+          failing(LockedDeclarationException.class, under("a", write)).run();
+          connection.commit();
+        }
+      }
+      assertThat(committed()).isZero();
+    }
+  }
+
+  @Nested
+  class Jpa extends FencedLockContract {
+    @Override
+    Setup setup() {
+      return Setup.JPA;
+    }
+
+    @Test
+    void entityOfAnOpenView_isRefreshed_afterTheTokenIsRecorded() {
+      Runnable othersDeposit = () -> outside.update("UPDATE account SET balance = balance + 1");
+
+      assertStores(2, () -> inView(this::read, othersDeposit, under("a", transaction(deposit))));
+      assertRolledBack(
+          () -> inView(this::read, overtaking("a"), under("a", LockFixture::mustNotRun)));
+    }
+
+    @Test
+    void lossDuringTheFlush_rollsBack() {
+      Runnable flushLoses = () -> account().onFlush = losing("a");
+
+      assertRolledBack(under("a", transaction(deposit, flushLoses)));
+      assertRolledBack(transaction(under("a", deposit, flushLoses)));
+    }
+  }
+
+  @Nested
+  class WithoutProxy extends GetLockFixture {
+    @Override
+    Setup setup() {
+      return Setup.JDBC_WITHOUT_BEAN;
+    }
+
+    @Test
+    void fencedLock_isRefused_andThePlainOneIsNot() {
+      assertThatThrownBy(get("a").fenced()::lock)
+          .isInstanceOf(LockedDeclarationException.class)
+          .hasMessageContaining("proxy");
+
+      FencedLockFixture.under(get("a"), transaction(this::deposit)).run();
+      assertThat(committed()).isOne();
+    }
+  }
+}

@@ -1,0 +1,208 @@
+package dev.holdfast.spring.guarantees;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.LockLostException;
+import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.HoldfastLock;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.web.context.request.AbstractRequestAttributes;
+import org.springframework.web.context.request.RequestContextHolder;
+
+/** A lost fenced lock fails its thread's work until the code that has locked is known to end. */
+class LostFencedLockTest extends FencedLockFixture {
+  private final Runnable rejected =
+      failing(FencedRollbackException.class, transaction(this::deposit));
+
+  /** The idiom whose {@code finally} block also runs if the acquisition throws. */
+  private Runnable lockingInsideTry(HoldfastLock lock) {
+    return () -> {
+      try {
+        if (lock.tryLock()) {
+          transaction(this::deposit).run();
+        }
+      } finally {
+        if (lock.isHeldByCurrentThread()) {
+          lock.unlock();
+        }
+      }
+    };
+  }
+
+  @Test
+  void reentry_getsNoNewToken_howeverOftenItIsRetried() {
+    List<Runnable> reentries =
+        List.of(
+            under("a", LockFixture::mustNotRun),
+            lockingInsideTry(fenced("a")),
+            lockingInsideTry(get("a")),
+            under("b", LockFixture::mustNotRun),
+            () -> lock("a").run(LockFixture::mustNotRun),
+            () -> lock("a").fenced().run(LockFixture::mustNotRun));
+    for (Runnable reentry : reentries) {
+      Runnable retry = failing(LockLostException.class, reentry);
+
+      assertStores(0, under("a", losing("a"), retry, retry, retry, free("a"), rejected));
+      assertStores(1, under("a", transaction(this::deposit)));
+    }
+  }
+
+  @Test
+  void expiredLeaseTime_isALossLikeAnyOther() {
+    fenced("a").lock(100, MILLISECONDS);
+    awaitEnd("a");
+
+    assertStores(0, rejected, failing(LockLostException.class, get("a")::lock), rejected);
+    assertThat(get("a").isHeldByCurrentThread()).isFalse();
+  }
+
+  @Test
+  void innerHoldThatSkipsItsUnlock_leavesTheOuterOneFenced() {
+    assertStores(0, under("a", under("a", losing("a")), rejected));
+    assertStores(0, under("a", under(get("a"), losing("a")), rejected));
+  }
+
+  @Test
+  void transactionalHelper_canUnlockIt() {
+    steps(locking("a"), losing("a")).run();
+
+    failing(LockLostException.class, transaction(unlocking("a"))).run();
+
+    assertThat(get("a").getHoldCount()).isZero();
+  }
+
+  @Test
+  void queries_doNotEndTheHold() {
+    HoldfastLock lock = fenced("a");
+    steps(lock::lock, losing("a")).run();
+
+    assertThat(lock.isLocked()).isTrue();
+    assertThat(lock.getHoldCount()).isOne();
+    assertThat(lock.remainTimeToLive()).isEqualTo(-2);
+    assertThat(lock.currentLease().orElseThrow().isHeld()).isFalse();
+    rejected.run();
+
+    assertThat(lock.isLocked() && lock.isHeldByCurrentThread()).isFalse();
+    assertThat(lock.isLocked()).isFalse();
+  }
+
+  @Test
+  void membersOfALostMultiLock_canEndOneByOne() {
+    steps(multi(List.of("a", "b")).fenced()::lock, losing("b")).run();
+
+    assertThat(get("a").isHeldByCurrentThread()).isTrue();
+    get("a").unlock();
+    rejected.run();
+    assertThat(get("b").isHeldByCurrentThread()).isFalse();
+  }
+
+  @Test
+  void manyOtherHolds_doNotEvictIt() {
+    steps(locking("a"), losing("a")).run();
+
+    for (int i = 0; i < 200; i++) {
+      get("cooldown" + i).lock(1, MILLISECONDS);
+    }
+
+    rejected.run();
+    failing(LockLostException.class, unlocking("a")).run();
+  }
+
+  private void forgetToUnlock() {
+    fenced("a").lock();
+  }
+
+  @Test
+  void threadThatNeverUnlocks_keepsFailing_andNamesWhereItLocked() {
+    forgetToUnlock();
+    lose("a");
+
+    for (Runnable task : List.of(transaction(this::deposit), lockingInsideTry(fenced("a")))) {
+      assertThatThrownBy(task::run).hasMessageContaining("LostFencedLockTest.forgetToUnlock");
+      rejected.run();
+    }
+    assertThat(get("a").forceUnlock()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void endOfAWebRequest_endsItsHold(boolean lostDuringIt) {
+    if (lostDuringIt) {
+      request(locking("a"), losing("a"), rejected);
+    } else {
+      request(locking("a"));
+      locked("a").run();
+      lose("a");
+    }
+
+    assertStores(1, () -> request(transaction(this::deposit)));
+    assertStores(1, () -> request(transaction(under("a", this::deposit))));
+  }
+
+  @Test
+  void endOfAnInnerRequest_leavesTheEnclosingHoldFenced() {
+    assertStores(0, under("a", () -> request(under("b"), losing("a")), rejected));
+  }
+
+  private static void request(Runnable... steps) {
+    Request request = new Request();
+    RequestContextHolder.setRequestAttributes(request);
+    try {
+      steps(steps).run();
+    } finally {
+      RequestContextHolder.resetRequestAttributes();
+      request.requestCompleted();
+    }
+  }
+
+  /** The starter's tests have a real servlet container. */
+  private static final class Request extends AbstractRequestAttributes {
+    @Override
+    public void registerDestructionCallback(String name, Runnable callback, int scope) {
+      registerRequestDestructionCallback(name, callback);
+    }
+
+    @Override
+    public Object getAttribute(String name, int scope) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void setAttribute(String name, Object value, int scope) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void removeAttribute(String name, int scope) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public String[] getAttributeNames(int scope) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Object resolveReference(String key) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public String getSessionId() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Object getSessionMutex() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    protected void updateAccessedSessionAttributes() {}
+  }
+}
