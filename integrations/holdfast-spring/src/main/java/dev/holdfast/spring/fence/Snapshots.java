@@ -2,6 +2,7 @@ package dev.holdfast.spring.fence;
 
 import dev.holdfast.guard.fence.call.CallConnections;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
+import dev.holdfast.spring.support.Switches;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -17,7 +18,8 @@ public final class Snapshots {
   /** How to avoid a snapshot that is older than the lock. */
   public static final String ADVICE =
       "Acquire the lock before the transaction's first statement, or give the caller"
-          + " @Transactional(isolation = READ_COMMITTED)";
+          + " @Transactional(isolation = READ_COMMITTED). "
+          + Switches.READ_COMMITTED_POOL;
 
   private Snapshots() {}
 

@@ -9,6 +9,7 @@ import static dev.holdfast.spring.report.Rule.Severity.FAILS_COMMIT;
 import static dev.holdfast.spring.report.Rule.Severity.LOGS;
 import static dev.holdfast.spring.report.Rule.Severity.LOGS_UNLESS_EXEMPT;
 
+import dev.holdfast.spring.support.Switches;
 import java.text.MessageFormat;
 import java.util.Arrays;
 import java.util.stream.Stream;
@@ -143,7 +144,9 @@ public enum Warning {
       "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE{3}. If that has"
           + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
           + " wrote. {1} the lock before its first statement or outside it, or give the caller"
-          + " @Transactional(isolation = READ_COMMITTED){2}"),
+          + " @Transactional(isolation = READ_COMMITTED). "
+          + Switches.READ_COMMITTED_POOL
+          + "{2}"),
 
   // Kotlin. Correct programs can cause these, so they do not fail in strict mode.
 

@@ -8,6 +8,11 @@ import org.springframework.core.env.Environment;
 public final class Switches {
   public static final String FENCED_TEMPLATE = "holdfast.fencing.template";
 
+  /** A remedy for old snapshots, without its full stop. */
+  public static final String READ_COMMITTED_POOL =
+      "To do that for the whole application, set"
+          + " spring.datasource.hikari.transaction-isolation=TRANSACTION_READ_COMMITTED";
+
   private Switches() {}
 
   public static boolean isOn(BeanFactory beans, String name) {
