@@ -15,7 +15,7 @@ class PortedSales {
 
   @Transactional
   public boolean sell(long id) throws InterruptedException {
-    HoldfastLock lock = holdfast.getLock("product:" + id); // was RLock
+    HoldfastLock lock = holdfast.getLock("product:" + id).fenced(); // was RLock
     if (!lock.tryLock(5, SECONDS)) {
       return false;
     }
