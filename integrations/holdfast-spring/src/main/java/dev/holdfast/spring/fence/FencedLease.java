@@ -220,13 +220,10 @@ public final class FencedLease {
 
   /** Whether Spring will commit the connection after the completion callbacks that are running. */
   private boolean isCompleting(TrackedConnection connection) {
-    if (!ThreadTransaction.isActive() || canJoin()) {
-      return false;
-    }
     try {
       for (FencedManager manager : setup().managers()) {
         FencedConnection bound = manager.jpa ? null : manager.observedConnection();
-        if (bound != null && bound.tracked() == connection) {
+        if (bound != null && bound.isTransactionCompleted() && bound.tracked() == connection) {
           return true;
         }
       }

@@ -8,7 +8,6 @@ import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.HoldFence;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
-import dev.holdfast.spring.support.Caller;
 import dev.holdfast.spring.support.WebRequests;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -32,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 public final class FencedHolds implements HeldLocks.Scope {
   private static final Logger LOGGER = System.getLogger(ExplicitHolds.class.getName());
 
+  /** Bounds the memory of a thread that reenters without ever unlocking. */
+  private static final int MAX_SITES = 64;
+
   private record Key(LockId id, boolean exclusive) {}
 
   /** The holds of one lock in one mode. */
@@ -43,8 +45,10 @@ public final class FencedHolds implements HeldLocks.Scope {
     final @Nullable Object request = WebRequests.current();
     long count = 1;
 
-    /** The stack depth of a reentry that has just failed; zero if there is none. */
-    long failedReentryDepth;
+    /** Where the first holds were taken, oldest first. */
+    final List<LockSite> sites = new ArrayList<>(1);
+
+    @Nullable LockSite failedReentry;
 
     Entry(Key key, Lease lease, FencedLease fence, String place) {
       this.key = key;
@@ -87,7 +91,7 @@ public final class FencedHolds implements HeldLocks.Scope {
    * Adds a hold of each of the call's locks, if the call is fenced or reenters a fenced hold. Then
    * runs the rest of the acquisition, and removes the holds again if that fails.
    */
-  public static void add(LockedCall call, Map<LockId, Grant> grants, Runnable rest) {
+  public static void add(LockedCall call, Object lock, Map<LockId, Grant> grants, Runnable rest) {
     FencedHolds holds = current();
     if (holds == null && call.method().fenced() == null) {
       rest.run();
@@ -103,6 +107,8 @@ public final class FencedHolds implements HeldLocks.Scope {
         holds.add(call, grant.getKey(), grant.getValue(), added);
       }
       rest.run();
+      LockSite site = new LockSite(lock);
+      added.stream().filter(it -> it.count <= MAX_SITES).forEach(it -> it.sites.add(site));
     } catch (RuntimeException | Error failure) {
       try {
         holds.decrement(added);
@@ -165,6 +171,8 @@ public final class FencedHolds implements HeldLocks.Scope {
       if (--entry.count == 0) {
         entries.remove(entry.key);
         entry.fence.unlock(() -> onFenceEnded(entry.key.id));
+      } else if (entry.sites.size() > entry.count) {
+        entry.sites.remove(entry.sites.size() - 1);
       }
     }
     HoldFence.update();
@@ -248,28 +256,28 @@ public final class FencedHolds implements HeldLocks.Scope {
   }
 
   /** Called if an acquisition of these locks has failed because of a loss. */
-  public static void onFailedReentry(LockNames names) {
-    List<Entry> found = entriesOf(names);
-    long depth = found.isEmpty() ? 0 : Caller.depthOfTemplateCaller();
-    found.forEach(it -> it.failedReentryDepth = depth);
+  public static void onFailedReentry(LockNames names, Object lock) {
+    LockSite site = new LockSite(lock);
+    entriesOf(names).forEach(it -> it.failedReentry = site);
   }
 
   /**
    * Code that locks inside its {@code try} block also runs its {@code finally} block after a failed
-   * reentry. That must not end the hold of the code around it, which is nearer to the stack's base.
+   * reentry. That must not end a hold of the code around it.
    *
-   * @return the reentry's failure, once, if the caller is that block; otherwise null
+   * @return the loss, if the caller belongs to a failed reentry; otherwise null
    */
-  public static @Nullable LockLostException takeFailedReentry(LockNames names) {
-    List<Entry> found = entriesOf(names).stream().filter(it -> it.failedReentryDepth > 0).toList();
-    if (found.isEmpty()) {
-      return null;
+  public static @Nullable LockLostException failureOfCallersReentry(LockNames names, Object lock) {
+    for (Entry entry : entriesOf(names)) {
+      LockSite failed = entry.failedReentry;
+      if (failed != null) {
+        LockSite caller = new LockSite(lock);
+        return entry.sites.stream().allMatch(held -> caller.isCloserTo(failed, held))
+            ? failure(allEntries().filter(it -> !it.lease.isHeld()).findFirst().orElse(entry))
+            : null;
+      }
     }
-    boolean inner = Caller.depthOfTemplateCaller() >= found.get(0).failedReentryDepth;
-    found.forEach(it -> it.failedReentryDepth = 0);
-    return inner
-        ? failure(allEntries().filter(it -> !it.lease.isHeld()).findFirst().orElse(found.get(0)))
-        : null;
+    return null;
   }
 
   /** Ends all holds of the locks. */

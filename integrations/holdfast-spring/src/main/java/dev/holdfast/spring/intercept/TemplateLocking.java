@@ -54,7 +54,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
       }
       return acquireOrReenter(lock, wait, leaseTime);
     } catch (LockLostException lost) {
-      FencedHolds.onFailedReentry(resolver.namesOf(lock));
+      FencedHolds.onFailedReentry(resolver.namesOf(lock), lock);
       throw lost;
     }
   }
@@ -77,7 +77,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
       }
     }
     try {
-      holdUntilUnlock(call, lease);
+      holdUntilUnlock(lock, call, lease);
       return true;
     } catch (LockLostException lost) {
       // If a reentered hold has just expired, the next attempt ends it and acquires the lock. So
@@ -110,16 +110,16 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   }
 
   /** Takes the steps of a blocking {@link LifeCycle} that follow the acquisition. */
-  private void holdUntilUnlock(LockedCall call, @Nullable Lease acquired) {
+  private void holdUntilUnlock(TemplateLock lock, LockedCall call, @Nullable Lease acquired) {
     if (acquired == null) {
-      addHold(call, null);
+      addHold(lock, call, null);
       return;
     }
     CallRelease release = new CallRelease(acquisition.calls(), call);
     try {
       release.beginBlocking(acquired);
       acquired.onLost(release::end); // A lost lock may never be unlocked.
-      addHold(call, acquired);
+      addHold(lock, call, acquired);
     } catch (Throwable failure) {
       release.releaseUnlessKept(acquired, failure);
       throw failure;
@@ -127,7 +127,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
     release.handOverToUnlock(acquired);
   }
 
-  private static void addHold(LockedCall call, @Nullable Lease acquired) {
+  private static void addHold(TemplateLock lock, LockedCall call, @Nullable Lease acquired) {
     for (Lease reentered : call.reentered().values()) {
       if (reentered instanceof ManagedLease managed) {
         call.options().lease().ifPresent(managed::extend);
@@ -138,14 +138,17 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
       // The refresh reads, so the fence must begin first.
       Map<LockId, Grant> grants = scope.hold.grants();
       FencedHolds.add(
-          call, grants, () -> ExplicitHolds.add(call, grants, scope.refreshEntitiesUntilUnlock()));
+          call,
+          lock,
+          grants,
+          () -> ExplicitHolds.add(call, grants, scope.refreshEntitiesUntilUnlock()));
     }
   }
 
   @Override
   public void unlock(TemplateLock lock) {
     LockNames names = resolver.namesOf(lock);
-    LockLostException failedReentry = FencedHolds.takeFailedReentry(names);
+    LockLostException failedReentry = FencedHolds.failureOfCallersReentry(names, lock);
     if (failedReentry != null) {
       throw failedReentry;
     }
@@ -182,7 +185,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   @Override
   public boolean isHeldByCurrentThread(TemplateLock lock) {
     LockNames names = resolver.namesOf(lock);
-    if (FencedHolds.takeFailedReentry(names) != null) {
+    if (FencedHolds.failureOfCallersReentry(names, lock) != null) {
       return false;
     }
     boolean fenced = FencedHolds.isEndedByUnlock(names);

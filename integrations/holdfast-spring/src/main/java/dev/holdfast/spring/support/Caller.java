@@ -81,16 +81,6 @@ public record Caller(Class<?> type, String method) {
         .filter(it -> !MANAGES_LOCK.matcher(it.type.getName()).matches());
   }
 
-  /** The number of frames up to that of {@link #ofTemplate}, from the start of the thread. */
-  public static long depthOfTemplateCaller() {
-    return STACK.walk(
-        frames ->
-            frames
-                .dropWhile(it -> !TEMPLATE.contains(it.getClassName()))
-                .dropWhile(it -> TEMPLATE.contains(it.getClassName()))
-                .count());
-  }
-
   /** Whether Spring runs this call for {@code @Scheduled} or {@code @Async}. */
   public static boolean isTaskRunner() {
     String runner = "org[.]springframework[.].*[.](Scheduled|AsyncExecutionInterceptor).*";

@@ -2,7 +2,6 @@ package dev.holdfast.spring.guarantees;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.guard.jdbc.JdbcGuard;
@@ -32,7 +31,7 @@ abstract class FencedLockContract extends FencedLockFixture {
   /** The ways to combine a lock with one transaction, which runs {@code disturbance} last. */
   private Runnable shape(String shape, Runnable disturbance) {
     Runnable work = steps(deposit, disturbance);
-    Runnable unlock = () -> catchThrowable(unlocking("a")::run);
+    Runnable unlock = this::unlockEvenIfLost;
     return switch (shape) {
       case "around" -> under("a", transaction(work));
       case "inside" -> transaction(under("a", work));
@@ -65,13 +64,21 @@ abstract class FencedLockContract extends FencedLockFixture {
     };
   }
 
+  private void unlockEvenIfLost() {
+    try {
+      get("a").unlock();
+    } catch (LockLostException expected) {
+      // The transaction's own exception is the subject.
+    }
+  }
+
   private Runnable outliving(Consumer<Runnable> scope, Runnable work) {
     return () -> {
       scope.accept(locking("a"));
       try {
         steps(free("b"), transaction(work)).run();
       } finally {
-        catchThrowable(unlocking("a")::run);
+        unlockEvenIfLost();
       }
     };
   }

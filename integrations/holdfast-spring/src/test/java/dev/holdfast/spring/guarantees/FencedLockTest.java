@@ -7,6 +7,7 @@ import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Runs the rules for fenced locks with JDBC and JPA. */
@@ -27,6 +29,16 @@ class FencedLockTest {
       assertStores(1, transaction(afterCommit(under("a", deposit))));
       assertStores(1, transaction(afterCompletion(under("a", deposit))));
       assertStores(2, locking("a"), transaction(deposit, unlocking("a"), afterCommit(deposit)));
+    }
+
+    /** An after-commit listener whose service is {@code @Transactional}. */
+    @Test
+    void writeThatJoinsTheCompletedTransaction_isCommitted() {
+      UnaryOperator<Runnable> joining =
+          work -> () -> template(Propagation.REQUIRED).executeWithoutResult(it -> work.run());
+
+      assertStores(1, transaction(afterCompletion(under("a", joining.apply(deposit)))));
+      assertStores(1, transaction(afterCompletion(joining.apply(under("a", deposit)))));
     }
 
     @Test

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.spring.FencingTimeouts;
+import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.testing.server.DatabaseProgram;
@@ -12,6 +14,7 @@ import dev.holdfast.testing.server.DatabaseServer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -69,6 +73,10 @@ class LaggingReplicaTest extends LockFixture {
         () -> new JdbcTransactionManager(jdbc("router").getDataSource()));
     context.registerBean(
         FencingTimeouts.class, () -> new FencingTimeouts(Duration.ofMillis(50), Duration.ZERO));
+    context
+        .getEnvironment()
+        .getPropertySources()
+        .addFirst(new MapPropertySource("test", Map.of("holdfast.fencing.template", "true")));
     start(client, Service.class);
     service = context.getBean(Service.class);
 
@@ -152,6 +160,19 @@ class LaggingReplicaTest extends LockFixture {
     assertThatThrownBy(() -> service.exclusive(work)).isInstanceOf(LockNotAcquiredException.class);
     assertThatThrownBy(() -> service.exclusive(steps(work, LockFixture::failWork)))
         .isInstanceOf(LockNotAcquiredException.class);
+  }
+
+  @Test
+  void readFromAWritableReplica_failsTheUnlock_alsoIfTheEnclosingHoldHasEnded() {
+    HoldfastTemplate holdfast = context.getBean(HoldfastTemplate.class);
+    HoldfastLock outer = holdfast.getLock("b").fenced();
+    HoldfastLock inner = holdfast.getLock("a").fenced();
+    steps(outer::lock, inner::lock).run();
+    jdbc("router").execute(DatabaseFixture.BALANCE);
+    read("subscriber");
+
+    assertThatThrownBy(outer::unlock).isInstanceOf(LockNotAcquiredException.class);
+    assertThatThrownBy(inner::unlock).isInstanceOf(LockNotAcquiredException.class);
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.holdfast.spring.guarantees;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.FencedRollbackException;
@@ -34,6 +35,45 @@ class LostFencedLockTest extends FencedLockFixture {
     };
   }
 
+  private void lockThroughADeeperHelper() {
+    try {
+      steps(steps(locking("a"))).run();
+    } finally {
+      get("a").unlock();
+    }
+  }
+
+  @Test
+  void failedReentry_afterSuccessfulOnesFromTheSamePlace_endsNoHold() {
+    Runnable loop =
+        () -> {
+          for (int i = 0; i < 4; i++) {
+            Throwable failure = catchThrowable(lockingInsideTry(fenced("a"))::run);
+            assertThat(failure == null).isEqualTo(i == 0);
+            if (i == 0) {
+              lose("a");
+            }
+          }
+        };
+
+    assertStores(1, under("a", loop));
+  }
+
+  @Test
+  void failedReentry_inTheLockingMethod_isToldApartByItsLockObject() {
+    HoldfastLock outer = fenced("a");
+    HoldfastLock inner = fenced("a");
+    steps(outer::lock, losing("a")).run();
+
+    assertThatThrownBy(inner::lock).isInstanceOf(LockLostException.class);
+    assertThat(inner.isHeldByCurrentThread()).isFalse();
+    rejected.run();
+
+    assertThatThrownBy(outer::lock).isInstanceOf(LockLostException.class);
+    assertThat(outer.isHeldByCurrentThread()).isFalse();
+    assertThat(outer.getHoldCount()).isZero();
+  }
+
   @Test
   void reentry_getsNoNewToken_howeverOftenItIsRetried() {
     List<Runnable> reentries =
@@ -41,6 +81,7 @@ class LostFencedLockTest extends FencedLockFixture {
             under("a", LockFixture::mustNotRun),
             lockingInsideTry(fenced("a")),
             lockingInsideTry(get("a")),
+            this::lockThroughADeeperHelper,
             under("b", LockFixture::mustNotRun),
             () -> lock("a").run(LockFixture::mustNotRun),
             () -> lock("a").fenced().run(LockFixture::mustNotRun));
