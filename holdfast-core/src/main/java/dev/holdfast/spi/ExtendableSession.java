@@ -5,8 +5,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A session that can extend lease times, for a thread that reenters a lock. With any other session,
- * a reentry keeps the earlier limit, and the client logs a warning.
+ * A session that can extend lease times, for a thread that reenters a lock, and for a lock or
+ * permit that a transaction keeps. With any other session, the earlier limit stays, and the client
+ * logs a warning.
  */
 public interface ExtendableSession extends StoreSession {
 
@@ -17,7 +18,7 @@ public interface ExtendableSession extends StoreSession {
    * together with any other about the request. If it overtakes {@link #settle}, it starts the lease
    * time instead. Once it is confirmed, no delayed call may move the end earlier.
    *
-   * @param resource the held lock
+   * @param resource the held lock or semaphore
    * @param id the request
    * @param leaseTime counted from this call or later, at least 1 ms and at most 36,500 days
    * @return whether the new end is stored, as durably as a grant

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LeaseExtension;
+import dev.holdfast.engine.queue.LeaseKeeper;
 import dev.holdfast.engine.queue.MinimumHold;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.session.CallbackFutures;
@@ -243,6 +244,16 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   @Override
   public void extend(Duration leaseTime) {
     var unused = LeaseExtension.start(lease, Waits.checkedLeaseTime(leaseTime)).await();
+  }
+
+  @Override
+  public void keepFor(Duration time) {
+    LeaseKeeper.keepFor(lease, time);
+  }
+
+  @Override
+  public void limitKeeping(Duration time) {
+    LeaseKeeper.limit(lease, time);
   }
 
   @Override

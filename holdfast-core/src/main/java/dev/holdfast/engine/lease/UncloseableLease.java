@@ -130,6 +130,16 @@ public record UncloseableLease(Lease lease, String howToRelease)
   }
 
   @Override
+  public void keepFor(Duration time) {
+    ((ManagedLease) lease).keepFor(time);
+  }
+
+  @Override
+  public void limitKeeping(Duration time) {
+    ((ManagedLease) lease).limitKeeping(time);
+  }
+
+  @Override
   public long acquiredNanos() {
     return ((ManagedLease) lease).acquiredNanos();
   }

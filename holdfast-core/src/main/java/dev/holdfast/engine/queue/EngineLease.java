@@ -308,6 +308,11 @@ public final class EngineLease {
     }
   }
 
+  /** Only for a lease with a lease time. Called under the queue's mutex. */
+  LeaseKeeper keeper() {
+    return timers().keeperOf(this);
+  }
+
   /** What the store must have left of an extended lease time. Called under the queue's mutex. */
   Optional<Duration> remainingExtension(long nowNanos) {
     LeaseTimers current = timers;
@@ -349,7 +354,7 @@ public final class EngineLease {
   }
 
   private void expireAfter(long fromNanos, Duration leaseTime) {
-    timers().setDeadline(deadlineNanos(fromNanos, leaseTime));
+    timers().setDeadline(deadlineNanos(fromNanos, leaseTime), leaseTime);
     scheduleExpiry();
   }
 

@@ -23,12 +23,13 @@ import java.util.function.Supplier;
 /**
  * One extension of a lease time. The client's deadline moves only once the store has confirmed, and
  * counts from before the call, so it is never later than the store's. The lease's owner starts and
- * awaits it; responses are handled on store threads, under the queue's mutex.
+ * awaits it, or a {@link LeaseKeeper} starts it; responses are handled on store threads, under the
+ * queue's mutex.
  */
 public final class LeaseExtension {
 
   private static final Logger LOGGER = System.getLogger(LeaseExtension.class.getName());
-  private static final Set<String> WARNED_STORE_KINDS = ConcurrentHashMap.newKeySet();
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   private final EngineLease lease;
   private final QueueServices client;
@@ -132,6 +133,23 @@ public final class LeaseExtension {
     }
   }
 
+  /** Completes on a store or timer thread. */
+  CompletableFuture<HoldAnswer> result() {
+    return result;
+  }
+
+  /** Warns once for each kind of store and consequence, in which {1} is the lock's name. */
+  static void warnUnsupported(EngineLease lease, String consequence) {
+    LockStore store = lease.queue().context().store();
+    if (WARNED.add(store.kind() + consequence)) {
+      LOGGER.log(
+          Level.WARNING,
+          "{0} cannot extend lease times: " + consequence,
+          store.description(),
+          lease.queue().resource().name());
+    }
+  }
+
   /**
    * Waits uninterruptibly, for little more than two command timeouts.
    *
@@ -147,13 +165,8 @@ public final class LeaseExtension {
     } catch (HoldfastException failure) {
       throw Failures.forCaller(failure, lease.queue().resource());
     }
-    LockStore store = client.context().store();
-    if (answer == HoldAnswer.UNSUPPORTED && WARNED_STORE_KINDS.add(store.kind())) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} cannot extend lease times: a reentry of ''{1}'' ends with the outer lease",
-          store.description(),
-          lease.queue().resource().name());
+    if (answer == HoldAnswer.UNSUPPORTED) {
+      warnUnsupported(lease, "a reentry of ''{1}'' ends with the outer lease");
     }
     if (lease.remainingNanos(client.nanos()) > 0) {
       return true;

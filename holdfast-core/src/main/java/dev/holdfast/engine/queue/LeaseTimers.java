@@ -1,11 +1,13 @@
 package dev.holdfast.engine.queue;
 
 import dev.holdfast.spi.Scheduler.Timer;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The timers that are cancelled when a lease ends: its expiry, and a close scheduled by {@code
- * closeAfter}. Most leases have neither, so they are kept in a separate object. Guarded by the
- * queue's mutex, except that lease checks read the deadline without it.
+ * The timers that are cancelled when a lease ends: its expiry, its next extension, and a close
+ * scheduled by {@code closeAfter}. Most leases have none, so they are kept in a separate object.
+ * Guarded by the queue's mutex, except that lease checks read the deadline without it.
  */
 final class LeaseTimers {
 
@@ -15,7 +17,9 @@ final class LeaseTimers {
   private volatile long deadlineNanos;
   private volatile boolean hasDeadline;
 
+  private Duration leaseTime = Duration.ZERO;
   private boolean extended;
+  private @Nullable LeaseKeeper keeper;
   private Timer expiry = NONE;
   private Timer scheduledClose = NONE;
 
@@ -27,7 +31,8 @@ final class LeaseTimers {
     return deadlineNanos;
   }
 
-  void setDeadline(long atNanos) {
+  void setDeadline(long atNanos, Duration leaseTime) {
+    this.leaseTime = leaseTime;
     deadlineNanos = atNanos;
     hasDeadline = true;
   }
@@ -41,6 +46,13 @@ final class LeaseTimers {
     return extended;
   }
 
+  LeaseKeeper keeperOf(EngineLease lease) {
+    if (keeper == null) {
+      keeper = new LeaseKeeper(lease, leaseTime);
+    }
+    return keeper;
+  }
+
   void setExpiry(Timer timer) {
     expiry = timer;
   }
@@ -52,6 +64,9 @@ final class LeaseTimers {
   void cancel() {
     expiry.cancel();
     scheduledClose.cancel();
+    if (keeper != null) {
+      keeper.cancel();
+    }
     expiry = NONE;
     scheduledClose = NONE;
   }

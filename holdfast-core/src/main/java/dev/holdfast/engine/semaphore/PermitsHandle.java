@@ -7,8 +7,10 @@ import dev.holdfast.engine.lease.LeaseRelease;
 import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.lease.RemainingValidity;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.LeaseKeeper;
 import dev.holdfast.engine.queue.ReleaseOutcome;
 import dev.holdfast.engine.session.CallbackFutures;
+import dev.holdfast.store.support.KeepableLease;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -18,7 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * The permits that one acquisition obtained from a semaphore. Any thread may use and release them.
  */
-final class PermitsHandle implements Permits {
+final class PermitsHandle implements Permits, KeepableLease {
 
   private final LeaseServices client;
   private final EngineLease lease;
@@ -62,6 +64,16 @@ final class PermitsHandle implements Permits {
   @Override
   public Optional<LossReason> lossReason() {
     return Optional.ofNullable(lease.lossReason());
+  }
+
+  @Override
+  public void keepFor(Duration time) {
+    LeaseKeeper.keepFor(lease, time);
+  }
+
+  @Override
+  public void limitKeeping(Duration time) {
+    LeaseKeeper.limit(lease, time);
   }
 
   @Override

@@ -8,7 +8,7 @@ import java.util.Optional;
  * What an integration needs to make the lease of a single lock reentrant. The members of a
  * multi-lock's lease implement it too. Only the thread that has acquired the lease may call these.
  */
-public interface ManagedLease {
+public interface ManagedLease extends KeepableLease {
 
   /**
    * Makes a lease time last at least this long from now, as a reentrant {@code lock} does. Sends

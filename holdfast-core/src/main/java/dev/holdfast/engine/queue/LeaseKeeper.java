@@ -1,0 +1,140 @@
+package dev.holdfast.engine.queue;
+
+import dev.holdfast.engine.request.Effects;
+import dev.holdfast.engine.time.Waits;
+import dev.holdfast.spi.HoldAnswer;
+import dev.holdfast.spi.Scheduler.Timer;
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Repeats a {@link LeaseExtension} whenever a third of the lease time is left, until a target time.
+ * No extension exceeds the lease time, so a holder that stops still loses the lock within it.
+ *
+ * <p>Guarded by the queue's mutex. The timer starts each extension, and a store or timer thread
+ * handles its result. None of them blocks.
+ */
+public final class LeaseKeeper {
+
+  /** Limits the load to about 15 calls a second for each lease. */
+  private static final Duration LEASE_TIME_MIN = Duration.ofMillis(100);
+
+  private static final int LEAD_DIVISOR = 3;
+  private static final int RETRY_DIVISOR = 10;
+
+  /** Twice the clock margin, by which the last extension falls short of the target. */
+  private static final int TOLERANCE_DIVISOR = 50;
+
+  private final EngineLease lease;
+  private final QueueServices client;
+  private final long leaseNanos;
+
+  private long targetNanos;
+  private long limitNanos;
+  private boolean extending;
+  private Timer timer = () -> {};
+
+  LeaseKeeper(EngineLease lease, Duration leaseTime) {
+    this.lease = lease;
+    this.client = lease.queue().client();
+    this.leaseNanos = leaseTime.toNanos();
+    targetNanos = client.nanos();
+    limitNanos = targetNanos + (leaseTime.compareTo(LEASE_TIME_MIN) < 0 ? 0 : Waits.NANOS_MAX);
+  }
+
+  /** Sets the target to this time from now. */
+  public static void keepFor(EngineLease lease, Duration time) {
+    long nanos = Waits.checkedNanos(time);
+    change(lease, keeper -> keeper.targetNanos = keeper.client.nanos() + nanos);
+  }
+
+  /** Caps this and all later targets at this time from now. */
+  public static void limit(EngineLease lease, Duration time) {
+    long nanos = Waits.checkedNanos(time);
+    change(lease, keeper -> keeper.limitTo(keeper.client.nanos() + nanos));
+  }
+
+  private static void change(EngineLease lease, Consumer<LeaseKeeper> change) {
+    if (lease.hasLeaseTime()) {
+      lease
+          .queue()
+          .transition(
+              effects -> {
+                LeaseKeeper keeper = lease.keeper();
+                change.accept(keeper);
+                keeper.schedule(0);
+              });
+    }
+  }
+
+  private void limitTo(long atNanos) {
+    if (atNanos - limitNanos < 0) {
+      limitNanos = atNanos;
+    }
+  }
+
+  /** How long the next extension lasts; zero if none is needed. */
+  private long extensionNanos(long nowNanos) {
+    long wantedNanos = Math.min(targetNanos - nowNanos, limitNanos - nowNanos);
+    long remainingNanos = lease.untilDeadlineNanos(nowNanos);
+    boolean needed =
+        lease.isOpen()
+            && remainingNanos > 0
+            && wantedNanos - remainingNanos > leaseNanos / TOLERANCE_DIVISOR;
+    return needed ? Math.min(wantedNanos, leaseNanos) : 0;
+  }
+
+  private long untilDueNanos(long nowNanos) {
+    return lease.untilDeadlineNanos(nowNanos) - leaseNanos / LEAD_DIVISOR;
+  }
+
+  private void schedule(long delayNanosMin) {
+    cancel();
+    long nowNanos = client.nanos();
+    if (!extending && extensionNanos(nowNanos) > 0) {
+      long delayNanos = Math.max(delayNanosMin, untilDueNanos(nowNanos));
+      timer =
+          client
+              .context()
+              .scheduler()
+              .schedule(() -> lease.queue().transition(this::onTimer), delayNanos);
+    }
+  }
+
+  private void onTimer(Effects effects) {
+    long nowNanos = client.nanos();
+    long nanos = extensionNanos(nowNanos);
+    // A cancelled timer may still run, and a reentry may have moved the deadline.
+    if (extending || nanos == 0 || untilDueNanos(nowNanos) > 0) {
+      schedule(0);
+    } else {
+      extending = true;
+      effects.add(() -> extend(Duration.ofNanos(nanos)));
+    }
+  }
+
+  private void extend(Duration time) {
+    var unused =
+        LeaseExtension.start(lease, time)
+            .result()
+            .whenComplete(
+                (answer, failure) ->
+                    lease.queue().transition(effects -> onResult(answer, effects)));
+  }
+
+  /** The answer is null after a failure, which is retried for as long as the lease lasts. */
+  private void onResult(@Nullable HoldAnswer answer, Effects effects) {
+    extending = false;
+    if (answer == HoldAnswer.UNSUPPORTED) {
+      limitTo(client.nanos());
+      effects.add(
+          () -> LeaseExtension.warnUnsupported(lease, "''{1}'' can expire before its commit"));
+    }
+    schedule(answer == HoldAnswer.STORED ? 0 : leaseNanos / RETRY_DIVISOR);
+  }
+
+  void cancel() {
+    timer.cancel();
+  }
+}

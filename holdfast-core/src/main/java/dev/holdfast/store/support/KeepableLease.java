@@ -1,0 +1,20 @@
+package dev.holdfast.store.support;
+
+import java.time.Duration;
+
+/**
+ * Lets an integration keep a lock or permits beyond their lease time. Neither method blocks, or
+ * affects a lease that is renewed or has ended.
+ */
+public interface KeepableLease {
+
+  /**
+   * Extends the lease time in the background, whenever it is about to end, until this time from
+   * now. Replaces the time of an earlier call, but never shortens the lease. A lease time below 100
+   * ms is not extended.
+   */
+  void keepFor(Duration time);
+
+  /** Prevents every call of {@link #keepFor} from reaching beyond this time from now. */
+  void limitKeeping(Duration time);
+}
