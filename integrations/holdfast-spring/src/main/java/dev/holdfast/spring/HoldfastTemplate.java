@@ -164,21 +164,22 @@ public class HoldfastTemplate {
     }
 
     /**
-     * {@return this call with {@link Locked#lease}}
+     * {@return this call with {@link Locked#lease}, instead of any {@link #atMost}}
      *
-     * @param time a fixed lease time, without renewal
+     * @param time the longest time for the work. If the work ends in time and a transaction keeps
+     *     the lock, the lease is extended until that transaction ends, for up to 10 minutes
      */
     public Call lease(Duration time) {
       return with(it -> it.options().lease(checked("lease", time)));
     }
 
     /**
-     * {@return this call with {@link Locked#atMost}, which is an alias for {@link #lease}}
+     * {@return this call with {@link Locked#atMost}, instead of any {@link #lease}}
      *
-     * @param time the maximum hold time
+     * @param time the maximum hold time, which is not extended for a transaction
      */
     public Call atMost(Duration time) {
-      return with(it -> it.options().lease(checked("atMost", time)));
+      return with(it -> it.options().atMost(checked("atMost", time)));
     }
 
     /**

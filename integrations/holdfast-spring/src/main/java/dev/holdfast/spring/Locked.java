@@ -217,18 +217,23 @@ public @interface Locked {
   /**
    * A fixed lease time. The lease is not renewed, and expires even if the method is still running.
    *
+   * <p>If the method ends in time and {@link Release#AFTER_TRANSACTION a transaction keeps the
+   * lock}, the lease is extended until that transaction ends, for up to 10 minutes after the
+   * method. A process that crashes or pauses still loses the lock within the lease time. A lease
+   * time below 100 ms is not extended.
+   *
    * @return a duration as for {@link #waitFor}; empty for a lease that is renewed until the method
    *     ends
    */
-  @AliasFor("atMost")
   String lease() default "";
 
   /**
-   * An alias for {@link #lease}, for scheduled jobs.
+   * The maximum hold time, as for a scheduled job. Like {@link #lease}, but a hard limit: it is not
+   * extended for a transaction that keeps the lock, so it must last until the commit. Use only one
+   * of the two.
    *
-   * @return a duration as for {@link #waitFor}
+   * @return a duration as for {@link #waitFor}; empty for no limit
    */
-  @AliasFor("lease")
   String atMost() default "";
 
   /**

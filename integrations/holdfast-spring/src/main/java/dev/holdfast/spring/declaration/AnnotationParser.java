@@ -72,7 +72,7 @@ record AnnotationParser(
     var options = new LockOptions.Builder();
     options.waitFor(wait.isEmpty() && scheduled ? Optional.of(Duration.ZERO) : wait);
     options.permits(parsePermits());
-    options.lease(parseDuration(locked.lease(), "lease"));
+    parseLeaseTime(options);
     options.atLeast(parseDuration(locked.atLeast(), "atLeast"));
     options.mode(locked.mode());
     options.fair(locked.fair());
@@ -104,6 +104,18 @@ record AnnotationParser(
     return (several ? Arrays.stream(locked.names()) : Stream.of(locked.name()))
         .map(it -> new LockName(resolvePlaceholders(it), methodName(), method, beans, use))
         .toList();
+  }
+
+  private void parseLeaseTime(LockOptions.Builder options) {
+    Optional<Duration> lease = parseDuration(locked.lease(), "lease");
+    Optional<Duration> atMost = parseDuration(locked.atMost(), "atMost");
+    if (atMost.isEmpty()) {
+      options.lease(lease);
+    } else if (lease.isEmpty() || lease.equals(atMost)) {
+      options.atMost(atMost);
+    } else {
+      throw invalid("lease and atMost differ; use only one of them");
+    }
   }
 
   private int parsePermits() {

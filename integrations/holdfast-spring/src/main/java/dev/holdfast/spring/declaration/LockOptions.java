@@ -11,11 +11,13 @@ import java.util.Optional;
  *
  * @param waitFor empty for the default
  * @param lease empty for a lease that is renewed
+ * @param hardLimit whether that time is {@code atMost}, which no transaction extends
  * @param permits 0 for a lock
  */
 public record LockOptions(
     Optional<Duration> waitFor,
     Optional<Duration> lease,
+    boolean hardLimit,
     Optional<Duration> atLeast,
     int permits,
     Mode mode,
@@ -30,6 +32,7 @@ public record LockOptions(
   public static final class Builder {
     private Optional<Duration> waitFor = Optional.empty();
     private Optional<Duration> lease = Optional.empty();
+    private boolean hardLimit;
     private Optional<Duration> atLeast = Optional.empty();
     private int permits;
     private Mode mode = Mode.EXCLUSIVE;
@@ -46,6 +49,12 @@ public record LockOptions(
 
     public void lease(Optional<Duration> value) {
       lease = value;
+      hardLimit = false;
+    }
+
+    public void atMost(Optional<Duration> value) {
+      lease = value;
+      hardLimit = value.isPresent();
     }
 
     public void atLeast(Optional<Duration> value) {
@@ -88,6 +97,7 @@ public record LockOptions(
       return new LockOptions(
           waitFor,
           lease,
+          hardLimit,
           atLeast,
           permits,
           mode,

@@ -216,6 +216,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       }
     }
     exitIfEmpty();
+    KeptLeases.afterUse(keys);
     releases.forEach((release, free) -> steps.add(() -> release.releaseUnused(free)));
     PendingRelease.runAll(steps);
   }

@@ -36,6 +36,10 @@ public final class KeptLocks implements HeldLocks.Scope {
   // Applications configure this name, so it does not follow the package.
   private static final Logger LOGGER = System.getLogger("dev.holdfast.spring.intercept.KeptLocks");
 
+  private static final String LEASE_TIME_ADVICE =
+      ". A lease time must last until the unlock, and atMost until the commit. After the unlock,"
+          + " the transaction has up to %d minutes".formatted(KeptLeases.KEEP_MAX.toMinutes());
+
   private final Map<LockId, Grant> grants = new HashMap<>();
   private final Set<Lease> requiredAtCommit = Collections.newSetFromMap(new IdentityHashMap<>());
   private final Deque<Runnable> releases = new ArrayDeque<>();
@@ -135,6 +139,7 @@ public final class KeptLocks implements HeldLocks.Scope {
       if (call.options().onLost() != OnLost.LOG && call.method().fenced() == null) {
         transaction.requireAtCommit(lease);
       }
+      KeptLeases.afterUse(keys);
     }
     return true;
   }
@@ -157,6 +162,7 @@ public final class KeptLocks implements HeldLocks.Scope {
   @Override
   public void inherit(List<LockId> keys, PendingRelease release) {
     releaseAtEnd(() -> release.releaseUnused(keys));
+    KeptLeases.afterUse(keys);
   }
 
   public void releaseAtEnd(Runnable release) {
@@ -180,10 +186,7 @@ public final class KeptLocks implements HeldLocks.Scope {
       String message = lost.getMessage();
       if (CommitsUnderLock.isKnownLost(lease)) {
         // The lease's own message is meant for work that has yet to start.
-        String advice =
-            ExplicitHolds.hasLeaseTimeEnded(lease)
-                ? ". A lease time must last until the commit"
-                : "";
+        String advice = ExplicitHolds.hasLeaseTimeEnded(lease) ? LEASE_TIME_ADVICE : "";
         message =
             "Lock '%s' was lost (%s) before the commit, so its transaction is rolled back%s"
                 .formatted(lost.lockName(), lost.reason(), advice);

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
 import dev.holdfast.spring.held.CommitsUnderLock;
+import dev.holdfast.store.support.KeepableLease;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -13,7 +14,8 @@ import java.util.concurrent.CompletableFuture;
  * Adapts a permit to {@link Lease}, so that {@code @Locked} calls can track and release it like a
  * lock. It has no members and no fencing token. The annotated method never sees it.
  */
-record PermitLease(Permits permit, long acquiredNanos) implements Lease, CommitsUnderLock.Permit {
+record PermitLease(Permits permit, long acquiredNanos)
+    implements Lease, KeepableLease, CommitsUnderLock.Permit {
 
   PermitLease(Permits permit) {
     this(permit, System.nanoTime());
@@ -62,6 +64,20 @@ record PermitLease(Permits permit, long acquiredNanos) implements Lease, Commits
   @Override
   public boolean closeAfter(Duration time) {
     throw new UnsupportedOperationException("The release of a permit cannot be delayed");
+  }
+
+  @Override
+  public void keepFor(Duration time) {
+    if (permit instanceof KeepableLease keepable) {
+      keepable.keepFor(time);
+    }
+  }
+
+  @Override
+  public void limitKeeping(Duration time) {
+    if (permit instanceof KeepableLease keepable) {
+      keepable.limitKeeping(time);
+    }
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.HeldLocks.Hold;
+import dev.holdfast.spring.held.KeptLeases;
 import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.jpa.PersistenceContexts;
@@ -39,6 +40,7 @@ final class ThreadScope implements AutoCloseable {
     explicit = ExplicitHolds.leasesOf(call.ids());
     OnLost onLost = call.options().onLost();
     interrupt = onLost == OnLost.INTERRUPT ? new InterruptOnLoss(call, acquired) : null;
+    KeptLeases.beforeUse(call, hold.grants());
     HeldLocks.enter(hold);
     try {
       kept = KeptLocks.handOver(hold.grants(), call.keepsLocks(), onLost != OnLost.LOG);
@@ -105,6 +107,7 @@ final class ThreadScope implements AutoCloseable {
     if (interrupt != null) {
       interrupt.end();
     }
+    KeptLeases.afterUse(hold.grants().keySet());
     hold.releaseInherited();
   }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.spring.guarantees;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -106,8 +105,13 @@ abstract class CommitOutcomeContract extends GetLockFixture {
   }
 
   @Test
-  void leaseTimeThatEndsInACallback_rollsBack() {
-    Runnable lockBriefly = steps(() -> get("a").lock(1, SECONDS), get("a")::unlock);
+  void atMostThatEndsInACallback_rollsBack() {
+    Runnable lockBriefly =
+        () ->
+            lock("a")
+                .release(Locked.Release.AFTER_TRANSACTION)
+                .atMost(Duration.ofSeconds(1))
+                .run(() -> {});
     Runnable work = transaction(lockBriefly, this::deposit, beforeCommit(() -> awaitEnd("a")));
 
     assertThatThrownBy(work::run).isInstanceOf(LockLostException.class);

@@ -66,7 +66,7 @@ class GetLockLossTest extends GetLockFixture {
     Runnable work = steps(() -> get("a").lock(1, SECONDS), this::deposit, () -> awaitEnd("a"));
 
     assertThatThrownBy(transaction(work)::run)
-        .hasMessageContainingAll("rolled back", "lease time must last until the commit");
+        .hasMessageContainingAll("rolled back", "lease time must last until the unlock");
 
     assertThat(committed()).isZero();
     assertLost(get("a")::unlock);

@@ -28,10 +28,14 @@ abstract class LockFixture {
   static class Locking {}
 
   final String store = "memory://" + UUID.randomUUID();
-  final LockClient client = LockClient.connect(store);
-  final LockClient other = LockClient.connect(store);
+  final LockClient client = connect();
+  final LockClient other = connect();
   final Interceptions interceptions = new Interceptions();
   final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
+
+  LockClient connect() {
+    return LockClient.connect(store);
+  }
 
   void start(LockClient bean, Class<?>... beans) {
     context.getBeanFactory().registerSingleton("client", bean);

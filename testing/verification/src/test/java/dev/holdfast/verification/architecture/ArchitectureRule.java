@@ -55,6 +55,7 @@ import dev.holdfast.spring.fixture.nested.SpringCycleB;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;
+import dev.holdfast.store.support.KeepableLease;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.MemberNames;
 import dev.holdfast.store.support.PauseWait;
@@ -230,10 +231,16 @@ enum ArchitectureRule {
           .and(not(Exemptions.of(Exemptions.MAY_USE_STORE_INTERNALS)))
           .should()
           // To tell deadlock reports that a method's lease stays on its thread, to make it
-          // reentrant for getLock, and to postpone jobs.
+          // reentrant for getLock, to extend it for a transaction, and to postpone jobs.
           .dependOnClassesThat(
               internalClasses()
-                  .and(not(belongToAnyOf(StoreLease.class, ManagedLease.class, PauseWait.class)))),
+                  .and(
+                      not(
+                          belongToAnyOf(
+                              StoreLease.class,
+                              ManagedLease.class,
+                              KeepableLease.class,
+                              PauseWait.class)))),
       SpringDependingOnEngine.class),
 
   ONLY_BYTECODE_USES_REPACKAGED_LIBRARIES(

@@ -89,6 +89,17 @@ class GetLockRedissonTest {
   }
 
   @Test
+  void keptLock_excludesRedisson_beyondItsLeaseTime() {
+    shop.transaction(() -> shop.sellUnderLock(id)); // Loads classes and opens the session.
+    shop.transaction(
+        () -> {
+          StoreContract.holdBriefly(ours);
+          assertThat(theirs.tryLock(StoreContract.LEASE_TIME.toSeconds() + 1, SECONDS)).isFalse();
+        });
+    assertThat(isFree(theirs)).isTrue();
+  }
+
+  @Test
   void salesThroughBothLibraries_areAllStored() {
     AtomicInteger calls = new AtomicInteger();
     fromFourThreads(

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.starter.getlock;
 
 import static dev.holdfast.spring.starter.getlock.Threads.isFree;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.TestInstance.Lifecycle.PER_CLASS;
 
@@ -76,6 +77,21 @@ class GetLockRoundTripsTest {
   @Test
   void inATransaction() {
     assertCommands(2, "kept", it -> shop.transaction(() -> it.hold(() -> {})));
+  }
+
+  @Test
+  void leaseTimeInAShortTransaction_isNotExtended() {
+    HoldfastLock lock = shop.holdfast.getLock("timed");
+    Runnable work =
+        () ->
+            shop.transaction(
+                () -> {
+                  lock.lock(60, SECONDS);
+                  lock.unlock();
+                });
+    work.run(); // Opens the session and loads the scripts.
+    assertThat(commands(() -> IntStream.range(0, ROUNDS).forEach(i -> work.run())))
+        .isEqualTo(2 * ROUNDS);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.starter.getlock;
 
+import static dev.holdfast.spring.Locked.Release.AFTER_TRANSACTION;
 import static dev.holdfast.spring.starter.getlock.Threads.fromFourThreads;
 import static dev.holdfast.spring.starter.getlock.Threads.isFree;
 import static dev.holdfast.spring.starter.getlock.Threads.onAnotherThread;
@@ -9,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.TestInstance.Lifecycle.PER_CLASS;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.guard.testing.Database;
@@ -29,6 +31,8 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(PER_CLASS)
 @SuppressWarnings("LockNotBeforeTry") // When the unlock comes is the subject.
 abstract class StoreContract {
+
+  static final Duration LEASE_TIME = Duration.ofSeconds(2);
 
   private final List<AutoCloseable> started = new ArrayList<>();
   Shop shop;
@@ -143,6 +147,29 @@ abstract class StoreContract {
   }
 
   @Test
+  void keptLock_outlastsItsLeaseTime() {
+    assertOutlastsItsLeaseTime(rival.lock(id), () -> holdBriefly(shop.holdfast.getLock(id)));
+  }
+
+  static void holdBriefly(HoldfastLock lock) {
+    lock.lock(LEASE_TIME.toSeconds(), SECONDS);
+    lock.unlock();
+  }
+
+  void assertOutlastsItsLeaseTime(DistributedLock excluded, Runnable use) {
+    // Loads classes and opens the session, which must not use up the short lease.
+    shop.transaction(() -> shop.sellUnderLock(id));
+    shop.transaction(
+        () -> {
+          use.run();
+          assertThat(excluded.tryAcquire(LEASE_TIME.plusMillis(500))).isEmpty();
+          shop.sell(id);
+        });
+    assertThat(shop.stored(id)).isEqualTo(2);
+    assertThat(isFree(excluded)).isTrue();
+  }
+
+  @Test
   void concurrentSales_areAllStored() {
     fromFourThreads(20, () -> shop.transaction(() -> shop.sellUnderLock(id)));
     assertThat(shop.stored(id)).isEqualTo(20);
@@ -159,6 +186,21 @@ abstract class StoreContract {
     void writeLock_isKeptUntilTheCommit() {
       assertKeptUntilTheCommit(
           shop.holdfast.getReadWriteLock(id).writeLock(), rival.readWriteLock(id).readLock());
+    }
+
+    @Test
+    void keptReadLockPermitAndFencedLock_outlastTheirLeaseTimes() {
+      HoldfastTemplate.Call permit = shop.holdfast.lock(id + "p").permits(1);
+      HoldfastTemplate.Call fenced = shop.holdfast.lock(id + "f").fenced();
+      List<HoldfastTemplate.Call> calls = List.of(fenced, permit);
+      calls.forEach(it -> it.run(() -> {}));
+      // The commit checks all three.
+      assertOutlastsItsLeaseTime(
+          rival.readWriteLock(id).writeLock(),
+          () -> {
+            calls.forEach(it -> it.lease(LEASE_TIME).release(AFTER_TRANSACTION).run(() -> {}));
+            holdBriefly(shop.holdfast.getReadWriteLock(id).readLock());
+          });
     }
 
     @Test

@@ -1,14 +1,20 @@
 package dev.holdfast.spring.starter.libraries;
 
 import static dev.holdfast.testing.server.DatabaseProgram.POSTGRESQL;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
+import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.PartialCommitException;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -18,6 +24,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,8 +53,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 @ExtendWith(Servers.Resolver.class)
 class BatchCommitFailureTest {
 
-  private static final List<Long> ITEMS = LongStream.rangeClosed(1, 30).boxed().toList();
+  private static final List<Long> ITEMS = LongStream.rangeClosed(1, 50).boxed().toList();
   private static final long LAST_OF_SECOND_CHUNK = 20;
+  private static final Duration LEASE_TIME = Duration.ofSeconds(2);
 
   enum Builder {
     OLD,
@@ -76,6 +84,8 @@ class BatchCommitFailureTest {
   @Import(Locking.class)
   static class Jobs {
     @Autowired Locking locking;
+    @Autowired HoldfastTemplate holdfast;
+    @Autowired LockClient client;
     @Autowired JobOperator operator;
     @Autowired JobRepository repository;
     @Autowired PlatformTransactionManager transactions;
@@ -134,8 +144,8 @@ class BatchCommitFailureTest {
   @CsvSource({
     "OLD, false, FAILED, 10",
     "OLD, true, FAILED, 10",
-    "OLD_FAULT_TOLERANT, false, COMPLETED, 20",
-    "OLD_FAULT_TOLERANT, true, COMPLETED, 20",
+    "OLD_FAULT_TOLERANT, false, COMPLETED, 40",
+    "OLD_FAULT_TOLERANT, true, COMPLETED, 40",
     "NEW, false, FAILED, 10",
     "NEW, true, FAILED, 10",
     "NEW_FAULT_TOLERANT, false, FAILED, 10",
@@ -157,6 +167,33 @@ class BatchCommitFailureTest {
                 }));
 
     assertThat(storedStatus() + " " + storedItems()).isEqualTo(status + " " + stored);
+  }
+
+  @Test
+  void chunkThatOutlastsItsWritersLeaseTimes_storesEveryItem() throws Exception {
+    jobs.run(
+        Builder.OLD_FAULT_TOLERANT,
+        item -> {
+          storeUnderLock(item);
+          if (item == LAST_OF_SECOND_CHUNK) {
+            // A later lease of the same length shows when the chunk's leases would have ended.
+            DistributedLock marker = jobs.client.lock("marker").leaseTime(LEASE_TIME);
+            Lease lease = marker.acquireAsync(LEASE_TIME).join();
+            Deployment.eventually().until(() -> !lease.isHeld());
+          }
+        });
+
+    assertThat(storedStatus() + " " + storedItems()).isEqualTo("COMPLETED 50");
+  }
+
+  private void storeUnderLock(long item) {
+    HoldfastLock lock = jobs.holdfast.getLock("item:" + item);
+    lock.lock(LEASE_TIME.toSeconds(), SECONDS);
+    try {
+      store(item);
+    } finally {
+      lock.unlock();
+    }
   }
 
   @ParameterizedTest
