@@ -7,6 +7,7 @@ import dev.holdfast.store.support.KeepableLease;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Extends the lease times of locks that only a transaction keeps. A lease time limits the
@@ -32,7 +33,7 @@ public final class KeptLeases {
               lease.limitKeeping(reentered ? time : Duration.ZERO);
             }
             // Without the transaction, this call would have got a new lease with its own time.
-            if (reentered && !HeldLocks.isInUse(key)) {
+            if (reentered && isOnlyKept(key)) {
               lease.keepFor(time);
             }
           }
@@ -42,12 +43,18 @@ public final class KeptLeases {
   /** Called after a call or a hold has let go of these locks, which others may still use. */
   public static void afterUse(Collection<LockId> keys) {
     for (LockId key : keys) {
-      Grant grant = HeldLocks.find(key, /* exclusive= */ false);
-      if (grant != null
-          && grant.lease() instanceof KeepableLease lease
-          && !HeldLocks.isInUse(key)) {
+      if (isOnlyKept(key)
+          && Objects.requireNonNull(HeldLocks.find(key, /* exclusive= */ false)).lease()
+              instanceof KeepableLease lease) {
         lease.keepFor(KEEP_MAX);
       }
     }
+  }
+
+  /** Only calls and holds run the application's code. Any other scope waits for a transaction. */
+  private static boolean isOnlyKept(LockId key) {
+    return HeldLocks.isKept(key)
+        && !HeldLocks.isHeldByRunningCall(key)
+        && HeldLocks.holders(ExplicitHolds.class, key).findAny().isEmpty();
   }
 }

@@ -162,7 +162,6 @@ public final class KeptLocks implements HeldLocks.Scope {
   @Override
   public void inherit(List<LockId> keys, PendingRelease release) {
     releaseAtEnd(() -> release.releaseUnused(keys));
-    KeptLeases.afterUse(keys);
   }
 
   public void releaseAtEnd(Runnable release) {

@@ -206,6 +206,14 @@ class KeptLeaseTest extends GetLockFixture {
   }
 
   @Test
+  void endOfAnInnerTransaction_doesNotRestartTheBound() {
+    get("a").lock(6, SECONDS);
+    get("a").lock(6, SECONDS);
+    Runnable inner = transaction(get("a")::unlock, pass(300));
+    assertRollsBack(get("a")::unlock, inner, pass(299), locked("a"), pass(1));
+  }
+
+  @Test
   void lockOfACallback_isExtendedUntilItsWritesAreCommitted() {
     assertCommits(afterCommit(steps(use("getLock", this::deposit), pass(60), locked("a"))));
   }
