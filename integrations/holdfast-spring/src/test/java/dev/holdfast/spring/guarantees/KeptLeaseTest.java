@@ -26,7 +26,7 @@ class KeptLeaseTest extends GetLockFixture {
   private static final SteppedTime TIME = new SteppedTime();
 
   private static final Duration LEASE_TIME = ofSeconds(6);
-  private static final Runnable NOTHING = () -> {};
+  private static final Runnable NOTHING = steps();
 
   static class Timed {
     @Locked(name = "a", lease = "6s", release = AFTER_TRANSACTION)
