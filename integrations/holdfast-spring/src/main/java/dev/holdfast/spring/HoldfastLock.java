@@ -51,10 +51,10 @@ public interface HoldfastLock extends Lock {
    * each transaction that is open meanwhile, and statements outside a transaction.
    *
    * <p>Once the lock is lost, statements and commits throw {@link FencedRollbackException}, or
-   * {@link PartialCommitException} if an earlier write may have been committed. They keep failing
-   * until each hold has ended: by {@link #unlock}, by a false result of {@link
-   * #isHeldByCurrentThread}, or with its web request. So do not fence a lock that is meant to
-   * expire, such as a cooldown.
+   * {@link PartialCommitException} if an earlier write may have been committed. MyBatis wraps these
+   * in its own exception. They keep failing until each hold has ended: by {@link #unlock}, by a
+   * false result of {@link #isHeldByCurrentThread}, or with its web request. So do not fence a lock
+   * that is meant to expire, such as a cooldown.
    *
    * <p>It needs {@code holdfast.fencing.template=true} and the guard table. What cannot be fenced
    * throws {@link LockedDeclarationException} before it writes.
@@ -80,8 +80,9 @@ public interface HoldfastLock extends Lock {
   /**
    * Like {@link #lock()}, with a lease time.
    *
-   * @param leaseTime -1 or 0 for renewal. Otherwise the lock expires after this time, which must
-   *     last until the unlock. A reentry extends a shorter lease time, but does not start to renew
+   * @param leaseTime -1 or 0 for renewal. Otherwise the lock expires after this time, unless it is
+   *     unlocked before. A transaction that then keeps the lock extends the lease until it ends,
+   *     for up to 10 minutes. A reentry extends a shorter lease time, but does not start to renew
    * @param unit its unit
    * @throws IllegalArgumentException if the lease time is below -1, or positive and shorter than a
    *     millisecond

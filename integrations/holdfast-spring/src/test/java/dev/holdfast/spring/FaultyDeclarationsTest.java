@@ -81,11 +81,6 @@ class FaultyDeclarationsTest {
     public void pay() {}
   }
 
-  static class TwoTimes {
-    @Locked(name = "x", lease = "1s", atMost = "5s")
-    public void pay() {}
-  }
-
   static class TwoLeases {
     @Locked("x")
     public void pay(Lease one, Lease other) {}
@@ -140,7 +135,6 @@ class FaultyDeclarationsTest {
         "NoFallback | there is no fallback 'missing'",
         "NoClient | there is no bean 'missing'",
         "TooShort | is shorter than atLeast 5s",
-        "TwoTimes | lease and atMost differ; use only one of them",
         "TwoLeases | only one Lease parameter",
         "Uninterruptible | no thread to interrupt",
         "NameAndNames | has both name and names",

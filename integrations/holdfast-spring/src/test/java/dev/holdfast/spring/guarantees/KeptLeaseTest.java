@@ -11,12 +11,15 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.core.annotation.AliasFor;
 
 /** A lease time limits the application's use of a lock, and not the wait for the commit. */
 @SuppressWarnings("LockNotBeforeTry") // When the unlock comes is the subject.
@@ -28,7 +31,31 @@ class KeptLeaseTest extends GetLockFixture {
   private static final Duration LEASE_TIME = ofSeconds(6);
   private static final Runnable NOTHING = steps();
 
+  @Retention(RetentionPolicy.RUNTIME)
+  @Locked(name = "a", lease = "1h", release = AFTER_TRANSACTION)
+  @interface Limited {
+    @AliasFor(annotation = Locked.class, attribute = "atMost")
+    String value();
+  }
+
+  @Retention(RetentionPolicy.RUNTIME)
+  @Locked(name = "a", release = AFTER_TRANSACTION)
+  @interface Leased {
+    @AliasFor(annotation = Locked.class, attribute = "lease")
+    String value();
+  }
+
   static class Timed {
+    @Limited("6s")
+    public void limited(Runnable work) {
+      work.run();
+    }
+
+    @Leased("6s")
+    public void leased(Runnable work) {
+      work.run();
+    }
+
     @Locked(name = "a", lease = "6s", release = AFTER_TRANSACTION)
     public void lease(Runnable work) {
       work.run();
@@ -71,6 +98,9 @@ class KeptLeaseTest extends GetLockFixture {
     Timed timed = context.getBean(Timed.class);
     return switch (form) {
       case "getLock" -> hold(get("a"), work);
+      case "fenced lock" -> hold(get("a").fenced(), work);
+      case "composed" -> () -> timed.leased(work);
+      case "composed atMost" -> () -> timed.limited(work);
       case "fair" -> hold(holdfast.getFairLock("a"), work);
       case "read" -> hold(holdfast.getReadWriteLock("a").readLock(), work);
       case "multi" -> hold(multi(List.of("a", "b")), work);
@@ -102,6 +132,8 @@ class KeptLeaseTest extends GetLockFixture {
   @ValueSource(
       strings = {
         "getLock",
+        "fenced lock",
+        "composed",
         "fair",
         "read",
         "multi",
@@ -123,10 +155,23 @@ class KeptLeaseTest extends GetLockFixture {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"annotation atMost", "annotation with both", "template atMost", "permit atMost"})
+      strings = {
+        "annotation atMost",
+        "composed atMost",
+        "annotation with both",
+        "template atMost",
+        "permit atMost"
+      })
   void atMost_isNeverExtended(String form) {
     assertRollsBack(use(form, NOTHING), pass(6));
     assertCommits(use(form, this::deposit), pass(5));
+  }
+
+  @Test
+  void fencedLock_fromBeforeTheTransaction_lastsUntilItsCommit() {
+    get("a").fenced().lock(LEASE_TIME.toSeconds(), SECONDS);
+
+    assertCommits(this::deposit, pass(5), get("a")::unlock, pass(60));
   }
 
   @Test
