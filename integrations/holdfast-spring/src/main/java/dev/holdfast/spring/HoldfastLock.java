@@ -150,7 +150,7 @@ public interface HoldfastLock extends Lock {
 
   /**
    * Queries how long the lock lasts without renewal. The thread that holds it with a lease time
-   * gets the rest of that time. Otherwise the result is at most the holder's session TTL.
+   * gets the rest of that time. Others see no more of it than the holder's session TTL.
    *
    * @return milliseconds; -2 if the lock is free; -1 for a held lock of a unit test
    * @throws UnsupportedOperationException if a third-party implementation does not override this

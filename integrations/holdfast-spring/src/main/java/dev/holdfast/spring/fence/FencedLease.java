@@ -127,6 +127,7 @@ public final class FencedLease {
       // A manager that is not a bean has begun its transaction unseen.
       var unused = TransactionWatch.ofCurrent();
     }
+    call.isUnlocked |= ownsCall;
     this.afterEnd = afterEnd;
   }
 

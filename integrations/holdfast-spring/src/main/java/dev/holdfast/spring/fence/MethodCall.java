@@ -48,6 +48,9 @@ final class MethodCall extends FencedCall {
   /** Whether it lasts until an unlock, and not until a method returns. */
   boolean isHold;
 
+  /** Whether that unlock has happened, and only a transaction or a method still needs the call. */
+  boolean isUnlocked;
+
   MethodCall(
       String methodName,
       Lease lease,
@@ -150,7 +153,9 @@ final class MethodCall extends FencedCall {
     CallOutcome whole = wholeOutcome();
     // The thread may be running a later task, if this code has never unlocked.
     String subject =
-        isHold ? methodName + ", whose thread commits nothing until it unlocks," : methodName;
+        isHold && !isUnlocked
+            ? methodName + ", whose thread commits nothing until it unlocks,"
+            : methodName;
     return whole.mayHaveCommitted()
         ? new PartialCommitException(subject, lockName, store, cause)
         : FencedRollbackException.withOutcome(

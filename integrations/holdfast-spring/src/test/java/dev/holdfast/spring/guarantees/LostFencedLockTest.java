@@ -170,6 +170,13 @@ class LostFencedLockTest extends FencedLockFixture {
     assertThat(get("a").forceUnlock()).isFalse();
   }
 
+  @Test
+  void lossAfterTheUnlock_asksForNoUnlock() {
+    assertThatThrownBy(transaction(under("a", this::deposit), losing("a"))::run)
+        .isInstanceOf(FencedRollbackException.class)
+        .hasMessageNotContaining("unlocks");
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void endOfAWebRequest_endsItsHold(boolean lostDuringIt) {
