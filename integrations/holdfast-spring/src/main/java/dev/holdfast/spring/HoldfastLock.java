@@ -105,7 +105,8 @@ public interface HoldfastLock extends Lock {
    * thread's transaction has committed or rolled back.
    *
    * @throws dev.holdfast.LockLostException if the lock was lost. The hold has ended, and a
-   *     transaction that keeps the lock cannot commit
+   *     transaction that keeps the lock cannot commit. The loss of a {@linkplain #fenced fenced}
+   *     lock is only logged while the thread has another one to unlock
    * @throws IllegalMonitorStateException if the thread has no hold; nothing is changed
    */
   @Override

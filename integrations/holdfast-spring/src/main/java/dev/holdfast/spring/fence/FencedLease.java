@@ -1,6 +1,7 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
 import dev.holdfast.guard.fence.call.ThreadCalls;
 import dev.holdfast.guard.fence.call.TrackedConnection;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
@@ -129,6 +130,13 @@ public final class FencedLease {
     }
     call.isUnlocked |= ownsCall;
     this.afterEnd = afterEnd;
+  }
+
+  /** Called if the application gets the loss from the lock, rather than from a statement. */
+  public void reject(LockLostException lost) {
+    if (call != null) {
+      RuntimeException unused = call.reject(lost);
+    }
   }
 
   /** Whether a write may have been committed under this fence. */

@@ -136,6 +136,12 @@ public final class FencedMethod {
     return outer != null && outer.covers(lease, exclusive);
   }
 
+  /** Whether the thread's fenced work has failed because a lock is lost. */
+  public static boolean hasReportedLoss() {
+    MethodCall call = MethodCall.current();
+    return call != null && call.hasReportedLoss();
+  }
+
   /**
    * Runs the body under leases that the calling thread holds, in one nested call for each.
    *

@@ -162,6 +162,13 @@ final class MethodCall extends FencedCall {
             subject, lockName, store, cause, whole.describeRollback());
   }
 
+  /** Whether a call in the chain was rejected because its lock is lost. */
+  boolean hasReportedLoss() {
+    RuntimeException rejected = firstRejection();
+    return rejected instanceof FencedRollbackException
+        || rejected instanceof PartialCommitException;
+  }
+
   /** Returns the exception to throw to the caller of a method that has failed. */
   Throwable translateFailure(Throwable failure, Class<?> declaringClass) {
     RuntimeException rejection = rejection();

@@ -150,6 +150,11 @@ public final class FencedHolds implements HeldLocks.Scope {
     return fenced > 0 && (fenced == names.names().size() || ExplicitHolds.hasHolds(names));
   }
 
+  /** Whether the thread has a fenced hold of any other lock. */
+  public static boolean hasOtherLocks(LockNames names) {
+    return allEntries().count() > entriesOf(names).size();
+  }
+
   /** The holds that each of the locks has, lost or not. */
   public static long count(LockNames names) {
     List<Entry> found = entriesOf(names);
@@ -236,7 +241,9 @@ public final class FencedHolds implements HeldLocks.Scope {
 
   private static void requireHeld(Entry entry) {
     if (!entry.lease.isHeld()) {
-      throw failure(entry);
+      LockLostException lost = failure(entry);
+      entry.fence.reject(lost);
+      throw lost;
     }
   }
 

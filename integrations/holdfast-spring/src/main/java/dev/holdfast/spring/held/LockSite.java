@@ -2,7 +2,8 @@ package dev.holdfast.spring.held;
 
 /**
  * The lock object and the stack of one call of {@code HoldfastLock}. It shows to which acquisition
- * an unlock belongs, because the two calls of one {@code try} statement share most of their stack.
+ * an unlock belongs: the one with the same lock object. If that does not decide, as with a helper
+ * that calls {@code getLock} each time, it is the one that shares more of its stack.
  */
 public final class LockSite {
   private final Object lock;
@@ -18,8 +19,9 @@ public final class LockSite {
   /** Whether this call belongs to {@code first} rather than to {@code second}. */
   @SuppressWarnings("ReferenceEquality") // The locks of one name are equal.
   boolean isCloserTo(LockSite first, LockSite second) {
-    int difference = sharedFrames(first) - sharedFrames(second);
-    return difference == 0 ? lock == first.lock && lock != second.lock : difference > 0;
+    boolean usesFirst = lock == first.lock;
+    boolean usesSecond = lock == second.lock;
+    return usesFirst == usesSecond ? sharedFrames(first) > sharedFrames(second) : usesFirst;
   }
 
   /** Counts from the start of the thread, up to the first method or line that differs. */

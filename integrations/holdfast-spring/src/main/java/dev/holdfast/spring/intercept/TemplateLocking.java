@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.declaration.LockOptions;
+import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.CombinedLease;
 import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
@@ -16,6 +17,7 @@ import dev.holdfast.spring.held.LockNames;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.held.RecentLosses;
+import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.MemberNames;
@@ -156,14 +158,29 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   }
 
   private static void unlock(LockNames names) {
-    boolean fenced = FencedHolds.isEndedByUnlock(names);
+    if (!FencedHolds.isEndedByUnlock(names)) {
+      endExplicitHold(names);
+      return;
+    }
+    boolean lost = false;
     try {
       endExplicitHold(names);
-    } finally {
-      if (fenced) {
-        FencedHolds.remove(names);
+    } catch (LockLostException failure) {
+      // An exception could skip the unlock of the others, and leave the thread fenced for ever.
+      lost = true;
+      if (!FencedHolds.hasOtherLocks(names)) {
+        throw failure;
       }
+    } finally {
+      endFencedHold(names, lost);
     }
+  }
+
+  private static void endFencedHold(LockNames names, boolean unlockFoundLoss) {
+    if (unlockFoundLoss || FencedMethod.hasReportedLoss()) {
+      PersistenceContexts.discardChanges();
+    }
+    FencedHolds.remove(names);
   }
 
   private static void endExplicitHold(LockNames names) {
@@ -193,7 +210,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
     boolean held = ExplicitHolds.hasHolds(names);
     if (fenced && !held) {
       // The code now skips its unlock. Enclosing code has its own hold, and stays fenced.
-      FencedHolds.remove(names);
+      endFencedHold(names, /* unlockFoundLoss= */ false);
     }
     return held;
   }

@@ -69,6 +69,26 @@ final class BoundContexts {
     return afterCall;
   }
 
+  static void discardChanges() {
+    for (Map.Entry<Object, Object> resource :
+        List.copyOf(TransactionSynchronizationManager.getResourceMap().entrySet())) {
+      EntityManager manager = entityManager(resource, /* suspends= */ false);
+      if (manager != null && manager.isOpen() && mayHaveChanges(manager)) {
+        manager.clear();
+      }
+    }
+  }
+
+  private static boolean mayHaveChanges(EntityManager manager) {
+    try {
+      return !HIBERNATE_PRESENT
+          || !(manager.getDelegate() instanceof SessionImplementor session)
+          || session.isDirty();
+    } catch (RuntimeException | LinkageError unknown) {
+      return true;
+    }
+  }
+
   private static @Nullable EntityManager entityManager(
       Map.Entry<Object, Object> resource, boolean suspends) {
     if (resource.getValue() instanceof EntityManagerHolder holder) {

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.mybatis.spring.SqlSessionHolder;
@@ -77,6 +78,17 @@ public final class PersistenceContexts {
     return JPA_PRESENT
         ? BoundContexts.refresh(methodName, arguments, suspendsTransaction, endsAtReturn, reporter)
         : returned -> {};
+  }
+
+  /**
+   * Clears the thread's persistence contexts that have unflushed changes, as a rollback would.
+   * Otherwise a later transaction would store what was computed under a lost lock.
+   */
+  public static void discardChanges() {
+    // An open transaction is rolled back, which clears its context.
+    if (JPA_PRESENT && !ThreadTransaction.isActive()) {
+      BoundContexts.discardChanges();
+    }
   }
 
   static boolean isPresent(String className) {

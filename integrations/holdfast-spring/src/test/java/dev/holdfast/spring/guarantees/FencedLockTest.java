@@ -87,6 +87,32 @@ class FencedLockTest {
           () -> inView(this::read, overtaking("a"), under("a", LockFixture::mustNotRun)));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"statement", "reentry", "unlock", "call", "reentry of a call"})
+    void entityThatWasChangedUnderALostLock_isNotFlushedLater(String failure) {
+      Runnable stale = steps(deposit, losing("a"));
+      Runnable work =
+          switch (failure) {
+            case "statement" -> under("a", stale, this::depositWithSql);
+            case "reentry" -> under("a", stale, under("a"));
+            case "unlock" -> steps(locking("a"), stale, unlocking("a"));
+            case "call" -> () -> lock("a").fenced().run(steps(stale, this::depositWithSql));
+            default -> () -> lock("a").fenced().run(steps(stale, under("a")));
+          };
+
+      assertStores(0, () -> inView(failing(RuntimeException.class, work), transaction()));
+    }
+
+    @Test
+    void unchangedEntity_staysManagedAfterALoss() {
+      inView(
+          () -> {
+            Account account = account();
+            assertRolledBack(under("a", losing("a"), this::depositWithSql));
+            assertStores(1, transaction(() -> account.balance++));
+          });
+    }
+
     @Test
     void lossDuringTheFlush_rollsBack() {
       Runnable flushLoses = () -> account().onFlush = losing("a");

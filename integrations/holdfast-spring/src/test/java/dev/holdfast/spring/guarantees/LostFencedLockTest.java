@@ -143,6 +143,15 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
+  void unlocksInOneFinallyBlock_allRun() {
+    steps(locking("a"), locking("b"), losing("a"), losing("b")).run();
+
+    unlocking("b").run();
+    rejected.run();
+    failing(LockLostException.class, unlocking("a")).run();
+  }
+
+  @Test
   void manyOtherHolds_doNotEvictIt() {
     steps(locking("a"), losing("a")).run();
 
