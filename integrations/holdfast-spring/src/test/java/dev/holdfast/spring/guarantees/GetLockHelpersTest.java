@@ -10,6 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The methods that an application's lock helper calls, with Redisson's meanings. */
+@SuppressWarnings("LockNotBeforeTry") // The holds are under test.
 class GetLockHelpersTest extends GetLockFixture {
 
   @Test
