@@ -304,8 +304,8 @@
       <properties>
         <excludedGroups>full</excludedGroups>
         <surefire.includes>
-          **/boot3/*Test, ActuatorTest, CounterTest, GetLockPostgresqlTest, OpenInViewTest,
-          RedissonBeanTest
+          **/boot3/*Test, ActuatorTest, CounterTest, FencedLockProcessesTest,
+          GetLockPostgresqlTest, OpenInViewTest, RedissonBeanTest
         </surefire.includes>
       </properties>
     </profile>

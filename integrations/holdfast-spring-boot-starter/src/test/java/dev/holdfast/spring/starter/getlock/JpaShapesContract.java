@@ -9,7 +9,6 @@ import dev.holdfast.spring.starter.getlock.Shop.Access;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -38,20 +37,6 @@ abstract class JpaShapesContract extends ShapesContract {
             shop.entities().persist(product);
           }
         });
-  }
-
-  /** The two places of a request's lock. */
-  enum Order {
-    LOCK_IN_TRANSACTION,
-    TRANSACTION_IN_LOCK;
-
-    void run(Shop shop, String name, ThrowingCallable work) {
-      if (this == LOCK_IN_TRANSACTION) {
-        shop.transaction(() -> shop.withLock(name, work));
-      } else {
-        shop.withLock(name, () -> shop.transaction(work));
-      }
-    }
   }
 
   @ParameterizedTest

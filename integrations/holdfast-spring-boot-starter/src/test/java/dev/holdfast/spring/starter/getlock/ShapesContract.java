@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.TestInstance.Lifecycle.PER_CLASS;
 
 import dev.holdfast.guard.testing.Database;
+import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.HoldfastReadWriteLock;
 import dev.holdfast.spring.starter.LogCapture;
 import dev.holdfast.spring.starter.getlock.Shop.Access;
 import dev.holdfast.testing.server.RedisServer;
@@ -16,6 +18,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
@@ -51,6 +55,11 @@ abstract class ShapesContract {
             "holdfast.url=" + redis.uri(),
             Shop.STRICT,
             Shop.FENCING);
+    shop.fenced(isFenced());
+  }
+
+  boolean isFenced() {
+    return false;
   }
 
   @AfterAll
@@ -77,6 +86,38 @@ abstract class ShapesContract {
   @Test
   void aroundTheTransaction() {
     assertStoresAll(() -> shop.withLock(id, () -> shop.transaction(() -> shop.sell(id))));
+  }
+
+  @Test
+  void withoutATransaction() {
+    assertStoresAll(() -> shop.sellUnderLock(id));
+  }
+
+  @Test
+  void fairAndMultiLocks() {
+    HoldfastLock fair = shop.holdfast.getFairLock(id);
+    HoldfastLock multi = shop.holdfast.getMultiLock(fair, shop.holdfast.getLock(id + "b"));
+    assertStoresAll(
+        2,
+        () -> {
+          shop.transaction(() -> shop.withLock(fair, () -> shop.sell(id)));
+          shop.withLock(multi, () -> shop.transaction(() -> shop.sell(id)));
+        });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void writersBesideReaders(Order order) {
+    HoldfastReadWriteLock lock = shop.holdfast.getReadWriteLock(id);
+    ThrowingCallable read = () -> assertThat(shop.read(id)).isEqualTo(shop.stored(id));
+    assertStoresAll(
+        4,
+        () -> {
+          for (int i = 0; i < 4; i++) {
+            order.run(shop, work -> shop.withLock(lock.writeLock(), work), () -> shop.sell(id));
+          }
+          order.run(shop, work -> shop.withLock(lock.readLock(), work), read);
+        });
   }
 
   @Test

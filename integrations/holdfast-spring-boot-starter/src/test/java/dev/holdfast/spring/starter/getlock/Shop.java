@@ -1,5 +1,6 @@
 package dev.holdfast.spring.starter.getlock;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,6 +53,7 @@ final class Shop implements AutoCloseable {
       "CREATE TABLE IF NOT EXISTS product (id VARCHAR(40) PRIMARY KEY, sold INT NOT NULL)";
 
   enum Access {
+    JDBC,
     JPA,
     MYBATIS
   }
@@ -99,6 +101,8 @@ final class Shop implements AutoCloseable {
   private final ConfigurableApplicationContext context;
   private final Access access;
   private final JdbcTemplate committed;
+  private final JdbcTemplate jdbc;
+  private volatile boolean fenced;
 
   /** Starts an instance with its data at the JDBC URL, and with further beans. */
   Shop(String url, Access access, List<Class<?>> beans, String... properties) {
@@ -119,6 +123,7 @@ final class Shop implements AutoCloseable {
             .properties(properties)
             .run(exclusions(access));
     holdfast = bean(HoldfastTemplate.class);
+    jdbc = new JdbcTemplate(bean(DataSource.class));
   }
 
   Shop(String url, Access access, String... properties) {
@@ -131,6 +136,8 @@ final class Shop implements AutoCloseable {
         Pattern.compile(
             "dev\\.holdfast\\..*|.*\\.(Aop|PropertyPlaceholder|ConfigurationProperties|DataSource"
                 + "|DataSourceTransactionManager|Transaction|TransactionManagerCustomization"
+                + "|DispatcherServlet|WebMvc|ServletWebServerFactory|TomcatServletWebServer"
+                + "|EmbeddedWebServerFactoryCustomizer"
                 + (access == Access.JPA ? "|HibernateJpa" : "")
                 + ")AutoConfiguration");
     return ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
@@ -140,6 +147,16 @@ final class Shop implements AutoCloseable {
 
   <T> T bean(Class<T> type) {
     return context.getBean(type);
+  }
+
+  /** Decides whether {@link #ported} and {@link #withLock} add {@code fenced()} to a lock. */
+  Shop fenced(boolean enabled) {
+    fenced = enabled;
+    return this;
+  }
+
+  HoldfastLock ported(HoldfastLock lock) {
+    return fenced ? lock.fenced() : lock;
   }
 
   String newProduct() {
@@ -159,17 +176,34 @@ final class Shop implements AutoCloseable {
 
   /** Reads the count, which also puts it into the persistence context or the session cache. */
   int read(String id) {
-    return access == Access.JPA
-        ? entities().find(ShopProduct.class, id).sold
-        : bean(Products.class).sold(id);
+    return access == Access.JPA ? entities().find(ShopProduct.class, id).sold : select(id);
+  }
+
+  private int select(String id) {
+    return access == Access.MYBATIS
+        ? bean(Products.class).sold(id)
+        : jdbc.queryForObject("SELECT sold FROM product WHERE id = ?", Integer.class, id);
   }
 
   /** Reads, adds one and writes. Only a lock keeps this from losing updates. */
   void sell(String id) {
-    if (access == Access.JPA) {
-      entities().find(ShopProduct.class, id).sold++;
+    sell(id, () -> {});
+  }
+
+  /** JPA cannot write outside a transaction, so its shop uses JDBC there. */
+  void sell(String id, ThrowingCallable afterRead) {
+    if (access == Access.JPA && TransactionSynchronizationManager.isActualTransactionActive()) {
+      ShopProduct product = entities().find(ShopProduct.class, id);
+      run(afterRead);
+      product.sold++;
+      return;
+    }
+    int sold = select(id);
+    run(afterRead);
+    if (access == Access.MYBATIS) {
+      bean(Products.class).store(id, sold + 1);
     } else {
-      bean(Products.class).store(id, read(id) + 1);
+      jdbc.update("UPDATE product SET sold = ? WHERE id = ?", sold + 1, id);
     }
   }
 
@@ -179,12 +213,29 @@ final class Shop implements AutoCloseable {
 
   /** Redisson's idiom. */
   void withLock(String name, ThrowingCallable work) {
-    HoldfastLock lock = holdfast.getLock(name);
+    withLock(holdfast.getLock(name), work);
+  }
+
+  void withLock(HoldfastLock plain, ThrowingCallable work) {
+    HoldfastLock lock = ported(plain);
     run(() -> assertThat(lock.tryLock(60, SECONDS)).as("tryLock").isTrue());
     try {
       run(work);
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** The idiom with a lease time, which skips the unlock of a lost lock. */
+  void withLease(String name, long leaseMillis, ThrowingCallable work) {
+    HoldfastLock lock = ported(holdfast.getLock(name));
+    run(() -> assertThat(lock.tryLock(60_000, leaseMillis, MILLISECONDS)).as("tryLock").isTrue());
+    try {
+      run(work);
+    } finally {
+      if (lock.isHeldByCurrentThread()) {
+        lock.unlock();
+      }
     }
   }
 
@@ -218,7 +269,7 @@ final class Shop implements AutoCloseable {
     }
   }
 
-  private static void run(ThrowingCallable work) {
+  static void run(ThrowingCallable work) {
     try {
       work.call();
     } catch (Throwable failure) {

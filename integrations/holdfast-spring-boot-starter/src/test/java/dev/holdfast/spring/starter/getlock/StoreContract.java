@@ -14,6 +14,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.guard.testing.Database;
+import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.starter.getlock.Shop.Access;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.Lock;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -175,6 +177,60 @@ abstract class StoreContract {
     assertThat(shop.stored(id)).isEqualTo(20);
   }
 
+  @Test
+  void fencedLocks_storeConcurrentSales() {
+    HoldfastLock lock = shop.holdfast.getLock(id).fenced();
+    fromFourThreads(
+        8,
+        () -> {
+          shop.transaction(() -> shop.withLock(lock, () -> shop.sell(id)));
+          shop.withLock(lock, () -> shop.transaction(() -> shop.sell(id)));
+          shop.withLock(lock, () -> shop.sell(id));
+        });
+    assertThat(shop.stored(id)).isEqualTo(24);
+  }
+
+  @Test
+  void fencedLock_cannotOverwriteItsSuccessor() {
+    assertCannotOverwriteItsSuccessor(shop.holdfast.getLock(id));
+  }
+
+  @Test
+  void fencedMultiLock_cannotOverwriteItsSuccessor() {
+    HoldfastTemplate holdfast = shop.holdfast;
+    assertCannotOverwriteItsSuccessor(
+        holdfast.getMultiLock(holdfast.getLock(id), holdfast.getLock(id + "b")));
+  }
+
+  /** The holder's transaction begins after the successor's commit. */
+  void assertCannotOverwriteItsSuccessor(HoldfastLock plain) {
+    HoldfastLock lock = plain.fenced();
+    HoldfastLock next = shop.holdfast.getLock(id).fenced();
+    try {
+      lockAndLose(lock);
+      onAnotherThread(() -> shop.withLock(next, () -> shop.transaction(() -> shop.sell(id))));
+
+      ThrowingCallable write = () -> shop.bean(Shop.Products.class).store(id, 10);
+      // MyBatis wraps the failure of a statement.
+      String rollback = FencedRollbackException.class.getName();
+      assertThatThrownBy(() -> shop.transaction(write)).hasStackTraceContaining(rollback);
+      assertThatThrownBy(write).hasStackTraceContaining(rollback);
+    } finally {
+      if (lock.isHeldByCurrentThread()) {
+        lock.unlock();
+      }
+    }
+    assertThat(shop.stored(id)).isEqualTo(1);
+
+    shop.withLock(lock, () -> shop.transaction(() -> shop.sell(id)));
+    assertThat(shop.stored(id)).isEqualTo(2);
+  }
+
+  void lockAndLose(HoldfastLock lock) {
+    lock.lock();
+    assertThat(rival.lock(id).forceUnlock()).isTrue();
+  }
+
   /** For a store with fair and read-write locks. */
   abstract static class WithQueues extends StoreContract {
     @Test
@@ -204,6 +260,16 @@ abstract class StoreContract {
     }
 
     @Test
+    void fencedFairLock_cannotOverwriteItsSuccessor() {
+      assertCannotOverwriteItsSuccessor(shop.holdfast.getFairLock(id));
+    }
+
+    @Test
+    void fencedWriteLock_cannotOverwriteItsSuccessor() {
+      assertCannotOverwriteItsSuccessor(shop.holdfast.getReadWriteLock(id).writeLock());
+    }
+
+    @Test
     void readLock_isShared_andKeptUntilTheCommit() {
       HoldfastLock lock = shop.holdfast.getReadWriteLock(id).readLock();
       lock.lock();
@@ -215,6 +281,14 @@ abstract class StoreContract {
 
   /** For a store whose lock is a single key. */
   abstract static class WithoutQueues extends StoreContract {
+    /** Its holders cannot be revoked, so the successor waits for the lease time. */
+    @Override
+    void lockAndLose(HoldfastLock lock) {
+      // Loads classes and opens the session, which must not use up the short lease.
+      shop.withLock(lock, () -> {});
+      lock.lock(1, SECONDS);
+    }
+
     @Test
     void fairAndReadLocks_areRefused_andLeaveTheTransactionUsable() {
       shop.transaction(

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.guard.jdbc.FencedDatabase;
+import dev.holdfast.spring.starter.RoundTrips;
 import dev.holdfast.spring.starter.setups.Setup.Store;
 import dev.holdfast.testing.CiCases;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.holdfast.spring.starter.setups;
+package dev.holdfast.spring.starter;
 
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * Records the round trips through TCP proxies. A round trip is everything that one connection sends
  * before it receives a reply, so pipelined statements count once. Thread-safe.
  */
-final class RoundTrips implements AutoCloseable {
+public final class RoundTrips implements AutoCloseable {
 
   /** Long enough for a client to send all of its pipelined requests before the first reply. */
   private static final Duration LATENCY = Duration.ofMillis(10);
@@ -39,8 +39,8 @@ final class RoundTrips implements AutoCloseable {
   private Thread awaitingReply;
 
   /** Starts a proxy to a server, and returns its port. */
-  int proxyTo(String server, int port) {
-    TcpProxy proxy = TcpProxy.ofBytes(Deployment.HOST, port);
+  public int proxyTo(String server, int port) {
+    TcpProxy proxy = TcpProxy.ofBytes("127.0.0.1", port);
     proxy.observeChunks((direction, chunk) -> observe(server, direction, chunk));
     proxies.add(proxy);
     return proxy.port();
@@ -50,7 +50,7 @@ final class RoundTrips implements AutoCloseable {
    * Warms up a call, and returns its round trips. These are the fewest of several calls, because a
    * session's renewal or a pool's validation can coincide with any one of them.
    */
-  List<String> of(Runnable call) {
+  public List<String> of(Runnable call) {
     proxies.forEach(proxy -> proxy.delay(Direction.TO_SERVER, Duration.ZERO));
     for (int i = 0; i < WARM_UP_CALLS; i++) {
       call.run();
