@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.DAYS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.HoldfastTemplate;
@@ -57,5 +58,59 @@ class UnitTestTemplateTest {
 
     assertThat(a.isLocked()).isFalse();
     assertThatThrownBy(a::unlock).isInstanceOf(IllegalMonitorStateException.class);
+  }
+
+  @Test
+  void fencedLock_sharesItsHoldsWithThePlainOne() {
+    HoldfastLock lock = holdfast.getLock("a").fenced();
+    assertThat(lock.getName()).isEqualTo("a");
+    assertThat(lock.getHoldCount()).isZero();
+    assertThat(lock.remainTimeToLive()).isEqualTo(-2);
+
+    lock.lock();
+    holdfast.getLock("a").lock();
+    assertThat(lock.getHoldCount()).isEqualTo(2);
+    assertThat(lock.remainTimeToLive()).isEqualTo(-1);
+
+    lock.unlock();
+    assertThat(lock.getHoldCount()).isOne();
+    assertThat(holdfast.getLock("busy").fenced().tryLock()).isFalse();
+    assertThat(holdfast.getMultiLock(lock, holdfast.getLock("b")).getName()).isEqualTo("a, b");
+  }
+
+  @Test
+  void currentLease_lastsAsLongAsTheHold_andTheNextHasAHigherToken() {
+    HoldfastLock lock = holdfast.getLock("a").fenced();
+    assertThat(lock.currentLease()).isEmpty();
+
+    lock.lock();
+    Lease first = lock.currentLease().orElseThrow();
+    assertThat(first.name()).isEqualTo("a");
+    assertThat(first.isHeld()).isTrue();
+    assertThatThrownBy(first::close).isInstanceOf(UnsupportedOperationException.class);
+    lock.lock();
+    assertThat(lock.currentLease().orElseThrow().fencingToken()).isEqualTo(first.fencingToken());
+    lock.unlock();
+    lock.unlock();
+    assertThat(lock.currentLease()).isEmpty();
+
+    lock.lock();
+    assertThat(lock.currentLease().orElseThrow().fencingToken())
+        .isGreaterThan(first.fencingToken());
+  }
+
+  @Test
+  void forceUnlock_endsAllHolds_andFreesABusyLock() {
+    HoldfastLock own = holdfast.getLock("a");
+    own.lock();
+    own.lock();
+    assertThat(own.forceUnlock()).isTrue();
+    assertThat(own.getHoldCount()).isZero();
+    assertThat(own.forceUnlock()).isFalse();
+
+    HoldfastLock busy = holdfast.getLock("busy");
+    assertThat(busy.remainTimeToLive()).isEqualTo(-1);
+    assertThat(busy.forceUnlock()).isTrue();
+    assertThat(busy.tryLock()).isTrue();
   }
 }

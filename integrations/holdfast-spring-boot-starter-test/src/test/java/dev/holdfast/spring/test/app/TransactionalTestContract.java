@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.fence.TestTransactions;
 import dev.holdfast.spring.test.TestLocks;
 import java.time.Duration;
@@ -16,6 +18,7 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;
+import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.transaction.TestTransaction;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Propagation;
@@ -27,6 +30,7 @@ import org.springframework.transaction.support.TransactionTemplate;
  * and rolls it back. Each subclass selects one kind, such as {@code @DataJpaTest}.
  */
 @Import(NoteService.class)
+@TestPropertySource(properties = "holdfast.fencing.template=true")
 // Needed here, because a subclass's @Transactional does not apply to inherited methods.
 @Transactional
 public abstract class TransactionalTestContract {
@@ -34,6 +38,7 @@ public abstract class TransactionalTestContract {
   @Autowired private NoteService service;
   @Autowired private Notes notes;
   @Autowired private LockClient locks;
+  @Autowired private HoldfastTemplate holdfast;
   @Autowired private TestTransactions testTransactions;
   @Autowired private PlatformTransactionManager transactions;
 
@@ -70,6 +75,41 @@ public abstract class TransactionalTestContract {
 
     assertRollbackUndoes(2);
     assertThat(isHeld()).isFalse();
+  }
+
+  @Test
+  void fencedLock_joinsTheTestsTransaction_whoseRollbackUndoesItsWrites() {
+    notes.add();
+
+    addUnderFencedLock(() -> assertThat(notes.count()).isEqualTo(2));
+    addUnderFencedLock(() -> assertThat(isHeld()).isTrue());
+
+    assertRollbackUndoes(3);
+    assertThat(isHeld()).isFalse();
+  }
+
+  @Test
+  @Transactional(propagation = Propagation.NOT_SUPPORTED)
+  void fencedLock_withoutTheTestsTransaction_rollsBackAfterALoss() {
+    Runnable sale = () -> addUnderFencedLock(() -> TestLocks.revoke(locks, NoteService.LOCK));
+
+    assertThatThrownBy(
+            () -> new TransactionTemplate(transactions).executeWithoutResult(status -> sale.run()))
+        .isInstanceOf(FencedRollbackException.class);
+    assertThat(notes.count()).isZero();
+  }
+
+  private void addUnderFencedLock(Runnable check) {
+    HoldfastLock lock = holdfast.getLock(NoteService.LOCK).fenced();
+    lock.lock();
+    try {
+      notes.add();
+      check.run();
+    } finally {
+      if (lock.isHeldByCurrentThread()) {
+        lock.unlock();
+      }
+    }
   }
 
   @Test
