@@ -109,6 +109,28 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
+  void helperThatOnlyUnlocks_endsTheHold_afterAFailedReentry() {
+    HoldfastLock lock = fenced("a");
+    assertThat(lock.tryLock()).isTrue();
+
+    runAndUnlock(lock, steps(losing("a"), failing(LockLostException.class, fenced("a")::lock)));
+
+    int holds = lock.getHoldCount();
+    lock.forceUnlock(); // A remaining hold would fail the thread's later tests.
+    assertThat(holds).isZero();
+  }
+
+  private static void runAndUnlock(HoldfastLock lock, Runnable work) {
+    try {
+      work.run();
+    } finally {
+      if (lock.isHeldByCurrentThread()) {
+        lock.unlock();
+      }
+    }
+  }
+
+  @Test
   void transactionalHelper_canUnlockIt() {
     steps(locking("a"), losing("a")).run();
 
