@@ -51,6 +51,9 @@ final class MethodCall extends FencedCall {
   /** Whether that unlock has happened, and only a transaction or a method still needs the call. */
   boolean isUnlocked;
 
+  /** The last exception that has reported a lost lock. */
+  @Nullable RuntimeException lastLoss;
+
   MethodCall(
       String methodName,
       Lease lease,
@@ -156,17 +159,18 @@ final class MethodCall extends FencedCall {
         isHold && !isUnlocked
             ? methodName + ", whose thread commits nothing until it unlocks,"
             : methodName;
-    return whole.mayHaveCommitted()
-        ? new PartialCommitException(subject, lockName, store, cause)
-        : FencedRollbackException.withOutcome(
-            subject, lockName, store, cause, whole.describeRollback());
+    lastLoss =
+        whole.mayHaveCommitted()
+            ? new PartialCommitException(subject, lockName, store, cause)
+            : FencedRollbackException.withOutcome(
+                subject, lockName, store, cause, whole.describeRollback());
+    return lastLoss;
   }
 
-  /** Whether a call in the chain was rejected because its lock is lost. */
+  /** Whether a call in the chain has thrown because a lock is lost. */
   boolean hasReportedLoss() {
-    RuntimeException rejected = firstRejection();
-    return rejected instanceof FencedRollbackException
-        || rejected instanceof PartialCommitException;
+    return callChain.stream()
+        .anyMatch(it -> it instanceof MethodCall call && call.lastLoss != null);
   }
 
   /** Returns the exception to throw to the caller of a method that has failed. */

@@ -150,9 +150,9 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   @Override
   public void unlock(TemplateLock lock) {
     LockNames names = resolver.namesOf(lock);
-    LockLostException failedReentry = FencedHolds.failureOfCallersReentry(names, lock);
-    if (failedReentry != null) {
-      throw failedReentry;
+    LockLostException withoutHold = FencedHolds.failureIfCallerHasNoHold(names, lock);
+    if (withoutHold != null) {
+      throw withoutHold;
     }
     unlock(names);
   }
@@ -202,7 +202,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   @Override
   public boolean isHeldByCurrentThread(TemplateLock lock) {
     LockNames names = resolver.namesOf(lock);
-    if (FencedHolds.failureOfCallersReentry(names, lock) != null) {
+    if (FencedHolds.failureIfCallerHasNoHold(names, lock) != null) {
       return false;
     }
     boolean fenced = FencedHolds.isEndedByUnlock(names);

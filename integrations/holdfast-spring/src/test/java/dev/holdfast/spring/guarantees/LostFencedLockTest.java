@@ -44,6 +44,25 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
+  void statementThatFailsBeforeTheReentry_endsNoHold() {
+    Runnable inner =
+        () -> {
+          HoldfastLock lock = fenced("a");
+          try {
+            read();
+            lock.lock();
+          } finally {
+            if (lock.isHeldByCurrentThread()) {
+              lock.unlock();
+            }
+          }
+        };
+    Runnable retry = failing(FencedRollbackException.class, inner);
+
+    assertStores(0, under("a", losing("a"), retry, retry, rejected));
+  }
+
+  @Test
   void failedReentry_afterSuccessfulOnesFromTheSamePlace_endsNoHold() {
     Runnable loop =
         () -> {
