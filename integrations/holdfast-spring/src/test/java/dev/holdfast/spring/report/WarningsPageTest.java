@@ -29,7 +29,7 @@ class WarningsPageTest {
   private static final String EVENTS = "## Events at run time";
 
   /** The calls that log the page's events, and the reporter's own. */
-  private static final int DIRECT_CALLS = 14;
+  private static final int DIRECT_CALLS = 15;
 
   @Test
   void warningsAndRows_matchOneToOne() throws Exception {
