@@ -161,8 +161,8 @@ public interface HoldfastLock extends Lock {
   }
 
   /**
-   * Frees the lock, whoever holds it. The calling thread's own holds all end as by {@link #unlock},
-   * so their release still waits for the commit. Other holders are revoked, as by {@link
+   * Frees the lock, regardless of its holder. The calling thread's own holds all end as by {@link
+   * #unlock}, so their release still waits for the commit. Other holders are revoked, as by {@link
    * dev.holdfast.DistributedLock#forceUnlock}. <b>That includes the next holder, if the calling
    * thread has lost the lock</b>, so end a critical section with {@code unlock()}.
    *

@@ -4,23 +4,15 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.declaration.LockOptions;
-import dev.holdfast.spring.fence.FencedMethod;
-import dev.holdfast.spring.held.CombinedLease;
 import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.FencedHolds;
-import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
-import dev.holdfast.spring.held.KeptLocks;
-import dev.holdfast.spring.held.LockNames;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
-import dev.holdfast.spring.held.RecentLosses;
-import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.store.support.ManagedLease;
-import dev.holdfast.store.support.MemberNames;
 import dev.holdfast.store.support.SharedThreads;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -28,7 +20,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -149,144 +140,40 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
 
   @Override
   public void unlock(TemplateLock lock) {
-    LockNames names = resolver.namesOf(lock);
-    LockLostException withoutHold = FencedHolds.failureIfCallerHasNoHold(names, lock);
-    if (withoutHold != null) {
-      throw withoutHold;
-    }
-    unlock(names);
-  }
-
-  private static void unlock(LockNames names) {
-    if (!FencedHolds.isEndedByUnlock(names)) {
-      endExplicitHold(names);
-      return;
-    }
-    boolean lost = false;
-    try {
-      endExplicitHold(names);
-    } catch (LockLostException failure) {
-      // An exception could skip the unlock of the others, and leave the thread fenced for ever.
-      lost = true;
-      if (!FencedHolds.hasOtherLocks(names)) {
-        throw failure;
-      }
-    } finally {
-      endFencedHold(names, lost);
-    }
-  }
-
-  private static void endFencedHold(LockNames names, boolean unlockFoundLoss) {
-    if (unlockFoundLoss || FencedMethod.hasReportedLoss()) {
-      PersistenceContexts.discardChanges();
-    }
-    FencedHolds.remove(names);
-  }
-
-  private static void endExplicitHold(LockNames names) {
-    var grants = ExplicitHolds.require(names);
-    try {
-      // The lock may have been acquired before this transaction began.
-      KeptLocks.handOver(grants, OpenTransactions.canKeepLocks(), /* failOnLoss= */ true);
-      grants.values().forEach(it -> it.lease().requireRemaining(Duration.ZERO));
-    } catch (LockLostException lost) {
-      // The lease's own message is meant for work that has yet to start.
-      LockId key = names.id(lost.lockName());
-      Grant grant = grants.getOrDefault(key, grants.values().iterator().next());
-      throw RecentLosses.failure(key, grant.lease(), lost.reason());
-    } finally {
-      ExplicitHolds.remove(names);
-    }
+    holdsOf(lock).unlock();
   }
 
   @Override
   public boolean isHeldByCurrentThread(TemplateLock lock) {
-    LockNames names = resolver.namesOf(lock);
-    if (FencedHolds.failureIfCallerHasNoHold(names, lock) != null) {
-      return false;
-    }
-    boolean fenced = FencedHolds.isEndedByUnlock(names);
-    ExplicitHolds.observeLosses(names);
-    boolean held = ExplicitHolds.hasHolds(names);
-    if (fenced && !held) {
-      // The code now skips its unlock. Enclosing code has its own hold, and stays fenced.
-      endFencedHold(names, /* unlockFoundLoss= */ false);
-    }
-    return held;
+    return holdsOf(lock).isHeld();
   }
 
   @Override
   public boolean isLocked(TemplateLock lock) {
-    LockNames names = resolver.namesOf(lock);
-    // A lost fenced hold counts, because only the query that follows in such code may end it.
-    boolean locked =
-        FencedHolds.isEndedByUnlock(names)
-            || (ExplicitHolds.hasHolds(names)
-                && ExplicitHolds.leasesOf(names.ids()).stream().anyMatch(Lease::isHeld))
-            || names.lock().isLocked();
-    if (!locked) {
-      // Code that tests isLocked() && isHeldByCurrentThread() now skips its unlock.
-      ExplicitHolds.observeLosses(names);
-    }
-    return locked;
+    return holdsOf(lock).isLocked();
   }
 
   @Override
   public long holdCount(TemplateLock lock) {
-    LockNames names = resolver.namesOf(lock);
-    ExplicitHolds.observeLosses(names);
-    return Math.max(ExplicitHolds.count(names), FencedHolds.count(names));
+    return holdsOf(lock).count();
   }
 
   @Override
   public long remainTimeToLive(TemplateLock lock) {
-    LockNames names = resolver.namesOf(lock);
-    // The store reports at most the session's TTL, so prefer the thread's own lease time.
-    Duration remaining =
-        ExplicitHolds.leasesOf(names.ids()).stream()
-            .filter(Lease::isHeld)
-            .flatMap(
-                it ->
-                    it instanceof ManagedLease own ? own.leaseTimeLeft().stream() : Stream.empty())
-            .max(Duration::compareTo)
-            .orElseGet(() -> names.lock().remaining());
-    return remaining.isZero() ? FREE : Math.max(1, remaining.toMillis());
+    return holdsOf(lock).remainTimeToLive();
   }
 
   @Override
   public boolean forceUnlock(TemplateLock lock) {
-    boolean ended = false;
-    for (LockNames member : resolver.namesOf(lock).members()) {
-      ended |= forceUnlock(member);
-    }
-    return ended;
-  }
-
-  private static boolean forceUnlock(LockNames single) {
-    ExplicitHolds.observeLosses(single);
-    boolean own = ExplicitHolds.hasHolds(single);
-    while (ExplicitHolds.hasHolds(single)) {
-      unlock(single);
-    }
-    FencedHolds.clear(single);
-    // The next holder may already have the lock, or the thread's transaction may still need it.
-    boolean done =
-        own && (single.exclusive() || HeldLocks.find(single.ids().get(0), false) != null);
-    return done || single.lock().forceUnlock() || own;
+    return holdsOf(lock).forceUnlock();
   }
 
   @Override
   public Optional<Lease> currentLease(TemplateLock lock) {
-    LockNames names = resolver.namesOf(lock);
-    List<Lease> leases =
-        ExplicitHolds.hasHolds(names)
-            ? ExplicitHolds.leasesOf(names.ids())
-            : FencedHolds.leasesOf(names);
-    if (leases.size() < names.names().size()) {
-      return Optional.empty();
-    }
-    List<Lease> views =
-        leases.stream().map(it -> it instanceof ManagedLease own ? own.uncloseable() : it).toList();
-    return Optional.of(CombinedLease.of(MemberNames.join(names.names()), views));
+    return holdsOf(lock).currentLease();
+  }
+
+  private OwnHolds holdsOf(TemplateLock lock) {
+    return new OwnHolds(lock, resolver.namesOf(lock));
   }
 }
