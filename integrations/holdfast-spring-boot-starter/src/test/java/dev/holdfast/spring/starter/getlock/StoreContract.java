@@ -124,9 +124,11 @@ abstract class StoreContract {
     HoldfastLock lock = shop.holdfast.getLock(id);
     rival.lock(id).lock();
     assertThat(lock.isLocked()).isTrue();
+    assertThat(lock.remainTimeToLive()).isPositive();
     assertThat(lock.tryLock()).isFalse();
     rival.lock(id).unlock();
     assertThat(lock.isLocked()).isFalse();
+    assertThat(lock.remainTimeToLive()).isEqualTo(-2);
   }
 
   @Test
