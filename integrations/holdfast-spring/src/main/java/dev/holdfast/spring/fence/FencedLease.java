@@ -139,11 +139,6 @@ public final class FencedLease {
     }
   }
 
-  /** The last exception with which the fence has reported a loss, if any. */
-  public @Nullable Throwable lastLoss() {
-    return call == null ? null : call.lastLoss;
-  }
-
   /** Whether a write may have been committed under this fence. */
   public boolean mayHaveCommitted() {
     return call != null && call.outcome.mayHaveCommitted();

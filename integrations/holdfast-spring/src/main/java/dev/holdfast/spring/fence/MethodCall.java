@@ -51,9 +51,6 @@ final class MethodCall extends FencedCall {
   /** Whether that unlock has happened, and only a transaction or a method still needs the call. */
   boolean isUnlocked;
 
-  /** The last exception that has reported a lost lock. */
-  @Nullable RuntimeException lastLoss;
-
   MethodCall(
       String methodName,
       Lease lease,
@@ -159,18 +156,17 @@ final class MethodCall extends FencedCall {
         isHold && !isUnlocked
             ? methodName + ", whose thread commits nothing until it unlocks,"
             : methodName;
-    lastLoss =
-        whole.mayHaveCommitted()
-            ? new PartialCommitException(subject, lockName, store, cause)
-            : FencedRollbackException.withOutcome(
-                subject, lockName, store, cause, whole.describeRollback());
-    return lastLoss;
+    return whole.mayHaveCommitted()
+        ? new PartialCommitException(subject, lockName, store, cause)
+        : FencedRollbackException.withOutcome(
+            subject, lockName, store, cause, whole.describeRollback());
   }
 
-  /** Whether a call in the chain has thrown because a lock is lost. */
+  /** Whether a call in the chain was rejected because its lock is lost. */
   boolean hasReportedLoss() {
-    return callChain.stream()
-        .anyMatch(it -> it instanceof MethodCall call && call.lastLoss != null);
+    RuntimeException rejected = firstRejection();
+    return rejected instanceof FencedRollbackException
+        || rejected instanceof PartialCommitException;
   }
 
   /** Returns the exception to throw to the caller of a method that has failed. */

@@ -8,7 +8,6 @@ import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.HoldFence;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
-import dev.holdfast.spring.support.Caller;
 import dev.holdfast.spring.support.WebRequests;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -56,24 +55,6 @@ public final class FencedHolds implements HeldLocks.Scope {
       this.lease = lease;
       this.fence = fence;
       this.place = place;
-    }
-
-    /** Whether the running call belongs to a failure rather than to a hold. */
-    boolean hasNoHoldOf(Object lock) {
-      Throwable statement = fence.lastLoss();
-      if (failedReentry == null && statement == null) {
-        return false;
-      }
-      LockSite caller = new LockSite(lock);
-      // An unlock in a completion callback shares most of its stack with a failed commit.
-      return (failedReentry != null && belongsTo(caller, failedReentry))
-          || (statement != null
-              && belongsTo(caller, new LockSite(null, statement))
-              && !Caller.isTransactionCallback());
-    }
-
-    private boolean belongsTo(LockSite caller, LockSite failure) {
-      return sites.stream().allMatch(held -> caller.isCloserTo(failure, held));
     }
   }
 
@@ -288,16 +269,19 @@ public final class FencedHolds implements HeldLocks.Scope {
   }
 
   /**
-   * Code that locks inside its {@code try} block also runs its {@code finally} block if the loss
-   * has failed its reentry, or a statement before that. This must not end a hold of the code around
-   * it.
+   * Code that locks inside its {@code try} block also runs its {@code finally} block after a failed
+   * reentry. That must not end a hold of the code around it.
    *
-   * @return the loss, if the caller is such code; otherwise null
+   * @return the loss, if the caller belongs to a failed reentry; otherwise null
    */
-  public static @Nullable LockLostException failureIfCallerHasNoHold(LockNames names, Object lock) {
+  public static @Nullable LockLostException failureOfCallersReentry(LockNames names, Object lock) {
     for (Entry entry : entriesOf(names)) {
-      if (entry.hasNoHoldOf(lock)) {
-        return failure(allEntries().filter(it -> !it.lease.isHeld()).findFirst().orElse(entry));
+      LockSite failed = entry.failedReentry;
+      if (failed != null) {
+        LockSite caller = new LockSite(lock);
+        return entry.sites.stream().allMatch(held -> caller.isCloserTo(failed, held))
+            ? failure(allEntries().filter(it -> !it.lease.isHeld()).findFirst().orElse(entry))
+            : null;
       }
     }
     return null;

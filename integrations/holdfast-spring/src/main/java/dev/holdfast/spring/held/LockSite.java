@@ -1,27 +1,19 @@
 package dev.holdfast.spring.held;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * The lock object and the stack of one call of {@code HoldfastLock}. It shows to which acquisition
  * an unlock belongs: the one with the same lock object. If that does not decide, as with a helper
  * that calls {@code getLock} each time, it is the one that shares more of its stack.
  */
-final class LockSite {
-  private final @Nullable Object lock;
+public final class LockSite {
+  private final Object lock;
 
-  /** Its frames are decoded only after a loss. */
-  private final Throwable stack;
+  /** Its frames are decoded only after a failed reentry. */
+  private final Throwable stack = new Throwable();
 
   /** Describes the call that is running. */
-  LockSite(Object lock) {
-    this(lock, new Throwable());
-  }
-
-  /** A statement has no lock object. */
-  LockSite(@Nullable Object lock, Throwable stack) {
+  public LockSite(Object lock) {
     this.lock = lock;
-    this.stack = stack;
   }
 
   /** Whether this call belongs to {@code first} rather than to {@code second}. */

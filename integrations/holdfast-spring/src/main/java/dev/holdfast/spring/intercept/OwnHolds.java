@@ -28,9 +28,9 @@ import java.util.stream.Stream;
 record OwnHolds(TemplateLock lock, LockNames names) {
 
   void unlock() {
-    LockLostException withoutHold = FencedHolds.failureIfCallerHasNoHold(names, lock);
-    if (withoutHold != null) {
-      throw withoutHold;
+    LockLostException failedReentry = FencedHolds.failureOfCallersReentry(names, lock);
+    if (failedReentry != null) {
+      throw failedReentry;
     }
     endHold();
   }
@@ -78,7 +78,7 @@ record OwnHolds(TemplateLock lock, LockNames names) {
   }
 
   boolean isHeld() {
-    if (FencedHolds.failureIfCallerHasNoHold(names, lock) != null) {
+    if (FencedHolds.failureOfCallersReentry(names, lock) != null) {
       return false;
     }
     boolean fenced = FencedHolds.isEndedByUnlock(names);

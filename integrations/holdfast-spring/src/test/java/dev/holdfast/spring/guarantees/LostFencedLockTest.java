@@ -43,23 +43,22 @@ class LostFencedLockTest extends FencedLockFixture {
     }
   }
 
+  /** As with an aspect's {@code @After} advice, whose stack is nearer to the work than the lock. */
   @Test
-  void statementThatFailsBeforeTheReentry_endsNoHold() {
-    Runnable inner =
+  void calleeThatUnlocksThroughANewLockObject_endsTheHold() {
+    Runnable callee =
         () -> {
-          HoldfastLock lock = fenced("a");
           try {
             read();
-            lock.lock();
           } finally {
-            if (lock.isHeldByCurrentThread()) {
-              lock.unlock();
-            }
+            assertThat(fenced("a").isHeldByCurrentThread()).isFalse();
           }
         };
-    Runnable retry = failing(FencedRollbackException.class, inner);
+    steps(locking("a"), losing("a")).run();
 
-    assertStores(0, under("a", losing("a"), retry, retry, rejected));
+    assertRolledBack(callee);
+
+    assertThat(get("a").getHoldCount()).isZero();
   }
 
   @Test
