@@ -1,7 +1,6 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.Lease;
-import dev.holdfast.LockLostException;
 import dev.holdfast.guard.fence.call.ThreadCalls;
 import dev.holdfast.guard.fence.call.TrackedConnection;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
@@ -130,13 +129,6 @@ public final class FencedLease {
     }
     call.isUnlocked |= ownsCall;
     this.afterEnd = afterEnd;
-  }
-
-  /** Called if the application gets the loss from the lock, rather than from a statement. */
-  public void reject(LockLostException lost) {
-    if (call != null) {
-      RuntimeException unused = call.reject(lost);
-    }
   }
 
   /** Whether a write may have been committed under this fence. */

@@ -159,6 +159,10 @@ final class CommitListener implements TransactionExecutionListener {
     @Override
     public void afterCommit() {
       CommitsUnderLock.recordCommit();
+      KeptLocks locks = KeptLocks.findInOpenTransaction();
+      if (locks != null) {
+        KeptLeases.afterCommit(locks);
+      }
     }
   }
 }

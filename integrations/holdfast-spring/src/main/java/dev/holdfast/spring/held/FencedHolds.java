@@ -241,9 +241,7 @@ public final class FencedHolds implements HeldLocks.Scope {
 
   private static void requireHeld(Entry entry) {
     if (!entry.lease.isHeld()) {
-      LockLostException lost = failure(entry);
-      entry.fence.reject(lost);
-      throw lost;
+      throw failure(entry);
     }
   }
 

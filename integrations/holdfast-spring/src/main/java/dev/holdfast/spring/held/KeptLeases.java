@@ -51,6 +51,19 @@ public final class KeptLeases {
     }
   }
 
+  /** The commit's callbacks run before the release, but may wait for the lock's next holder. */
+  static void afterCommit(KeptLocks transaction) {
+    transaction
+        .grants()
+        .forEach(
+            (key, grant) -> {
+              boolean isLastHolder = HeldLocks.holders(HeldLocks.Scope.class, key).count() == 1;
+              if (isLastHolder && grant.lease() instanceof KeepableLease lease) {
+                lease.keepFor(Duration.ZERO);
+              }
+            });
+  }
+
   /** Only calls and holds run the application's code. Any other scope waits for a transaction. */
   private static boolean isOnlyKept(LockId key) {
     return HeldLocks.isKept(key)

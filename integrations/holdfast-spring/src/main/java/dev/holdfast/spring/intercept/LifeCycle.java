@@ -8,7 +8,6 @@ import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.LockedCall;
-import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -182,10 +181,6 @@ record LifeCycle(
       returned = true;
       return result;
     } finally {
-      if (call.method().fenced() != null
-          && (FencedMethod.hasReportedLoss() || !(returned || scope.hold.lease().isHeld()))) {
-        PersistenceContexts.discardChanges();
-      }
       afterCall.run(returned);
     }
   }

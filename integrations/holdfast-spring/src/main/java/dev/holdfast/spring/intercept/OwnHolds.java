@@ -40,22 +40,21 @@ record OwnHolds(TemplateLock lock, LockNames names) {
       endExplicitHold();
       return;
     }
-    boolean lost = false;
     try {
       endExplicitHold();
     } catch (LockLostException failure) {
       // An exception could skip the unlock of the others, and leave the thread fenced for ever.
-      lost = true;
       if (!FencedHolds.hasOtherLocks(names)) {
         throw failure;
       }
     } finally {
-      endFencedHold(lost);
+      endFencedHold();
     }
   }
 
-  private void endFencedHold(boolean unlockFoundLoss) {
-    if (unlockFoundLoss || FencedMethod.hasReportedLoss()) {
+  private void endFencedHold() {
+    if (!FencedHolds.leasesOf(names).stream().allMatch(Lease::isHeld)
+        || FencedMethod.hasReportedLoss()) {
       PersistenceContexts.discardChanges();
     }
     FencedHolds.remove(names);
@@ -86,7 +85,7 @@ record OwnHolds(TemplateLock lock, LockNames names) {
     boolean held = ExplicitHolds.hasHolds(names);
     if (fenced && !held) {
       // The code now skips its unlock. Enclosing code has its own hold, and stays fenced.
-      endFencedHold(/* unlockFoundLoss= */ false);
+      endFencedHold();
     }
     return held;
   }

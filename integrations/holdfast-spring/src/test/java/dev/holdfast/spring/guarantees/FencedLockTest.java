@@ -88,16 +88,16 @@ class FencedLockTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"statement", "reentry", "unlock", "call", "reentry of a call"})
+    @ValueSource(strings = {"statement", "stale token", "reentry", "unlock", "own exception"})
     void entityThatWasChangedUnderALostLock_isNotFlushedLater(String failure) {
       Runnable stale = steps(deposit, losing("a"));
       Runnable work =
           switch (failure) {
             case "statement" -> under("a", stale, this::depositWithSql);
+            case "stale token" -> under("a", deposit, overtaking("a"), this::depositWithSql);
             case "reentry" -> under("a", stale, under("a"));
             case "unlock" -> steps(locking("a"), stale, unlocking("a"));
-            case "call" -> () -> lock("a").fenced().run(steps(stale, this::depositWithSql));
-            default -> () -> lock("a").fenced().run(steps(stale, under("a")));
+            default -> under("a", stale, LockFixture::failWork);
           };
 
       assertStores(0, () -> inView(failing(RuntimeException.class, work), transaction()));

@@ -174,6 +174,15 @@ class KeptLeaseTest extends GetLockFixture {
     assertCommits(this::deposit, pass(5), get("a")::unlock, pass(60));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"getLock", "fenced lock"})
+  void commit_endsTheExtensions_unlessAnOuterTransactionKeepsTheLock(String form) {
+    Runnable inner = transaction(use(form, NOTHING));
+
+    assertCommits(
+        afterCommit(steps(pass(6), free("a"))), use(form, this::deposit), inner, pass(60));
+  }
+
   @Test
   void atMost_isNotLiftedByALaterCall() {
     assertRollsBack(use("template atMost", NOTHING), use("template", NOTHING), pass(6));
