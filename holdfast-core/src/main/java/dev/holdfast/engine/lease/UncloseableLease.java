@@ -23,7 +23,9 @@ import java.util.concurrent.CompletionStage;
 public record UncloseableLease(Lease lease, String howToRelease)
     implements Lease, StoreLease, ManagedLease {
 
-  private static final Logger LOGGER = System.getLogger(UncloseableLease.class.getName());
+  // Applications configure this name, so it does not follow the package.
+  private static final Logger LOGGER =
+      System.getLogger("dev.holdfast.engine.lock.UncloseableLease");
 
   public static Lease ofThread(Lease lease) {
     return new UncloseableLease(lease, "is owned by a thread: release it with unlock()");
