@@ -23,7 +23,7 @@ public final class FencedLease {
   private final boolean exclusive;
   private final Duration waitFor;
 
-  /** Null only in a test-managed transaction, whose commit is not checked. */
+  /** Null until {@link #begin}, and in a test-managed transaction, whose commit is not checked. */
   private @Nullable MethodCall call;
 
   /** False if the call is that of a fenced method or another hold with the same lease. */

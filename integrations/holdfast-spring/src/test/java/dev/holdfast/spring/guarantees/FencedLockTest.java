@@ -8,12 +8,14 @@ import dev.holdfast.spring.LockedDeclarationException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -21,8 +23,30 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Runs the rules for fenced locks with JDBC and JPA. */
 class FencedLockTest {
 
+  static final class FinalDataSource extends DelegatingDataSource {
+    FinalDataSource(DataSource target) {
+      super(target);
+    }
+  }
+
   @Nested
   class Jdbc extends FencedLockContract {
+    Jdbc() {
+      context.registerBean(
+          "unproxied",
+          FinalDataSource.class,
+          () -> new FinalDataSource(outside.getDataSource()),
+          bean -> bean.setAutowireCandidate(false));
+    }
+
+    @Test
+    void dataSourceWithoutProxyOrManager_isFenced() {
+      var own = new JdbcTemplate(context.getBean("unproxied", FinalDataSource.class));
+      Runnable write = () -> own.update("UPDATE account SET balance = balance + 1");
+
+      assertStores(2, under("a", write), write);
+      assertRolledBack(under("a", losing("a"), write));
+    }
 
     @Test
     void writeInACallback_isCommittedBeforeItsUnlock() {
