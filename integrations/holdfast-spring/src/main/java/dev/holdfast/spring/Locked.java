@@ -220,7 +220,7 @@ public @interface Locked {
    * <p>If the method ends in time and {@link Release#AFTER_TRANSACTION a transaction keeps the
    * lock}, the lease is extended until that transaction ends, for up to 10 minutes after the
    * method. A process that crashes or pauses still loses the lock within the lease time. A lease
-   * time below 100 ms is not extended.
+   * time below 100 ms is not extended, nor is that of an unfenced method with {@link OnLost#LOG}.
    *
    * @return a duration as for {@link #waitFor}; empty for a lease that is renewed until the method
    *     ends

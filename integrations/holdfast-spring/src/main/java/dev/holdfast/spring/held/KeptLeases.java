@@ -1,5 +1,6 @@
 package dev.holdfast.spring.held;
 
+import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
@@ -31,6 +32,9 @@ public final class KeptLeases {
             boolean reentered = call.reentered().containsKey(key.name());
             if (options.hardLimit()) {
               lease.limitKeeping(reentered ? time : Duration.ZERO);
+            } else if (!reentered && options.onLost() == OnLost.LOG && !options.fenced()) {
+              // Its transaction commits without the lock, so the code may rely on the expiry.
+              lease.limitKeeping(Duration.ZERO);
             }
             // Without the transaction, this call would have got a new lease with its own time.
             if (reentered && isOnlyKept(key)) {

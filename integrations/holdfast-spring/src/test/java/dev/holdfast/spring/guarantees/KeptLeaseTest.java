@@ -184,6 +184,13 @@ class KeptLeaseTest extends GetLockFixture {
   }
 
   @Test
+  void leaseWhoseLossIsOnlyLogged_endsOnTime_andItsTransactionCommits() {
+    HoldfastTemplate.Call tolerant = kept("a").lease(LEASE_TIME).onLost(Locked.OnLost.LOG);
+
+    assertCommits(() -> tolerant.run(this::deposit), pass(6), free("a"));
+  }
+
+  @Test
   void atMost_isNotLiftedByALaterCall() {
     assertRollsBack(use("template atMost", NOTHING), use("template", NOTHING), pass(6));
   }
