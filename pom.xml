@@ -5,6 +5,35 @@
          child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
+  <!--
+    The profiles at the end of this file, and what activates each. CONTRIBUTING.md has the commands.
+
+    Which tests run. Without these: the tests that are tagged neither "slow" nor "full".
+      ci               -Ddepth=ci                  dev/test's option "ci"
+      full             -Ddepth=full                its options "full" and "search"
+      search           -Dsearch=true               its option "search"
+      named-test       -Dtest=NAME                 ignores the tags
+      virtual-threads  -Dvirtual-threads.jdk=HOME  dev/test's options "ci" and "full"
+      dependency-only  -Dmodule.selection, in modules without target/selected; dev/test sets both
+
+    Which modules are built.
+      more-modules     -Pmore-modules, or a depth  the examples, and further lines of Spring Boot
+      quarkus-example  -Pquarkus-example           dev/test's option "full"
+
+    Which checks run.
+      static-checks    always, unless turned off   dev/test without a selection turns it off
+      recheck          the file target/unchecked   that run of dev/test leaves it
+      no-tests         -Dholdfast.unchecked        ./holdfast, dev/install, dev/dist; no checks either
+      jdk-18-and-up    the JDK's version           compiler warnings are not errors
+      jdk-25-and-up    the JDK's version           no formatter
+
+    Other goals.
+      publish          -Ppublish                   dev/install, dev/dist
+      dist             -Pdist                      dev/dist
+      format           -Pformat                    dev/format
+      mutate           -Pmutate                    dev/mutate
+  -->
+
   <groupId>dev.holdfast</groupId>
   <artifactId>holdfast-parent</artifactId>
   <version>0.9.0-SNAPSHOT</version>
@@ -26,28 +55,30 @@
     <module>holdfast-core</module>
     <module>stores/holdfast-netty</module>
     <module>stores/holdfast-reactor</module>
+    <module>stores/holdfast-tck</module>
     <module>stores/holdfast-redis</module>
     <module>stores/holdfast-jdbc</module>
     <module>stores/holdfast-etcd</module>
     <module>stores/holdfast-zookeeper</module>
-    <module>stores/holdfast-tck</module>
     <module>cli/holdfast-embedded</module>
     <module>holdfast-guard</module>
     <module>integrations/holdfast-micrometer</module>
-    <module>integrations/holdfast-shedlock</module>
-    <module>integrations/holdfast-spring-integration</module>
     <module>integrations/holdfast-spring</module>
     <module>integrations/holdfast-spring-boot-starter</module>
-    <module>integrations/holdfast-kotlin</module>
     <module>integrations/holdfast-spring-boot3-starter</module>
     <module>integrations/holdfast-spring-boot-starter-test</module>
-    <module>integrations/holdfast-spring-boot4-tests</module>
+    <module>integrations/holdfast-shedlock</module>
+    <module>integrations/holdfast-spring-integration</module>
+    <module>integrations/holdfast-kotlin</module>
     <module>cli/holdfast-cli</module>
     <module>cli/holdfast-demo</module>
     <module>testing/holdfast-testing</module>
+    <module>testing/spring</module>
+    <module>testing/spring/boot4</module>
     <module>testing/verification</module>
-    <module>testing/verification-spring</module>
-    <module>testing/verification-libraries</module>
+    <module>testing/engine-tests</module>
+    <module>testing/spring/workload</module>
+    <module>testing/spring/libraries</module>
     <module>testing/benchmarks</module>
   </modules>
 
@@ -74,10 +105,9 @@
     <!-- The two lines of Spring Boot that we support, each in its own starter. -->
     <spring-boot3.version>3.5.16</spring-boot3.version>
     <spring-boot4.version>4.1.3</spring-boot4.version>
-    <lettuce-boot4.version>7.5.2.RELEASE</lettuce-boot4.version>
+    <!-- For modules that use Spring 7 without Spring Boot. -->
     <spring7.version>7.0.11</spring7.version>
-    <micrometer-boot4.version>1.17.3</micrometer-boot4.version>
-    <!-- That of the lower one. -->
+    <!-- That of Spring Boot 3.5. -->
     <micrometer.version>1.15.12</micrometer.version>
     <!-- The lowest line with generic registries, and the one before; see docs/decisions. -->
     <spring-integration.version>7.0.8</spring-integration.version>
@@ -85,7 +115,6 @@
     <!-- The lowest ShedLock we support, and the newest that we have tried. -->
     <shedlock.version>6.6.1</shedlock.version>
     <shedlock.newest.version>7.12.0</shedlock.newest.version>
-    <servlet.version>6.0.0</servlet.version>
 
     <!-- Databases that the guards and the SQL store are tested with. -->
     <postgresql.version>42.7.15</postgresql.version>
@@ -137,11 +166,13 @@
     <legacyMode>true</legacyMode>
     <!-- Further options of the static checks of the main sources. -->
     <errorprone.more/>
-    <!-- False if another module runs this one's compiled tests. -->
+    <!-- False if other modules use this one's test jar. -->
     <tests.private>true</tests.private>
     <!-- Bound of each single test; a test that needs more says so with @Timeout. -->
     <test.timeout>120 s</test.timeout>
     <test.forks>2</test.forks>
+    <!-- The JDK that runs the tests. The one that runs Maven compiles them. -->
+    <test.jdk>${java.home}</test.jdk>
     <!-- Tests live for minutes at most: the better compiler would cost more than it brings. -->
     <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm>
     <!-- dev/test asks for huge pages where the kernel has them. -->
@@ -153,14 +184,14 @@
     <surefire.excludesFile>${checks}/excluded-from-quick.txt</surefire.excludesFile>
     <seeds>30</seeds>
     <databases>POSTGRESQL</databases>
-    <!-- The phases of tests that are repeated on the other line of Spring Boot. -->
-    <other-line.sources.phase>none</other-line.sources.phase>
-    <other-line.compile.phase>none</other-line.compile.phase>
-    <other-line.phase>none</other-line.phase>
     <!-- The phase of tests that are repeated on further versions of other libraries. -->
     <matrix.phase>none</matrix.phase>
   </properties>
 
+  <!--
+    A version here would override that of a BOM which a module imports. So Spring, Lettuce,
+    Micrometer and HikariCP are not listed: each line of Spring Boot selects its own.
+  -->
   <dependencyManagement>
     <dependencies>
       <dependency>
@@ -179,11 +210,6 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.lettuce</groupId>
-        <artifactId>lettuce-core</artifactId>
-        <version>${lettuce.version}</version>
       </dependency>
       <dependency>
         <!-- For the CLI and the tests. A module's own import, such as Spring Boot's, wins. -->
@@ -255,26 +281,6 @@
         <version>${redisson.version}</version>
       </dependency>
       <dependency>
-        <groupId>org.springframework</groupId>
-        <artifactId>spring-jdbc</artifactId>
-        <version>${spring.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.micrometer</groupId>
-        <artifactId>micrometer-core</artifactId>
-        <version>${micrometer.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.micrometer</groupId>
-        <artifactId>micrometer-registry-prometheus</artifactId>
-        <version>${micrometer.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
-        <artifactId>jackson-databind</artifactId>
-        <version>${jackson.version}</version>
-      </dependency>
-      <dependency>
         <groupId>net.javacrumbs.shedlock</groupId>
         <artifactId>shedlock-core</artifactId>
         <version>${shedlock.version}</version>
@@ -283,11 +289,6 @@
         <groupId>net.javacrumbs.shedlock</groupId>
         <artifactId>shedlock-test-support</artifactId>
         <version>${shedlock.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>jakarta.servlet</groupId>
-        <artifactId>jakarta.servlet-api</artifactId>
-        <version>${servlet.version}</version>
       </dependency>
       <dependency>
         <groupId>org.postgresql</groupId>
@@ -325,11 +326,6 @@
         <groupId>org.xerial</groupId>
         <artifactId>sqlite-jdbc</artifactId>
         <version>${sqlite.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.zaxxer</groupId>
-        <artifactId>HikariCP</artifactId>
-        <version>${hikari.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>
@@ -426,6 +422,7 @@
             <!-- Tests mostly wait, so several classes at a time; each in a JVM of its own, because
                  some look at all threads and at the heap. -->
             <forkCount>${test.forks}</forkCount>
+            <jvm>${test.jdk}/bin/java</jvm>
             <argLine>${test.jvm} ${test.pages}</argLine>
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
@@ -508,10 +505,11 @@
               <includes>
                 <include>src/main/java/**/*.java</include>
                 <include>src/test/java/**/*.java</include>
-                <include>src/test/shared/**/*.java</include>
-                <!-- Matches in the root module, so formatting needs no download of Quarkus. -->
+                <!-- These match in the root module, so formatting needs no further module. -->
                 <include>examples/quarkus/src/**/*.java</include>
                 <include>examples/coupons/src/**/*.java</include>
+                <include>testing/spring/boot3/src/**/*.java</include>
+                <include>testing/spring/test-starter/src/**/*.java</include>
               </includes>
               <googleJavaFormat>
                 <version>${google-java-format.version}</version>
@@ -718,7 +716,7 @@
     </profile>
     <profile>
       <!-- Removes what dev/test compiled without checks, which would count as up to date. -->
-      <id>after-unchecked</id>
+      <id>recheck</id>
       <activation>
         <file>
           <exists>${basedir}/target/unchecked</exists>
@@ -744,7 +742,7 @@
     </profile>
     <profile>
       <!-- A module that dev/test builds only because a selected one needs it. -->
-      <id>not-selected</id>
+      <id>dependency-only</id>
       <activation>
         <property>
           <name>module.selection</name>
@@ -760,7 +758,7 @@
     </profile>
     <profile>
       <!-- Tests are unbound, because skipped ones would still download their libraries. -->
-      <id>unchecked</id>
+      <id>no-tests</id>
       <activation>
         <property>
           <name>holdfast.unchecked</name>
@@ -883,7 +881,7 @@
     </profile>
     <profile>
       <!-- A test that is selected by name runs whatever its tags. -->
-      <id>selected</id>
+      <id>named-test</id>
       <activation>
         <property>
           <name>test</name>
@@ -891,9 +889,6 @@
       </activation>
       <properties>
         <excludedGroups/>
-        <other-line.sources.phase>generate-test-sources</other-line.sources.phase>
-        <other-line.compile.phase>test-compile</other-line.compile.phase>
-        <other-line.phase>test</other-line.phase>
       </properties>
     </profile>
     <profile>
@@ -909,9 +904,6 @@
         <excludedGroups>full</excludedGroups>
         <surefire.excludesFile>${checks}/excluded-from-ci.txt</surefire.excludesFile>
         <databases>POSTGRESQL,MARIADB,MYSQL</databases>
-        <other-line.sources.phase>generate-test-sources</other-line.sources.phase>
-        <other-line.compile.phase>test-compile</other-line.compile.phase>
-        <other-line.phase>test</other-line.phase>
       </properties>
     </profile>
     <profile>
@@ -928,9 +920,6 @@
         <surefire.excludesFile>${checks}/excluded-from-full.txt</surefire.excludesFile>
         <seeds>60</seeds>
         <databases>POSTGRESQL,MARIADB,MYSQL</databases>
-        <other-line.sources.phase>generate-test-sources</other-line.sources.phase>
-        <other-line.compile.phase>test-compile</other-line.compile.phase>
-        <other-line.phase>test</other-line.phase>
         <matrix.phase>test</matrix.phase>
       </properties>
     </profile>
@@ -947,14 +936,17 @@
       </properties>
     </profile>
     <profile>
-      <!-- The examples do not inherit from this POM, so the default run cannot filter their tests. -->
-      <id>examples</id>
+      <!-- Modules whose tests are all left to deeper runs. -->
+      <id>more-modules</id>
       <activation>
         <property>
           <name>depth</name>
         </property>
       </activation>
       <modules>
+        <module>testing/spring/boot3</module>
+        <module>testing/spring/boot3-lines</module>
+        <module>testing/spring/test-starter</module>
         <module>examples/new-spring-project</module>
         <module>examples/database-only</module>
         <module>examples/shop</module>
@@ -1006,15 +998,8 @@
       </build>
     </profile>
     <profile>
-      <!-- The CI and full runs: the Boot 3 starter with each line's own library versions. -->
-      <id>boot-lines</id>
-      <modules>
-        <module>integrations/holdfast-spring-boot3-tests</module>
-      </modules>
-    </profile>
-    <profile>
       <!-- A newer compiler knows more warnings: what JDK 17 says decides. -->
-      <id>newer-compiler</id>
+      <id>jdk-18-and-up</id>
       <activation>
         <jdk>[18,)</jdk>
       </activation>
@@ -1024,7 +1009,7 @@
     </profile>
     <profile>
       <!-- The formatter, in the last version that runs on JDK 17, does not run here. -->
-      <id>too-new-for-the-formatter</id>
+      <id>jdk-25-and-up</id>
       <activation>
         <jdk>[25,)</jdk>
       </activation>
@@ -1051,28 +1036,6 @@
             </executions>
           </plugin>
         </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- Tests on another JDK than the one that compiles: -Dtest.jdk=/usr/lib/jvm/... -->
-      <id>test-jdk</id>
-      <activation>
-        <property>
-          <name>test.jdk</name>
-        </property>
-      </activation>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-surefire-plugin</artifactId>
-              <configuration>
-                <jvm>${test.jdk}/bin/java</jvm>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
       </build>
     </profile>
     <profile>

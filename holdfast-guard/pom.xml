@@ -19,6 +19,7 @@
     <doclint.packages>dev.holdfast.guard,dev.holdfast.guard.jdbc,dev.holdfast.guard.spring,dev.holdfast.guard.redis,dev.holdfast.guard.file</doclint.packages>
     <automatic.module.name>dev.holdfast.guard</automatic.module.name>
     <injected.time.skip>false</injected.time.skip>
+    <tests.private>false</tests.private>
   </properties>
 
   <dependencyManagement>
@@ -41,6 +42,7 @@
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-jdbc</artifactId>
+      <version>${spring.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
@@ -90,6 +92,7 @@
     <dependency>
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
+      <version>${hikari.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -136,19 +139,18 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The Spring Boot starters compile this folder too. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>build-helper-maven-plugin</artifactId>
+        <!-- The modules in testing/spring use these fixtures too. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <id>fence-fixtures</id>
             <goals>
-              <goal>add-test-source</goal>
+              <goal>test-jar</goal>
             </goals>
             <configuration>
-              <sources>
-                <source>src/test/shared</source>
-              </sources>
+              <includes>
+                <include>dev/holdfast/guard/testing/**</include>
+              </includes>
             </configuration>
           </execution>
         </executions>

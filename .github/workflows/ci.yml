@@ -39,7 +39,7 @@ jobs:
     env:
       DEPTH: ${{ github.event_name == 'schedule' && 'search' || inputs.depth || 'ci' }}
       STORES: holdfast-redis,holdfast-etcd,holdfast-zookeeper,holdfast-jdbc
-      SPRING: holdfast-spring-boot-starter,verification-spring,verification-libraries
+      SPRING: boot4,workload,libraries
     steps:
       - uses: actions/checkout@v7
         with:

@@ -56,7 +56,8 @@ build_copy() (
   umask 022
   tar -c -f - --exclude=target --exclude=src/test \
     ${build_without:+"--exclude=$build_without"} .mvn pom.xml LICENSE CHANGELOG.md \
-    holdfast-*/ stores integrations cli examples testing/holdfast-testing testing/*/pom.xml |
+    holdfast-*/ stores integrations cli examples testing/holdfast-testing testing/*/pom.xml \
+    testing/spring/*/pom.xml |
     tar -x -f - -C "$1"
   cd "$1" || exit 1
   shift

@@ -3,7 +3,7 @@
 
 # Prints the folder of a module. A name that is no module's is printed unchanged.
 module_folder() {
-  for _folder in "$1" */"$1"; do
+  for _folder in "$1" */"$1" testing/spring/"$1"; do
     if [ -e "$_folder/pom.xml" ]; then
       printf '%s\n' "$_folder"
       return

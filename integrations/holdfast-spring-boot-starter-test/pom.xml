@@ -18,8 +18,6 @@
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.test</automatic.module.name>
-    <!-- That of this Boot version: the parent's would win over the imported one. -->
-    <hikari.version>6.3.3</hikari.version>
     <tests.private>false</tests.private>
   </properties>
 
@@ -108,4 +106,21 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- The modules in testing/spring repeat these tests on other lines of Spring Boot. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

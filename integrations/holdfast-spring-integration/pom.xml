@@ -19,7 +19,6 @@
   <properties>
     <doclint.packages>dev.holdfast.spring.integration</doclint.packages>
     <automatic.module.name>dev.holdfast.spring.integration</automatic.module.name>
-    <spring.version>${spring7.version}</spring.version>
   </properties>
 
   <dependencyManagement>
@@ -72,6 +71,7 @@
     <dependency>
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
+      <version>${hikari.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -38,6 +38,7 @@
       <!-- Its Netty is not excluded: an application may select Lettuce 7, which needs Netty 4.2. -->
       <groupId>io.lettuce</groupId>
       <artifactId>lettuce-core</artifactId>
+      <version>${lettuce.version}</version>
       <exclusions>
         <exclusion>
           <groupId>io.projectreactor</groupId>

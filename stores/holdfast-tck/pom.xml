@@ -17,9 +17,6 @@
   <description>The contract that every store passes, as a test suite</description>
 
   <properties>
-    <!-- C2 pays off only with many seeds: dev/test clears this if it is given their number. -->
-    <simulation.jvm>-XX:TieredStopAtLevel=1</simulation.jvm>
-    <test.jvm>-XX:+UseSerialGC ${simulation.jvm}</test.jvm>
     <doclint.packages>dev.holdfast.tck</doclint.packages>
     <automatic.module.name>dev.holdfast.tck</automatic.module.name>
     <waits.skip>true</waits.skip>
@@ -60,11 +57,6 @@
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 </project>

@@ -27,12 +27,16 @@
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
     <jetcd.version>0.8.7</jetcd.version>
     <spring-integration.version>7.1.2</spring-integration.version>
-    <spring.version>${spring7.version}</spring.version>
     <shedlock.version>${shedlock.newest.version}</shedlock.version>
   </properties>
 
   <dependencyManagement>
     <dependencies>
+      <dependency>
+        <groupId>org.springframework</groupId>
+        <artifactId>spring-jdbc</artifactId>
+        <version>${spring7.version}</version>
+      </dependency>
       <dependency>
         <!-- jetcd's parts of gRPC must have the version of ours. -->
         <groupId>io.grpc</groupId>
@@ -80,6 +84,7 @@
     <dependency>
       <groupId>io.lettuce</groupId>
       <artifactId>lettuce-core</artifactId>
+      <version>${lettuce.version}</version>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -121,6 +126,7 @@
     <dependency>
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
+      <version>${hikari.version}</version>
     </dependency>
     <dependency>
       <groupId>org.postgresql</groupId>

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.ProjectFiles;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.File;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class MonitoringFilesTest {
 
-  private static final Path FILES = Path.of("../../docs/operating/monitoring");
+  private static final Path FILES = ProjectFiles.path("docs/operating/monitoring");
   private static final Path RULES = FILES.resolve("alerts.yml");
 
   private static final Pattern SAMPLE = Pattern.compile("(?m)^(holdfast_\\w+)\\{(.*)} ");

@@ -2,6 +2,7 @@ package dev.holdfast.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.ProjectFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,9 +19,8 @@ import org.junit.jupiter.api.Test;
  */
 class LoggerNamesTest {
 
-  // The starters run this test too, each from a folder at the same depth.
   private static final Path SOURCES =
-      Path.of("../../integrations/holdfast-spring/src/main/java/dev/holdfast/spring");
+      ProjectFiles.path("integrations/holdfast-spring/src/main/java/dev/holdfast/spring");
 
   private static final Pattern NAMED_AFTER_CLASS =
       Pattern.compile("getLogger\\(\\s*(\\w+)\\.class\\.getName\\(\\)");

@@ -8,6 +8,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.RevokeMode;
+import dev.holdfast.testing.ProjectFiles;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.EtcdServer;
@@ -179,7 +180,7 @@ class EtcdEntryTest {
 
   @Test
   void documentedTransaction_matchesTheTestedOne() throws Exception {
-    String page = Files.readString(Path.of("../../docs/guards.md"));
+    String page = ProjectFiles.read("docs/guards.md");
     int begin = page.indexOf("TxnResponse answer =");
     String documentedCode =
         page.substring(begin, page.indexOf("```", begin)).replaceAll("\\s+", " ");

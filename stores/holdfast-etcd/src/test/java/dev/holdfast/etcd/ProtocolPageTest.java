@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.ProjectFiles;
 import dev.holdfast.testing.server.EtcdServer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
  */
 class ProtocolPageTest {
 
-  private static final Path PAGE = Path.of("../../docs/protocol/etcd.md");
+  private static final Path PAGE = ProjectFiles.path("docs/protocol/etcd.md");
   private static final Pattern TRANSCRIPT = Pattern.compile("(?s)```console\n(.*?)```");
   private static final Duration WAIT = Duration.ofSeconds(10);
 

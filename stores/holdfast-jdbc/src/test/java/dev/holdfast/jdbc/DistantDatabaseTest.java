@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 @Tag("full")
 class DistantDatabaseTest {
-  private static final ManualPage PAGE = ManualPage.read("../../docs/production.md");
+  private static final ManualPage PAGE = ManualPage.read("docs/production.md");
 
   @ParameterizedTest
   @CsvSource({

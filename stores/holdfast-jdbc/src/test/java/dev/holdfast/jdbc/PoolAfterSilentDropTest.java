@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PoolAfterSilentDropTest {
 
   private static final String DATABASES = "dev.holdfast.jdbc.StoreFixture#ofSelectedDatabases";
-  private static final ManualPage PAGE = ManualPage.read("../../docs/stores/sql.md");
+  private static final ManualPage PAGE = ManualPage.read("docs/stores/sql.md");
 
   @ParameterizedTest
   @MethodSource(DATABASES)

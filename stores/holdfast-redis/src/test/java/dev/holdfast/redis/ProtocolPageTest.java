@@ -11,6 +11,7 @@ import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.testing.ProjectFiles;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.TestFactory;
 /** Runs every console command of the protocol documentation and compares its output. */
 class ProtocolPageTest {
 
-  private static final Path PAGE = Path.of("../../docs/protocol/redis.md");
+  private static final Path PAGE = ProjectFiles.path("docs/protocol/redis.md");
   private static final String FIRST_SESSION = "A".repeat(22);
   private static final String SECOND_SESSION = "B".repeat(22);
 

@@ -23,13 +23,12 @@ import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.tck.fixture.SessionLog;
+import dev.holdfast.testing.ProjectFiles;
 import dev.holdfast.testing.proxy.HeldRequest;
 import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -226,7 +225,7 @@ class RedissonLayoutTest {
 
   @Test
   void documentedAcl_suffices_andForbiddenKeysAreNotListed() throws Exception {
-    String text = Files.readString(Path.of("../../docs/stores/redis.md"));
+    String text = ProjectFiles.read("docs/stores/redis.md");
     for (String firstRule : List.of("on", "~lock:*")) {
       int start = text.indexOf("ACL SETUSER holdfast " + firstRule);
       raw.command(text.substring(start, text.indexOf("```", start)).trim().split("\\s+"));

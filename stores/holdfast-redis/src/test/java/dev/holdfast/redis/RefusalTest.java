@@ -15,13 +15,12 @@ import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.testing.ProjectFiles;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -133,7 +132,7 @@ class RefusalTest {
   }
 
   static String minimalAcl() throws Exception {
-    String page = Files.readString(Path.of("../../docs/stores/redis.md"));
+    String page = ProjectFiles.read("docs/stores/redis.md");
     int start = page.indexOf("ACL SETUSER holdfast ");
     return page.substring(start, page.indexOf("```", start))
         .replace("ACL SETUSER holdfast ", "")

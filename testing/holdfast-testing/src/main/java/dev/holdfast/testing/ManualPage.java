@@ -1,9 +1,5 @@
 package dev.holdfast.testing;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,13 +15,9 @@ public final class ManualPage {
     this.text = text;
   }
 
-  /** Reads a page, whose path is relative to the module of the test. */
+  /** Reads a page, whose path is relative to the repository's root. */
   public static ManualPage read(String path) {
-    try {
-      return new ManualPage(Files.readString(Path.of(path)));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return new ManualPage(ProjectFiles.read(path));
   }
 
   /** Returns the first code block after a heading. */

@@ -7,6 +7,7 @@ import dev.holdfast.kotlin.spring.start
 import dev.holdfast.kotlin.withLock
 import dev.holdfast.kotlin.withPermit
 import dev.holdfast.spring.Locked
+import dev.holdfast.testing.ProjectFiles
 import kotlinx.coroutines.delay
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.flowOf
@@ -50,7 +51,7 @@ class ManualTest {
     @Test
     fun `the page shows the code of this file`() {
         val source = File("src/test/kotlin/dev/holdfast/kotlin/app/ManualTest.kt").readText()
-        val blocks = File("../../docs/kotlin.md").readText()
+        val blocks = ProjectFiles.read("docs/kotlin.md")
             .split("compiles and runs it -->\n```kotlin\n")
             .drop(1)
             .map { it.substringBefore("```") }

@@ -2,6 +2,7 @@ package dev.holdfast.spring.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.ProjectFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +42,8 @@ class WarningTest {
   void warningsWithoutAContext_onlyLog() throws IOException {
     Pattern call = Pattern.compile("LOG_ONLY\\s*\\.report\\(\\s*(?:Warning\\.)?(\\w+)");
     List<Warning> found = new ArrayList<>();
-    try (Stream<Path> files = Files.walk(Path.of("../holdfast-spring/src/main/java"))) {
+    try (Stream<Path> files =
+        Files.walk(ProjectFiles.path("integrations/holdfast-spring/src/main/java"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         call.matcher(Files.readString(file))
             .results()

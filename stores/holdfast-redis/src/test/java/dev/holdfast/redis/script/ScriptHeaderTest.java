@@ -3,6 +3,7 @@ package dev.holdfast.redis.script;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.testing.ProjectFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -34,8 +35,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ScriptHeaderTest {
 
   private static final Path SOURCES = Path.of("src/main/resources/dev/holdfast/redis/script");
-  private static final Path PROTOCOL = Path.of("../../docs/protocol/redis.md");
-  private static final Path PLAIN_PROTOCOL = Path.of("../../docs/protocol/redlock.md");
+  private static final Path PROTOCOL = ProjectFiles.path("docs/protocol/redis.md");
+  private static final Path PLAIN_PROTOCOL = ProjectFiles.path("docs/protocol/redlock.md");
   private static final List<String> SECTIONS =
       List.of("Returns ", "Complexity  O(", "Called by   ", "Keeps       ", "Twice       ");
 

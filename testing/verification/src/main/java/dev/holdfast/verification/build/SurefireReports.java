@@ -22,8 +22,8 @@ import org.xml.sax.helpers.DefaultHandler;
 /** Reads what only Surefire's XML reports have: why a test was skipped, and what it logged. */
 final class SurefireReports {
 
-  /** As in {@code integrations/holdfast-spring-boot3-tests/boot-3.2}. */
-  private static final int MODULE_DEPTH_MAX = 3;
+  /** As in {@code testing/spring/boot3-lines/3.2}. */
+  private static final int MODULE_DEPTH_MAX = 4;
 
   /**
    * The details of one test class.

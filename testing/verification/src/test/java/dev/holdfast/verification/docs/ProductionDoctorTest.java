@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Checks the servers of the production page. The Boot starter's tests run its application. */
 @Tag("slow")
 class ProductionDoctorTest {
-  private static final ManualPage PAGE = ManualPage.read("../../docs/production.md");
+  private static final ManualPage PAGE = ManualPage.read("docs/production.md");
   private static final String LAUNCHER =
       "holdfast() { exec \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 dev.holdfast.cli.Holdfast \"$@\"; }\n";
 

@@ -327,7 +327,7 @@ class RedisAclTest {
 
   @Test
   void productionSetup_grantsTheSamePermissions() {
-    ManualPage production = ManualPage.read("../../docs/production.md");
+    ManualPage production = ManualPage.read("docs/production.md");
 
     assertSameRules(production.find("(?s)LOCKING=\"(.*?)\""), documentedAcl());
     assertSameRules(

@@ -12,8 +12,7 @@ class ReleaseTableTest {
 
   @Test
   void table_hasTheNumberAndCommitOfEachRelease() {
-    String table =
-        ManualPage.read("../../docs/compatibility.md").find("(?s)## Releases\n\n(.*?)\n\n");
+    String table = ManualPage.read("docs/compatibility.md").find("(?s)## Releases\n\n(.*?)\n\n");
 
     // A commit cannot contain its own hash, so a release's row names a tag until it is in Release.
     assertThat(table.lines().skip(2).filter(row -> !row.contains("| tag `v")))

@@ -78,7 +78,7 @@ enum Gate {
 
   ONE_VERSION_OF_EACH_LIBRARY(
       "Dependency convergence error for io.projectreactor",
-      List.of("io.lettuce:lettuce-core", "org.redisson:redisson")),
+      List.of("io.lettuce:lettuce-core:${lettuce.version}", "org.redisson:redisson")),
 
   NO_DOWNGRADE(
       "Require upper bound dependencies error for org.slf4j:slf4j-api",

@@ -49,7 +49,7 @@ final class GateTestProject {
       Files.createFile(target.resolve("unchecked"));
     }
     String modules = Arrays.stream(gates).map(Gate::module).collect(joining(","));
-    return maven("-P!static-checks,!after-unchecked", "-pl", modules, "compile");
+    return maven("-P!static-checks,!recheck", "-pl", modules, "compile");
   }
 
   /** Builds all modules, continuing after failures, and returns Maven's output. */

@@ -30,17 +30,17 @@ class ModuleSelectionTest {
   void createProject() throws Exception {
     write("pom.xml", "");
     write("core/pom.xml", "");
-    write("core/src/test/java/x/PageTest.java", "Path.of(\"../../docs/a\", \"one.md\")");
-    write("core/src/test/java/x/Contract.java", "Path.of(\"../../docs/two.md\")");
+    write(
+        "core/src/test/java/x/PageTest.java", "ProjectFiles.path(\"docs/a\").resolve(\"one.md\")");
+    write("core/src/test/java/x/Contract.java", "ManualPage.read(\"docs/two.md\")");
     write("core/src/test/java/x/SubTest.java", "extends Contract");
     write("stores/redis/pom.xml", "<artifactId>core</artifactId>");
     write("stores/redis/Old.java", "");
     write("stores/redis2/pom.xml", "");
-    write("stores/shared/pom.xml", "<source>../redis2/src/test</source>");
+    write("stores/shared/pom.xml", "<artifactId>redis2</artifactId>");
     write("examples/shop/pom.xml", "<artifactId>redis</artifactId>");
     write("testing/verification/pom.xml", "");
-    String commit = "git -c user.name=test -c user.email=test@example.invalid commit -q -m test";
-    assertThat(run("sh", "-c", "git init -q && git add -A && " + commit).exitCode()).isZero();
+    commit();
   }
 
   @ParameterizedTest
@@ -96,6 +96,65 @@ class ModuleSelectionTest {
     assertSelects("core stores/redis testing/verification", "quick", "redis", "HEAD");
     write("stores/redis/Old.java", "changed");
     assertSelects("core stores/redis testing/verification", "quick", "", "HEAD");
+  }
+
+  @Test
+  void defaultRun_leavesOutTheOmittedModules() throws Exception {
+    write("dev/checks/omitted-modules.txt", "# A comment.\nverification\n\nredis2\n");
+    assertSelects("core stores/redis stores/shared", "default", "");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          quick | boot4 | testing/spring/boot4
+          quick | boot3 | testing/spring/boot3
+          quick | spring | testing/spring testing/spring/boot4 testing/spring/libraries
+          ci | spring,!libraries | testing/spring testing/spring/boot3 testing/spring/boot4
+          """)
+  void nestedModule_isSelectedByItsNameOrItsFolder(String depth, String list, String folders)
+      throws Exception {
+    commitSpringModules();
+    assertSelects(folders, depth, list);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          src/test/New.java | testing/spring testing/spring/boot3 testing/spring/boot4
+          boot4/src/test/New.java | testing/spring/boot4
+          libraries/src/test/New.java | testing/spring/libraries
+          """)
+  void changedSpringTest_selectsTheModulesThatRunIt(String file, String folders) throws Exception {
+    commitSpringModules();
+    write("testing/spring/" + file, "changed");
+    assertSelects(folders + " testing/verification", "ci", "", "HEAD");
+  }
+
+  @Test
+  void changedPage_selectsAModuleThatRunsItsSharedReader() throws Exception {
+    commitSpringModules();
+    write("docs/three.md", "changed");
+    assertSelects(
+        DOCS_TESTS + ",y/SharedTest testing/spring/boot4 testing/verification", "ci", "", "HEAD");
+  }
+
+  private void commitSpringModules() throws Exception {
+    write("testing/spring/pom.xml", "");
+    write("testing/spring/src/test/java/y/SharedTest.java", "ManualPage.read(\"docs/three.md\")");
+    write("testing/spring/boot3/pom.xml", "<artifactId>spring</artifactId>");
+    write("testing/spring/boot4/pom.xml", "<artifactId>spring</artifactId>");
+    write("testing/spring/libraries/pom.xml", "");
+    commit();
+  }
+
+  private void commit() throws Exception {
+    String commit = "git -c user.name=test -c user.email=test@example.invalid commit -q -m test";
+    assertThat(run("sh", "-c", "git init -q && git add -A && " + commit).exitCode()).isZero();
   }
 
   @Test

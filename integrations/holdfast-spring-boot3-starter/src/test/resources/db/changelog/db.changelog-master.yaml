@@ -1,3 +1,0 @@
-databaseChangeLog:
-  - include:
-      file: dev/holdfast/guard/liquibase/changelog.yaml

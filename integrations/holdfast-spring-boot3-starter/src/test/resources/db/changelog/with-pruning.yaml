@@ -1,5 +1,0 @@
-databaseChangeLog:
-  - include:
-      file: dev/holdfast/guard/liquibase/changelog.yaml
-  - include:
-      file: dev/holdfast/guard/pruning/liquibase/changelog.yaml
