@@ -12,6 +12,7 @@ import dev.holdfast.spring.Locked;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,6 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @SuppressWarnings("LockNotBeforeTry") // Most of these locks are refused.
 class OwnLockWaitTest extends GetLockFixture {
+
+  private static final Duration SHORT = Duration.ofMillis(100);
 
   private static Runnable refused(DistributedLock lock) {
     return () -> {
@@ -75,34 +78,83 @@ class OwnLockWaitTest extends GetLockFixture {
   }
 
   @Test
-  void waitThatCanEnd_stillAcquires() throws Exception {
-    AtomicInteger acquired = new AtomicInteger();
-    Runnable exclusive = steps(lockAndUnlock(client.lock("a")), acquired::incrementAndGet);
-    Runnable shared =
-        steps(lockAndUnlock(client.readWriteLock("a").readLock()), acquired::incrementAndGet);
-
-    lock("a").atMost(Duration.ofMillis(100)).onLost(Locked.OnLost.LOG).run(exclusive);
-    lock("a").run(steps(() -> lease().closeAfter(Duration.ofMillis(100)), exclusive));
-    lock("a").run(steps(() -> lease().close(), exclusive));
-    lock("a").mode(Locked.Mode.READ).run(shared);
-    lock("a").permits(1).run(exclusive);
-    lock("a").atLeast(Duration.ofMillis(100)).run(() -> {});
-    exclusive.run();
-
-    Lease handle = client.lock("a").acquire();
-    steps(() -> closeOnceThisThreadWaits(handle), exclusive).run();
-    lock("a").run(steps(() -> closeOnceThisThreadWaits(lease()), exclusive));
-    lock("a", "b").run(steps(() -> closeOnceThisThreadWaits(lease()), exclusive));
-    context
-        .getBean(Service.class)
-        .runWithLease(null, it -> steps(() -> closeOnceThisThreadWaits(it), exclusive).run());
-
-    assertThat(acquired).hasValue(10);
+  void callWithALeaseTime_isAwaited() {
+    assertAcquires(
+        client.lock("a"),
+        attempt -> lock("a").atMost(SHORT).onLost(Locked.OnLost.LOG).run(attempt));
   }
 
-  private static void closeOnceThisThreadWaits(Lease lease) {
+  @Test
+  void callWithAScheduledClose_isAwaited() {
+    assertAcquires(
+        client.lock("a"),
+        attempt -> lock("a").run(steps(() -> lease().closeAfter(SHORT), attempt)));
+  }
+
+  @Test
+  void callThatHasClosedItsLease_isNoObstacle() {
+    assertAcquires(
+        client.lock("a"), attempt -> lock("a").run(steps(() -> lease().close(), attempt)));
+  }
+
+  @Test
+  void readingCall_isNoObstacleToAReader() {
+    assertAcquires(
+        client.readWriteLock("a").readLock(),
+        attempt -> lock("a").mode(Locked.Mode.READ).run(attempt));
+  }
+
+  @Test
+  void callWithAPermitOfTheSameName_isNoObstacle() {
+    assertAcquires(client.lock("a"), attempt -> lock("a").permits(1).run(attempt));
+  }
+
+  @Test
+  void minimumHoldOfAFinishedCall_isAwaited() {
+    lock("a").atLeast(SHORT).run(() -> {});
+
+    assertAcquires(client.lock("a"), Runnable::run);
+  }
+
+  @Test
+  void handleThatAnotherThreadCloses_isAwaited() throws Exception {
+    Lease handle = client.lock("a").acquire();
+
+    assertAcquires(client.lock("a"), attempt -> closeDuring(handle, attempt));
+  }
+
+  @Test
+  void callWhoseLeaseAnotherThreadCloses_isAwaited() {
+    assertAcquires(client.lock("a"), attempt -> lock("a").run(() -> closeDuring(lease(), attempt)));
+  }
+
+  @Test
+  void multiLockCallWhoseLeaseAnotherThreadCloses_isAwaited() {
+    assertAcquires(
+        client.lock("a"), attempt -> lock("a", "b").run(() -> closeDuring(lease(), attempt)));
+  }
+
+  @Test
+  void methodWhoseLeaseParameterAnotherThreadCloses_isAwaited() {
+    Service service = context.getBean(Service.class);
+
+    assertAcquires(
+        client.lock("a"),
+        attempt -> service.runWithLease(null, lease -> closeDuring(lease, attempt)));
+  }
+
+  /** Gives a scenario an attempt to lock and unlock, which it must run with success. */
+  private void assertAcquires(DistributedLock lock, Consumer<Runnable> scenario) {
+    AtomicInteger acquisitions = new AtomicInteger();
+    scenario.accept(steps(lockAndUnlock(lock), acquisitions::incrementAndGet));
+    assertThat(acquisitions).hasValue(1);
+  }
+
+  /** Runs the attempt, and closes the lease on another thread once the attempt waits. */
+  private static void closeDuring(Lease lease, Runnable attempt) {
     Thread waiter = Thread.currentThread();
     Runnable awaitWaiter = () -> until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
     new Thread(steps(awaitWaiter, lease::close)).start();
+    attempt.run();
   }
 }

@@ -11,44 +11,75 @@ import org.junit.jupiter.api.Test;
  */
 class FastPathScriptsTest extends ScriptTestBase {
 
+  private static final String SESSION = "s";
+  // The connection number that the fixture gives every session.
+  private static final String EPOCH = "3";
+  private static final String EXPIRED_SESSION = "expired";
+  private static final String THREAD_AND_NOTE = "thread\tnote";
+  private static final String READER_UNITS = "1";
+
   @BeforeEach
   void openSessions() {
-    fixture.session("s").expiredSession("expired");
-  }
-
-  private String request(String... arguments) {
-    return run(Script.REQUEST_LOCK, fixture.lockKeys().forRequests(), arguments);
-  }
-
-  private String release(String request) {
-    return run(Script.RELEASE_LOCK, fixture.lockKeys().forRequests(), "s", "3", request);
+    fixture.session(SESSION).expiredSession(EXPIRED_SESSION);
   }
 
   @ForEachRejectedCaller
   void rejectedCaller_getsNoFreeLock(String session, String epoch, String reply) {
-    assertThat(callExpectingNoChange(() -> request(session, epoch, "r", "t\tn"))).isEqualTo(reply);
+    assertThat(callExpectingNoChange(() -> requestLockAs(session, epoch, "request")))
+        .isEqualTo(reply);
   }
 
   @Test
   void anotherRequestOfTheHoldersSession_neitherGetsNorReleasesTheLock() {
-    fixture.holder("r10", "s");
-    assertThat(release("r1")).isEqualTo("not-holding held");
-    assertThat(request("s", "3", "r1", "t\tn")).startsWith("queued");
-    assertThat(release("r1")).isEqualTo("released held");
-    assertThat(fixture.currentHolder()).isEqualTo("r10 s");
+    // One ID is a prefix of the other, so that only a comparison of whole IDs tells them apart.
+    String holder = "r10";
+    String other = "r1";
+    fixture.holder(holder, SESSION);
+    assertThat(release(other)).isEqualTo("not-holding held");
+    assertThat(requestLock(other)).startsWith("queued");
+    assertThat(release(other)).isEqualTo("released held");
+    assertHolder(holder);
   }
 
   @Test
   void reader_doesNotJoinAWriterWhoseQueueIsMissing() {
-    fixture.holder("writer", "s").waiter("waiter", "s");
+    fixture.holder("writer", SESSION).waiter("waiter", SESSION);
     fixture.redis().command("DEL", fixture.queueKey());
-    assertThat(request("s", "3", "r", "t\tn", "1")).startsWith("queued");
+    assertThat(requestReadLock("reader")).startsWith("queued");
   }
 
   @Test
   void handoff_skipsAFairWaiterWhoseSessionHasExpired() {
-    fixture.holder("r", "s").fairWaiter("dead", "expired").fairWaiter("live", "s");
-    release("r");
-    assertThat(fixture.currentHolder()).isEqualTo("live s");
+    fixture
+        .holder("holder", SESSION)
+        .fairWaiter("dead", EXPIRED_SESSION)
+        .fairWaiter("live", SESSION);
+    release("holder");
+    assertHolder("live");
+  }
+
+  private String requestLock(String requestId) {
+    return requestLockAs(SESSION, EPOCH, requestId);
+  }
+
+  private String requestLockAs(String session, String epoch, String requestId) {
+    return run(Script.REQUEST_LOCK, keys(), session, epoch, requestId, THREAD_AND_NOTE);
+  }
+
+  private String requestReadLock(String requestId) {
+    return run(
+        Script.REQUEST_LOCK, keys(), SESSION, EPOCH, requestId, THREAD_AND_NOTE, READER_UNITS);
+  }
+
+  private String release(String requestId) {
+    return run(Script.RELEASE_LOCK, keys(), SESSION, EPOCH, requestId);
+  }
+
+  private String[] keys() {
+    return fixture.lockKeys().forRequests();
+  }
+
+  private void assertHolder(String requestId) {
+    assertThat(fixture.currentHolder()).isEqualTo(requestId + " " + SESSION);
   }
 }

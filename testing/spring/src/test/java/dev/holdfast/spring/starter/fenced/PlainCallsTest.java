@@ -88,15 +88,21 @@ class PlainCallsTest {
   }
 
   @Test
-  void nestedCalls_checkTheOuterLock_andCountTheInnerCommit() {
+  void nestedCallThatWouldWaitForTheOuterLock_isRefused() {
     start(Database.POSTGRESQL, Store.MEMORY);
-    FencedDatabase onBean = FencedDatabase.of(bank.jdbc.getDataSource());
     assertThatThrownBy(
             () ->
                 database.run(
                     locks.lock("a"),
                     outer -> database.run(locks.lock("a"), Duration.ofHours(1), it -> {})))
         .hasMessageContaining("the call around it holds");
+    assertThat(Site.rows(bank.externalJdbc)).isEqualTo(Map.of("a", 0, "b", 0));
+  }
+
+  @Test
+  void nestedCallAfterTheOuterLockIsLost_doesNotCommit_andTheEarlierCommitIsReported() {
+    start(Database.POSTGRESQL, Store.MEMORY);
+    FencedDatabase onBean = FencedDatabase.of(bank.jdbc.getDataSource());
     assertThatThrownBy(
             () ->
                 database.run(
@@ -107,6 +113,13 @@ class PlainCallsTest {
                       onBean.run(locks.lock("b"), it -> deposit(it, "b"));
                     }))
         .isInstanceOf(PartlyCommittedException.class);
+    assertThat(Site.rows(bank.externalJdbc)).isEqualTo(Map.of("a", 0, "b", 1));
+  }
+
+  @Test
+  void fencedMethodThatLosesItsLock_rollsBack_andReportsTheCommitOfItsPlainCall() {
+    start(Database.POSTGRESQL, Store.MEMORY);
+    FencedDatabase onBean = FencedDatabase.of(bank.jdbc.getDataSource());
     assertThatThrownBy(
             () ->
                 bank.calls.transactional(
@@ -118,7 +131,7 @@ class PlainCallsTest {
                       bank.recordHigherToken("c");
                     }))
         .isInstanceOf(PartialCommitException.class);
-    assertThat(Site.rows(bank.externalJdbc)).isEqualTo(Map.of("a", 0, "b", 2));
+    assertThat(Site.rows(bank.externalJdbc)).isEqualTo(Map.of("a", 0, "b", 1));
   }
 
   @ParameterizedTest
