@@ -9,7 +9,11 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** The row in which the SQL store keeps a lease's lock, as an application's connection sees it. */
+/**
+ * The row in which the SQL store keeps a lease's lock, as an application's connection sees it.
+ *
+ * <p>See {@code docs/internals/fencing.md} for the terms claim, proof, mark and guard row.
+ */
 public interface LockRow {
 
   /** What the row shows of the lease's grant. */

@@ -14,6 +14,8 @@ import java.util.function.Predicate;
 /**
  * The check before a commit, normally one batch. It shows each claim to be current, and locks its
  * rows, so that no later holder can read before the transaction has ended. Used once.
+ *
+ * <p>See {@code docs/internals/fencing.md} for the terms claim, proof, mark and guard row.
  */
 final class CommitCheck {
 

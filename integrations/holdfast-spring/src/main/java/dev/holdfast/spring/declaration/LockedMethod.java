@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param methodName the method, for messages
  * @param suspendsTransaction whether the method suspends its caller's transaction
- * @param transactionUnknown whether that shows only as the work runs, as with a lambda
+ * @param transactionUnknown whether {@code suspendsTransaction} cannot be known until the work
+ *     runs, as with a lambda
  * @param fenced checks the fencing token before each commit; null unless the options ask for it
  */
 public record LockedMethod(

@@ -32,6 +32,8 @@ import org.springframework.transaction.TransactionException;
 /**
  * One call of a {@code @Locked(fenced = true)} method, or the time for which a {@link HoldFence}
  * fences a lease. Confined to its thread.
+ *
+ * <p>See {@code docs/internals/fencing.md} for the terms claim, proof, mark and guard row.
  */
 final class MethodCall extends FencedCall {
 

@@ -7,9 +7,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The unconfirmed releases of a session whose leases are known to have outlasted their work. When
- * such a release is repeated on another server and finds nothing, the lease was not lost. An entry
- * lasts until that reply, or until a recovery finds that none is awaited. Thread-safe.
+ * Keeps a repeated release from reporting a false loss. A release that is repeated on another
+ * server may find nothing, although the lease lasted until its holder's work had ended. This class
+ * remembers the unconfirmed releases of one session for which the lease is known to have lasted. An
+ * entry stays until the release is answered, or until a recovery finds that no answer is awaited.
+ * Thread-safe.
  */
 public final class PendingReleases {
 

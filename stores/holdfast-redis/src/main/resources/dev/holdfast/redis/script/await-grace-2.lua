@@ -30,7 +30,9 @@ if #ended > 0 then
     redis.call('HDEL', roster, unpack(ended))
   end
 end
--- They are listed if their clients, which lack longestTtl, came before the period began.
+-- The roster lists the sessions that the grace period awaits, and an attached session has arrived.
+-- The roster still has such a session if its client lacks longestTtl and attached before the period
+-- began.
 for id in string.gmatch(roster and attached or '', '%S+') do
   redis.call('HDEL', roster, id)
 end
