@@ -14,7 +14,7 @@ Returns 'over'                 locks are granted
                                server has forgotten
 
 Complexity  O(n) with n reported sessions
-Called by   AwaitGrace
+Tested by   AwaitGraceScriptTest
 Keeps       A guaranteed pause ends only at its limit, or after its minimum if nobody is awaited.
             Out of memory: the first write is one that Redis still allows.
 Twice       Nothing more changes, unless the pause has become due.

@@ -7,7 +7,7 @@ KEYS[2] descriptions  the client of each session
 Returns a list with 'SESSION PID HOST CLIENT' for each
 
 Complexity  O(n) with n sessions and minimum holds
-Called by   ListSessions
+Tested by   ListSessionsScriptTest
 Keeps       Nothing is written.
 Twice       Nothing changes.
 ]]

@@ -23,7 +23,7 @@ Returns 'stored'       the request holds under the caller's session
         'stale'        a newer connection has taken over
 
 Complexity  O(log n) with n waiters and sharers, for each of 1,000 sharers at most that give way
-Called by   ReclaimLock
+Tested by   ReclaimLockScriptTest
 Keeps       S1: of two conflicting leases the later one stays, because the other had ended before
             its grant. S4: a request is never taken from another session.
             Out of memory: the first write is one that Redis still allows.

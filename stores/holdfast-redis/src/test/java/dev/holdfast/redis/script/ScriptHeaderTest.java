@@ -29,16 +29,17 @@ import org.junit.jupiter.params.provider.MethodSource;
  * outdated.
  *
  * <p>After the keys and arguments, a header has these sections: "Returns" (the possible replies),
- * "Complexity", "Called by" (the name from which its test class is derived), "Keeps" (the
- * invariants that it preserves) and "Twice" (the effect of repeating the call).
+ * "Complexity", "Tested by" (its test class), "Keeps" (the invariants that it preserves) and
+ * "Twice" (the effect of repeating the call). A script that {@code .luacheckrc} exempts may have
+ * "Called by" instead of "Tested by", with the name of its test class less "ScriptTest".
  */
 class ScriptHeaderTest {
 
   private static final Path SOURCES = Path.of("src/main/resources/dev/holdfast/redis/script");
   private static final Path PROTOCOL = ProjectFiles.path("docs/protocol/redis.md");
   private static final Path PLAIN_PROTOCOL = ProjectFiles.path("docs/protocol/redlock.md");
-  private static final List<String> SECTIONS =
-      List.of("Returns ", "Complexity  O(", "Called by   ", "Keeps       ", "Twice       ");
+  private static final String TESTED_BY = "Tested by   ";
+  private static final String CALLED_BY = "Called by   ";
 
   static Stream<Script> scripts() {
     return Script.ALL.stream();
@@ -56,6 +57,21 @@ class ScriptHeaderTest {
     String text = read(script);
     assertThat(text).as("first line").startsWith("--[[\n");
     return text.substring(0, text.indexOf("\n]]\n"));
+  }
+
+  private static boolean isExemptFromLuacheck(Script script) throws IOException {
+    Matcher exemptions =
+        Pattern.compile("(?s)\nexclude_files = \\{(.*?)\n}")
+            .matcher(ProjectFiles.read(".luacheckrc"));
+    assertThat(exemptions.find()).as("exclude_files in .luacheckrc").isTrue();
+    return exemptions.group(1).contains("scripts .. '" + script.file() + "'");
+  }
+
+  /** Returns the label that the line with the script's test class must have. */
+  private static String testLabel(Script script) throws IOException {
+    return isExemptFromLuacheck(script) && header(script).contains("\n" + CALLED_BY)
+        ? CALLED_BY
+        : TESTED_BY;
   }
 
   private static List<String> declaredNames(Script script, String array) {
@@ -96,11 +112,13 @@ class ScriptHeaderTest {
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void header_hasItsSections_inOrder(Script script) {
+  void header_hasItsSections_inOrder(Script script) throws IOException {
     String header = header(script);
     int last = Math.max(header.indexOf("KEYS[1]"), header.indexOf("ARGV[1]"));
     assertThat(last).isPositive();
-    for (String section : SECTIONS) {
+    List<String> sections =
+        List.of("Returns ", "Complexity  O(", testLabel(script), "Keeps       ", "Twice       ");
+    for (String section : sections) {
       int position = header.indexOf("\n" + section);
       assertThat(position).as(section).isGreaterThan(last);
       last = position;
@@ -251,9 +269,13 @@ class ScriptHeaderTest {
   @ParameterizedTest
   @MethodSource("scripts")
   void everyScript_hasATestClass_andIsDocumented(Script script) throws Exception {
-    Matcher calledByLine = Pattern.compile("\nCalled by   (\\w+)\n").matcher(header(script));
-    assertThat(calledByLine.find()).isTrue();
-    Class.forName("dev.holdfast.redis.script." + calledByLine.group(1) + "ScriptTest");
+    String label = testLabel(script);
+    assertThat(header(script)).doesNotContain(label.equals(TESTED_BY) ? CALLED_BY : TESTED_BY);
+    Matcher line = Pattern.compile("\n" + label + "(\\w+)\n").matcher(header(script));
+    assertThat(line.find()).as(label).isTrue();
+    String testClass = label.equals(CALLED_BY) ? line.group(1) + "ScriptTest" : line.group(1);
+    assertThat(testClass).endsWith("ScriptTest");
+    Class.forName("dev.holdfast.redis.script." + testClass);
     Path page = Script.PLAIN.contains(script) ? PLAIN_PROTOCOL : PROTOCOL;
     if (Script.REDISSON.contains(script)) {
       page = PROTOCOL.resolveSibling("redisson.md");
