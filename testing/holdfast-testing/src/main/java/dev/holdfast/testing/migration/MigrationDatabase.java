@@ -2,10 +2,6 @@ package dev.holdfast.testing.migration;
 
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -52,20 +48,11 @@ public class MigrationDatabase<C> implements AutoCloseable {
 
   /** Runs an action during which the old library's statements fail. */
   public final void withoutOldTable(Runnable action) {
-    execute("ALTER TABLE " + oldTable + " RENAME TO hidden");
+    server.raw().execute("ALTER TABLE " + oldTable + " RENAME TO hidden");
     try {
       action.run();
     } finally {
-      execute("ALTER TABLE hidden RENAME TO " + oldTable);
-    }
-  }
-
-  private void execute(String text) {
-    try (Connection connection = DriverManager.getConnection(jdbcUrl());
-        Statement statement = connection.createStatement()) {
-      statement.execute(text);
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
+      server.raw().execute("ALTER TABLE hidden RENAME TO " + oldTable);
     }
   }
 

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 /**
  * A real database server on a free loopback port, with its own folder.
  *
- * <p>It is killed when this JVM exits. Startup takes seconds, so tests share one server and use
- * separate tables.
+ * <p>It is killed when this JVM exits. Startup takes seconds, so tests use {@link SharedServers}
+ * and separate tables.
  */
 public final class DatabaseServer implements AutoCloseable {
 
@@ -256,6 +256,11 @@ public final class DatabaseServer implements AutoCloseable {
   /** The JDBC URL, for a user with all privileges. */
   public String jdbcUrl() {
     return program.jdbcUrl(port);
+  }
+
+  /** Runs statements as the user of {@link #jdbcUrl}. */
+  public RawDatabase raw() {
+    return new RawDatabase(jdbcUrl());
   }
 
   public DatabaseProgram program() {

@@ -42,24 +42,24 @@ class DatabaseServerTest {
   @Tag("slow")
   void standby_followsThePrimary_exceptWhileReplayIsPaused() throws Exception {
     try (DatabaseServer primary = DatabaseServer.start(DatabaseProgram.POSTGRESQL)) {
-      run(primary, "CREATE TABLE note AS SELECT 'first' AS word");
-      try (DatabaseServer standby = primary.startStandby()) {
-        assertThat(run(standby, "SELECT word FROM note")).isEqualTo("first");
-        assertThatThrownBy(() -> run(standby, "DELETE FROM note"))
+      RawDatabase original = primary.raw();
+      original.execute("CREATE TABLE note AS SELECT 'first' AS word");
+      try (DatabaseReplica standby = new DatabaseReplica(primary)) {
+        RawDatabase copy = standby.admin();
+        assertThat(copy.query("SELECT word FROM note")).isEqualTo("first");
+        assertThatThrownBy(() -> copy.execute("DELETE FROM note"))
             .hasMessageContaining("read-only");
 
-        run(standby, "SELECT pg_wal_replay_pause()");
-        await()
-            .until(() -> run(standby, "SELECT pg_get_wal_replay_pause_state()"), "paused"::equals);
-        run(primary, "UPDATE note SET word = 'second'");
-        String primaryWalPosition = run(primary, "SELECT pg_current_wal_insert_lsn()");
+        standby.pause();
+        original.execute("UPDATE note SET word = 'second'");
+        String primaryWalPosition = original.query("SELECT pg_current_wal_insert_lsn()");
         String hasReceivedQuery =
             "SELECT pg_last_wal_receive_lsn() >= '" + primaryWalPosition + "'";
-        await().until(() -> run(standby, hasReceivedQuery), "t"::equals);
-        assertThat(run(standby, "SELECT word FROM note")).isEqualTo("first");
+        await().until(() -> copy.query(hasReceivedQuery), "t"::equals);
+        assertThat(copy.query("SELECT word FROM note")).isEqualTo("first");
 
-        run(standby, "SELECT pg_wal_replay_resume()");
-        await().until(() -> run(standby, "SELECT word FROM note"), "second"::equals);
+        standby.resume();
+        await().until(() -> copy.query("SELECT word FROM note"), "second"::equals);
       }
     }
   }
@@ -85,13 +85,7 @@ class DatabaseServerTest {
       assertThat(run(connection, "SELECT current_setting('port')"))
           .isEqualTo(Integer.toString(standby.port()));
       run(connection, "CREATE TABLE written (id INT)");
-      assertThat(run(primary, "SELECT count(*) FROM written")).isEqualTo("0");
-    }
-  }
-
-  private static String run(DatabaseServer server, String sql) throws SQLException {
-    try (Connection connection = DriverManager.getConnection(server.jdbcUrl())) {
-      return run(connection, sql);
+      assertThat(primary.raw().query("SELECT count(*) FROM written")).isEqualTo("0");
     }
   }
 
