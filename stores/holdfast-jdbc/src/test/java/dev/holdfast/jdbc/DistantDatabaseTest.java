@@ -42,7 +42,7 @@ class DistantDatabaseTest {
             + PAGE.find(row + "(\\w+)")
             + "&timeout="
             + PAGE.find(row + "\\w+ \\| (\\w+)");
-    DatabaseServer server = SharedServers.of(program);
+    DatabaseServer server = StoreFixture.SHARED.get(program);
     try (TestTables tables = new TestTables(server);
         TcpProxy proxy = delayed(server, millis)) {
       AtomicInteger roundTrips = countRoundTripsOfFirstConnection(proxy);
@@ -62,7 +62,7 @@ class DistantDatabaseTest {
   @ParameterizedTest
   @EnumSource(names = {"MARIADB", "MYSQL"})
   void defaultConnectTimeout_isTooShortForADistantServer(DatabaseProgram program) {
-    DatabaseServer server = SharedServers.of(program);
+    DatabaseServer server = StoreFixture.SHARED.get(program);
     try (TestTables tables = new TestTables(server);
         TcpProxy proxy = delayed(server, 200)) {
       assertThatThrownBy(() -> LockClient.connect(tables.uriThrough(proxy.port())).close())

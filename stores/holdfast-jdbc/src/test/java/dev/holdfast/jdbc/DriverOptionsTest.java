@@ -46,7 +46,7 @@ class DriverOptionsTest {
             + " | accepts any certificate"
       })
   void optionThatCannotTakeEffect_isRefused(String scheme, String options, String message) {
-    int port = SharedServers.of(DatabaseProgram.POSTGRESQL).port();
+    int port = StoreFixture.SHARED.get(DatabaseProgram.POSTGRESQL).port();
     String address = "%s://app:s3cret@127.0.0.1:%d/shop?%s".formatted(scheme, port, options);
 
     assertThatIllegalArgumentException()
@@ -104,7 +104,7 @@ class DriverOptionsTest {
   @ParameterizedTest
   @CsvSource({"POSTGRESQL, schema=public&pool_max_conns=4", "MARIADB, reconnect=true&loc=Local"})
   void harmlessUnknownOptions_connect(DatabaseProgram program, String options) throws SQLException {
-    String url = SharedServers.of(program).jdbcUrl();
+    String url = StoreFixture.SHARED.get(program).jdbcUrl();
     try (Connection connection = source(url + "&" + options).open(null)) {
       assertThat(connection.isValid(10)).isTrue();
     }
@@ -112,7 +112,7 @@ class DriverOptionsTest {
 
   @Test
   void misspelledSchema_staysIgnored_soThatUpgradedClientsUseTheSameTables() throws SQLException {
-    String url = SharedServers.of(DatabaseProgram.POSTGRESQL).jdbcUrl();
+    String url = StoreFixture.SHARED.get(DatabaseProgram.POSTGRESQL).jdbcUrl();
     try (Connection connection = source(url + "&currentschema=other").open(null)) {
       assertThat(new Sql(connection).queryString("SELECT current_schema()")).isEqualTo("public");
     }

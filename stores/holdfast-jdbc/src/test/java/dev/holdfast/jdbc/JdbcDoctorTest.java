@@ -35,7 +35,7 @@ class JdbcDoctorTest {
 
   @Test
   void relaxedDurability_isAWarningFromTheStart() {
-    try (TestTables tables = new TestTables(SharedServers.of(POSTGRESQL))) {
+    try (TestTables tables = new TestTables(StoreFixture.SHARED.get(POSTGRESQL))) {
       execute(tables, "ALTER TABLE " + tables.names().resource() + " SET UNLOGGED");
       try (LogCapture log = new LogCapture();
           LockClient client = LockClient.connect(tables.uri() + PATIENT)) {
@@ -54,7 +54,7 @@ class JdbcDoctorTest {
 
   @Test
   void unusableDatabase_isTheOnlyFinding() {
-    String url = SharedServers.of(POSTGRESQL).jdbcUrl() + "&password=s3cret&prefix=absent";
+    String url = StoreFixture.SHARED.get(POSTGRESQL).jdbcUrl() + "&password=s3cret&prefix=absent";
     try (LockClient client = LockClient.builder(url + PATIENT).lazyConnect(true).connect()) {
       Map<String, StoreFinding> found = diagnose(client);
 
@@ -66,7 +66,7 @@ class JdbcDoctorTest {
 
   @Test
   void polling_isAWarningUnlessItWasChosen() {
-    DatabaseServer server = SharedServers.of(POSTGRESQL);
+    DatabaseServer server = StoreFixture.SHARED.get(POSTGRESQL);
     try (TestTables tables = new TestTables(server)) {
       String absent = "&listenUrl=postgresql://holdfast@127.0.0.1:" + server.port() + "/absent";
 

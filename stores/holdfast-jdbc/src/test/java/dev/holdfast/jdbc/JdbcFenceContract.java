@@ -86,7 +86,7 @@ abstract class JdbcFenceContract {
 
   @BeforeAll
   void start() throws SQLException {
-    server = SharedServers.of(program);
+    server = StoreFixture.SHARED.get(program);
     tables = new TestTables(server);
     counters = tables.names().prefix() + "_counter";
     observer = DriverManager.getConnection(server.jdbcUrl());

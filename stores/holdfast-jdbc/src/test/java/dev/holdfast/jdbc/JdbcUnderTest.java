@@ -49,7 +49,7 @@ public abstract class JdbcUnderTest implements StoreUnderTest {
   private final boolean notifies;
 
   JdbcUnderTest(DatabaseProgram program, boolean notifies) {
-    this.tables = new TestTables(SharedServers.of(program));
+    this.tables = new TestTables(StoreFixture.SHARED.get(program));
     this.program = program;
     this.notifies = notifies;
   }

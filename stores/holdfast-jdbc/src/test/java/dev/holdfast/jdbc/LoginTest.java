@@ -4,7 +4,6 @@ import static java.util.concurrent.TimeUnit.MICROSECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.HoldfastException;
@@ -18,15 +17,14 @@ import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.proxy.TcpProxy;
-import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.SharedServers;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,13 +40,13 @@ class LoginTest {
   private static final String PASSWORD = "s3cr3t-Pw";
   private static final String PRIVILEGES = "SELECT, INSERT, UPDATE, DELETE";
 
-  /** Servers that check logins. Confined to the test thread. */
-  private static final Map<DatabaseProgram, DatabaseServer> SERVERS =
-      new EnumMap<>(DatabaseProgram.class);
+  /** Servers that check logins. */
+  private static final SharedServers SERVERS =
+      new SharedServers(it -> DatabaseServer.startWithLogins(it, "--max_connections=25"));
 
   @AfterAll
   static void stopServers() {
-    SERVERS.values().forEach(DatabaseServer::close);
+    SERVERS.close();
   }
 
   @OnEachDatabase
@@ -218,11 +216,7 @@ class LoginTest {
   }
 
   private static Login createUser(StoreFixture database) throws SQLException {
-    assumeTrue(database.program().isAvailable(), "No MySQL; dev/test --ci installs it");
-    database.useServer(
-        SERVERS.computeIfAbsent(
-            database.program(),
-            program -> DatabaseServer.startWithLogins(program, "--max_connections=25")));
+    database.useServer(SERVERS.get(database.program()));
     Login login = new Login(database);
     String passwordClause = database.isPostgres() ? "PASSWORD" : "IDENTIFIED BY";
     database.update("CREATE USER %s %s '%s'".formatted(login.user, passwordClause, PASSWORD));

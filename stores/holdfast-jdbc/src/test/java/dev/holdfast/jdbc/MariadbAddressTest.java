@@ -18,7 +18,7 @@ class MariadbAddressTest {
   @ParameterizedTest
   @CsvSource({"?user=root, no database is selected", "/mysql?tcpKeepIdle=bogus, bogus"})
   void configurationError_isARefusal(String rest, String message) {
-    int port = SharedServers.of(DatabaseProgram.MARIADB).port();
+    int port = StoreFixture.SHARED.get(DatabaseProgram.MARIADB).port();
     assertThatThrownBy(() -> LockClient.connect("mariadb://127.0.0.1:" + port + rest))
         .isInstanceOf(StoreRefusedException.class)
         .hasMessageContaining(message);
@@ -27,7 +27,7 @@ class MariadbAddressTest {
   @ParameterizedTest
   @ValueSource(strings = {"mariadb", "mysql"})
   void client_skipsAReadOnlyHost(String scheme) {
-    DatabaseServer primary = SharedServers.of(DatabaseProgram.MARIADB);
+    DatabaseServer primary = StoreFixture.SHARED.get(DatabaseProgram.MARIADB);
     try (DatabaseServer replica =
             DatabaseServer.startWith(DatabaseProgram.MARIADB, "--read-only=ON");
         TestTables tables = new TestTables(primary)) {

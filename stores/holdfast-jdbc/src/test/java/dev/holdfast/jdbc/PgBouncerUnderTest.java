@@ -7,7 +7,7 @@ import dev.holdfast.testing.server.PgBouncer;
 /** PostgreSQL behind PgBouncer in transaction mode, which the client must detect by itself. */
 public final class PgBouncerUnderTest extends JdbcUnderTest {
 
-  private final DatabaseServer server = SharedServers.of(DatabaseProgram.POSTGRESQL);
+  private final DatabaseServer server = StoreFixture.SHARED.get(DatabaseProgram.POSTGRESQL);
   private final PgBouncer pooler = PgBouncer.inFrontOf(server);
 
   public PgBouncerUnderTest() {

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 /** Latches for a client that polls, and so can see several changes of a row at once. */
 class PolledLatchTest {
 
-  private final TestTables tables = new TestTables(SharedServers.of(DatabaseProgram.POSTGRESQL));
+  private final TestTables tables =
+      new TestTables(StoreFixture.SHARED.get(DatabaseProgram.POSTGRESQL));
 
   @AfterEach
   void closeTables() {
@@ -33,7 +34,8 @@ class PolledLatchTest {
   @Test
   void waiterThatReadsLate_succeeds_althoughTheLatchWasDeletedAfterReachingZero() throws Exception {
     try (TcpProxy proxy =
-            TcpProxy.ofBytes("127.0.0.1", SharedServers.of(DatabaseProgram.POSTGRESQL).port());
+            TcpProxy.ofBytes(
+                "127.0.0.1", StoreFixture.SHARED.get(DatabaseProgram.POSTGRESQL).port());
         LockClient owner = LockClient.connect(StoreFixture.patient(tables.uri()));
         LockClient waiter =
             LockClient.connect(tables.uriThrough(proxy.port()) + "&listen=false&timeout=1m")) {

@@ -34,7 +34,7 @@ class RowReaderTest {
   @ParameterizedTest
   @EnumSource(DatabaseProgram.class)
   void stateIsOmitted_onlyForTheRowWhoseVersionIsCached(DatabaseProgram program) {
-    try (TestTables tables = new TestTables(SharedServers.of(program))) {
+    try (TestTables tables = new TestTables(StoreFixture.SHARED.get(program))) {
       List<RowKey> keys = Stream.of("a", "b", "c").map(name -> new RowKey('S', name)).toList();
       byte[] state = "v=1 permits=1\n".getBytes(UTF_8);
       for (RowKey key : keys) {

@@ -18,6 +18,7 @@ import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.SharedServers;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -45,6 +46,9 @@ import org.postgresql.ds.PGSimpleDataSource;
  * shared server, unless the test first calls {@link #useOwnServer}. Confined to the test's thread.
  */
 final class StoreFixture implements AutoCloseable {
+
+  static final SharedServers SHARED =
+      SharedServers.untilExit(it -> DatabaseServer.startWith(it, "--max_connections=400"));
 
   /** A busy machine can exceed the default timeouts, which the contract suites test. */
   private static final Map<String, String> TIMEOUTS =
@@ -96,7 +100,7 @@ final class StoreFixture implements AutoCloseable {
   }
 
   DatabaseServer server() {
-    return server == null ? useServer(SharedServers.of(program)) : server;
+    return server == null ? useServer(SHARED.get(program)) : server;
   }
 
   TestTables tables() {

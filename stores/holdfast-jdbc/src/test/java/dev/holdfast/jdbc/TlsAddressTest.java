@@ -13,10 +13,12 @@ import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.SharedServers;
 import dev.holdfast.testing.server.TestCertificates;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -24,7 +26,6 @@ import java.security.cert.CertificateFactory;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -50,8 +51,7 @@ class TlsAddressTest {
           "verify-ca", "fails fails tls tls",
           "verify-full", "fails fails fails tls");
 
-  private static final Map<DatabaseProgram, DatabaseServer> SERVERS =
-      new EnumMap<>(DatabaseProgram.class);
+  private static final SharedServers SERVERS = new SharedServers(TlsAddressTest::startWithTls);
 
   @TempDir static Path issuer;
   @TempDir static Path otherIssuer;
@@ -75,7 +75,7 @@ class TlsAddressTest {
 
   @AfterAll
   static void stopServers() {
-    SERVERS.values().forEach(DatabaseServer::close);
+    SERVERS.close();
   }
 
   /** {@code CA} stands for the driver's option that names the trusted issuer. */
@@ -113,8 +113,8 @@ class TlsAddressTest {
   @ParameterizedTest
   @CsvSource({"postgresql, POSTGRESQL", "mariadb, MARIADB", "mysql, MARIADB"})
   void failures_nameTheRemedy(String scheme, DatabaseProgram program) throws IOException {
-    int plain = SharedServers.of(program).port();
-    int tls = serverWithTls(program).port();
+    int plain = StoreFixture.SHARED.get(program).port();
+    int tls = SERVERS.get(program).port();
     String options = "sslmode=verify-full&CA";
     Map.of(
             address(scheme, "localhost:" + plain, options, issuer),
@@ -132,7 +132,7 @@ class TlsAddressTest {
 
   @Test
   void listenUrl_inheritsTheTlsOptions_unlessItHasItsOwn() throws Exception {
-    DatabaseServer server = serverWithTls(POSTGRESQL);
+    DatabaseServer server = SERVERS.get(POSTGRESQL);
     String base = "jdbc:postgresql://localhost:" + server.port() + "/postgres?user=holdfast";
     String listen = "&createTables=true&listenUrl=" + base;
 
@@ -159,8 +159,8 @@ class TlsAddressTest {
   private static void assertMode(
       String scheme, DatabaseProgram program, String options, String mode) throws IOException {
     // MySQL always offers TLS.
-    int plain = SharedServers.of(program == MYSQL ? MARIADB : program).port();
-    int tls = serverWithTls(program).port();
+    int plain = StoreFixture.SHARED.get(program == MYSQL ? MARIADB : program).port();
+    int tls = SERVERS.get(program).port();
     assertThat(
             String.join(
                 " ",
@@ -193,11 +193,12 @@ class TlsAddressTest {
     }
   }
 
-  private static DatabaseServer serverWithTls(DatabaseProgram program) throws IOException {
-    if (!SERVERS.containsKey(program)) {
-      SERVERS.put(program, DatabaseServer.startWithTls(program, certificates));
+  private static DatabaseServer startWithTls(DatabaseProgram program) {
+    try {
+      return DatabaseServer.startWithTls(program, certificates);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    return SERVERS.get(program);
   }
 
   private static String address(String scheme, String host, String options, Path trusted) {
