@@ -1,8 +1,8 @@
 package dev.holdfast.guard.fence;
 
-import dev.holdfast.guard.testing.Database;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.SharedServers;
 
 /**
  * A MariaDB server with system tables, which stored functions and a replication position need. It
@@ -10,18 +10,13 @@ import dev.holdfast.testing.server.DatabaseServer;
  */
 final class FullMariadb {
 
-  private static final DatabaseServer SERVER =
-      DatabaseServer.startWithLogins(DatabaseProgram.MARIADB, "--server-id=2");
-
-  static {
-    Runtime.getRuntime().addShutdownHook(new Thread(SERVER::close));
-  }
+  private static final SharedServers SERVERS =
+      SharedServers.untilExit(it -> DatabaseServer.startWithLogins(it, "--server-id=2"));
 
   private FullMariadb() {}
 
   /** Creates an empty database, and returns its JDBC URL. */
   static String create(String name) {
-    Database.jdbc(SERVER.jdbcUrl()).execute("CREATE SCHEMA " + name);
-    return SERVER.jdbcUrl().replace("/holdfast?", "/" + name + "?");
+    return SERVERS.get(DatabaseProgram.MARIADB).raw().createSchema(name).url();
   }
 }

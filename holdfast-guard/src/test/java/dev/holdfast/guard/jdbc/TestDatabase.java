@@ -5,7 +5,7 @@ import static java.sql.Connection.TRANSACTION_REPEATABLE_READ;
 import static java.sql.Connection.TRANSACTION_SERIALIZABLE;
 
 import dev.holdfast.guard.testing.Database;
-import dev.holdfast.testing.server.DatabaseProgram;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -14,69 +14,49 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
- * The test databases. Each starts on first use, once per test JVM, and stops when the JVM exits.
- * Tests use their own tables and resources.
+ * Databases with a guard table. Each starts on first use, once per test JVM, and stops when the JVM
+ * exits. Tests use their own tables and resources.
  */
 // The URL is assigned lazily, when the database starts.
 @SuppressWarnings("ImmutableEnumChecker")
 public enum TestDatabase {
-  POSTGRESQL(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
-    @Override
-    String launch() {
-      return Database.POSTGRESQL.serverUrl();
-    }
-  },
-  MARIADB(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
-    @Override
-    String launch() {
-      return Database.MARIADB.serverUrl();
-    }
-  },
+  POSTGRESQL,
+  MARIADB,
   /** Available only if installed, for example by {@code dev/test-servers mysql}. */
-  MYSQL(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
-    @Override
-    String launch() {
-      return Database.MYSQL.serverUrl();
-    }
-  },
+  MYSQL,
   /** Runs in this JVM, with a TCP server for child processes. */
-  H2(TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE) {
-    @Override
-    String launch() {
-      return Database.H2.serverUrl() + "guard;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=20000";
-    }
-  },
-  SQLITE(TRANSACTION_SERIALIZABLE) {
-    @Override
-    String launch() throws IOException {
-      Path folder = Files.createTempDirectory("holdfast-sqlite-");
-      Path file = folder.resolve("guard.db");
-      atExit(
-          () -> {
-            for (String suffix : List.of("", "-wal", "-shm", "-journal")) {
-              Files.deleteIfExists(folder.resolve("guard.db" + suffix));
-            }
-            Files.delete(folder);
-          });
-      return "jdbc:sqlite:" + file + "?journal_mode=WAL&busy_timeout=20000&synchronous=OFF";
-    }
-  };
+  H2,
+  SQLITE;
 
   private static final AtomicInteger NAME_COUNTER = new AtomicInteger();
 
-  private final List<Integer> isolationLevels;
   private String url;
 
-  TestDatabase(Integer... isolationLevels) {
-    this.isolationLevels = List.of(isolationLevels);
+  private String launch() throws IOException {
+    return switch (this) {
+      case POSTGRESQL, MARIADB, MYSQL -> Database.valueOf(name()).serverUrl();
+      case H2 -> Database.H2.serverUrl() + "guard;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=20000";
+      case SQLITE -> {
+        Path folder = Files.createTempDirectory("holdfast-sqlite-");
+        Path file = folder.resolve("guard.db");
+        // They are deleted in reverse order.
+        folder.toFile().deleteOnExit();
+        Stream.of("", "-wal", "-shm", "-journal").forEach(it -> new File(file + it).deleteOnExit());
+        yield "jdbc:sqlite:" + file + "?journal_mode=WAL&busy_timeout=20000&synchronous=OFF";
+      }
+    };
   }
 
-  abstract String launch() throws IOException;
+  private Stream<Integer> isolationLevels() {
+    return this == SQLITE
+        ? Stream.of(TRANSACTION_SERIALIZABLE)
+        : Stream.of(
+            TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE);
+  }
 
   /** Returns the JDBC URL, which other processes can use too. */
   public synchronized String url() {
@@ -117,7 +97,7 @@ public enum TestDatabase {
 
   /** The databases that this run tests. */
   public static Stream<TestDatabase> available() {
-    return Stream.of(values()).filter(it -> it != MYSQL || DatabaseProgram.MYSQL.isAvailable());
+    return Stream.of(values()).filter(it -> it != MYSQL || Database.MYSQL.isAvailable());
   }
 
   /** MariaDB and, if it is available, MySQL. */
@@ -128,8 +108,7 @@ public enum TestDatabase {
   /** Each available database with each of its isolation levels from READ COMMITTED upwards. */
   static Stream<Level> levels() {
     return available()
-        .flatMap(
-            database -> database.isolationLevels.stream().map(level -> new Level(database, level)));
+        .flatMap(database -> database.isolationLevels().map(level -> new Level(database, level)));
   }
 
   /** A database and an isolation level. */
@@ -149,18 +128,5 @@ public enum TestDatabase {
   /** Returns a table or resource name that is unique in this JVM. */
   public static String uniqueName(String prefix) {
     return prefix + ProcessHandle.current().pid() + "_" + NAME_COUNTER.incrementAndGet();
-  }
-
-  private static void atExit(AutoCloseable closeable) {
-    Runtime.getRuntime()
-        .addShutdownHook(
-            new Thread(
-                () -> {
-                  try {
-                    closeable.close();
-                  } catch (Exception e) {
-                    System.err.println("Could not clean up a test database: " + e);
-                  }
-                }));
   }
 }

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.RawDatabase;
 import java.net.URI;
 import java.util.Iterator;
 import java.util.List;
@@ -12,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
-import org.springframework.jdbc.core.JdbcTemplate;
 
 /** A primary, a writable server to replicate it, and an independent second primary. */
 public final class Cluster implements AutoCloseable {
@@ -76,7 +76,7 @@ public final class Cluster implements AutoCloseable {
                 "--relay-log=relay",
                 "--log-slave-updates=OFF"));
     urls.put(target, servers.get(target).jdbcUrl());
-    Database.jdbc(urls.get(target)).execute("CREATE USER app");
+    admin(target).execute("CREATE USER app");
   }
 
   String address() {
@@ -92,7 +92,7 @@ public final class Cluster implements AutoCloseable {
           granted
               ? "GRANT REPLICATION CLIENT ON *.* TO app"
               : "REVOKE REPLICATION CLIENT ON *.* FROM app";
-      urls.values().forEach(url -> Database.jdbc(url).execute(sql));
+      urls.values().forEach(url -> new RawDatabase(url).execute(sql));
     }
   }
 
@@ -110,24 +110,24 @@ public final class Cluster implements AutoCloseable {
   }
 
   void createDatabase(Target target, String name) {
-    JdbcTemplate admin = Database.jdbc(urls.get(target));
     if (isPostgresql()) {
-      admin.execute("CREATE DATABASE " + name + " OWNER app");
+      admin(target).execute("CREATE DATABASE " + name + " OWNER app");
     } else {
-      admin.execute("CREATE DATABASE " + name);
-      admin.execute("GRANT ALL ON " + name + ".* TO app");
+      admin(target).execute("CREATE DATABASE " + name, "GRANT ALL ON " + name + ".* TO app");
     }
   }
 
+  private RawDatabase admin(Target target) {
+    return new RawDatabase(urls.get(target));
+  }
+
   public String adminUrl(Target target, String database) {
-    return urls.get(target)
-        .replaceFirst("/\\w+\\?", "/" + database + "?")
-        .replace("&createDatabaseIfNotExist=true", "");
+    return admin(target).named(database).url();
   }
 
   /** The application's user has privileges on its database only. */
   public String url(Target target, String database) {
-    return adminUrl(target, database).replaceFirst("user=\\w+", "user=app");
+    return admin(target).named(database).as("app").url();
   }
 
   @Override

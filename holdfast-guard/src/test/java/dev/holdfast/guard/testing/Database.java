@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.PgBouncer;
+import dev.holdfast.testing.server.RawDatabase;
+import dev.holdfast.testing.server.SharedServers;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -29,6 +31,8 @@ public enum Database {
   MYSQL,
   /** PostgreSQL behind PgBouncer in transaction mode. */
   PGBOUNCER;
+
+  private static final SharedServers SERVERS = SharedServers.untilExit(DatabaseServer::start);
 
   // Guarded by the Database class's monitor.
   private static final Map<Database, String> URLS = new EnumMap<>(Database.class);
@@ -56,13 +60,9 @@ public enum Database {
     }
     if (this == PGBOUNCER) {
       // This version of PgBouncer supports neither a search path nor named statements.
-      jdbc(server).execute("CREATE DATABASE " + name);
-      return server.replace("/postgres?", "/" + name + "?") + "&prepareThreshold=0";
+      return new RawDatabase(server).createDatabase(name).url() + "&prepareThreshold=0";
     }
-    jdbc(server).execute("CREATE SCHEMA " + name);
-    return this == POSTGRESQL
-        ? server + "&currentSchema=" + name
-        : server.replace("/holdfast?", "/" + name + "?");
+    return new RawDatabase(server).createSchema(name).url();
   }
 
   /**
@@ -130,8 +130,6 @@ public enum Database {
       Runtime.getRuntime().addShutdownHook(new Thread(server::close));
       return pooler.jdbcUrl();
     }
-    DatabaseServer server = DatabaseServer.start(DatabaseProgram.valueOf(name()));
-    Runtime.getRuntime().addShutdownHook(new Thread(server::close));
-    return server.jdbcUrl();
+    return SERVERS.get(DatabaseProgram.valueOf(name())).jdbcUrl();
   }
 }

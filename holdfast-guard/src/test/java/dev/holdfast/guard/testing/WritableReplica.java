@@ -2,6 +2,7 @@ package dev.holdfast.guard.testing;
 
 import dev.holdfast.guard.testing.Cluster.Target;
 import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseReplica;
 import java.util.List;
 import java.util.Map;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -61,18 +62,15 @@ public final class WritableReplica implements AutoCloseable {
 
   private void followLog() {
     Map<String, Object> from = logPosition(primary);
-    String source =
-        "SOURCE_HOST='127.0.0.1', SOURCE_USER='root', SOURCE_PORT=%d,"
-                .formatted(site.cluster.port(Target.PRIMARY))
-            + " SOURCE_LOG_FILE='%s', SOURCE_LOG_POS=%s"
-                .formatted(from.get("File"), from.get("Position"));
-    if (site.cluster.program == DatabaseProgram.MARIADB) {
-      replica.execute("CHANGE MASTER TO " + source.replace("SOURCE", "MASTER"));
-    } else {
+    String position =
+        ", SOURCE_LOG_FILE='%s', SOURCE_LOG_POS=%s"
+            .formatted(from.get("File"), from.get("Position"));
+    if (site.cluster.program == DatabaseProgram.MYSQL) {
       // With workers, their coordinator uses more CPU time than the primary.
       replica.execute("SET GLOBAL replica_parallel_workers = 0");
-      replica.execute("CHANGE REPLICATION SOURCE TO " + source);
     }
+    int port = site.cluster.port(Target.PRIMARY);
+    replica.execute(DatabaseReplica.changeSource(site.cluster.program, port, position));
     replica.execute("START REPLICA");
   }
 
