@@ -10,6 +10,7 @@ import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseReplica;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -47,7 +48,7 @@ class LaggingReplicaTest extends LockFixture {
 
   private final DatabaseServer primary = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
   private final DatabaseServer subscriber = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
-  private DatabaseServer standby;
+  private DatabaseReplica standby;
   private Service service;
 
   @BeforeAll
@@ -62,8 +63,8 @@ class LaggingReplicaTest extends LockFixture {
                     .formatted(primary.port())
                 + " PUBLICATION everything WITH (enabled = false, create_slot = false)");
     context.registerBean("subscriber", DataSource.class, () -> logical);
-    standby = primary.startStandby();
-    var replica = new DriverManagerDataSource(standby.jdbcUrl());
+    standby = new DatabaseReplica(primary);
+    var replica = new DriverManagerDataSource(standby.server().jdbcUrl());
     var router = new LazyConnectionDataSourceProxy(interceptions.wrap(DataSource.class, writable));
     router.setReadOnlyDataSource(replica);
     context.registerBean("router", DataSource.class, () -> router);
@@ -80,12 +81,7 @@ class LaggingReplicaTest extends LockFixture {
     start(client, Service.class);
     service = context.getBean(Service.class);
 
-    jdbc("replica").execute("SELECT pg_wal_replay_pause()");
-    until(
-        () ->
-            jdbc("replica")
-                .queryForObject(
-                    "SELECT pg_get_wal_replay_pause_state() = 'paused'", Boolean.class));
+    standby.pause();
     try (Connection connection = writable.getConnection();
         var statement = connection.createStatement()) {
       connection.setAutoCommit(false);

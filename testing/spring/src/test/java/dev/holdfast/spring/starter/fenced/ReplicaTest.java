@@ -11,6 +11,7 @@ import dev.holdfast.guard.testing.Store;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
 import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseReplica;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,12 +45,12 @@ class ReplicaTest {
   }
 
   private static DatabaseServer primary;
-  private static DatabaseServer standby;
+  private static DatabaseReplica standby;
 
   @BeforeAll
   static void start() {
     primary = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
-    standby = primary.startStandby();
+    standby = new DatabaseReplica(primary);
   }
 
   @AfterAll
@@ -79,24 +80,15 @@ class ReplicaTest {
   /** Creates an empty schema, and returns the URL option that selects it. */
   private static String createSchema() {
     String name = "t" + UUID.randomUUID().toString().replace("-", "");
-    Database.jdbc(primary.jdbcUrl()).execute("CREATE SCHEMA " + name);
+    primary.raw().createSchema(name);
     return "&currentSchema=" + name;
   }
 
   private static void awaitReplay() {
     String marker = createSchema().replace("&currentSchema=", "");
     String query = "SELECT to_regnamespace(?) IS NOT NULL";
-    JdbcTemplate server = Database.jdbc(standby.jdbcUrl());
+    JdbcTemplate server = Database.jdbc(standby.server().jdbcUrl());
     await().until(() -> server.queryForObject(query, Boolean.class, marker));
-  }
-
-  private static void replay(String action) {
-    JdbcTemplate server = Database.jdbc(standby.jdbcUrl());
-    server.execute("SELECT pg_wal_replay_" + action + "()");
-    await()
-        .until(
-            () -> server.queryForObject("SELECT pg_get_wal_replay_pause_state()", String.class),
-            state -> state.equals(action.equals("pause") ? "paused" : "not paused"));
   }
 
   @ParameterizedTest
@@ -114,7 +106,7 @@ class ReplicaTest {
   void laggingReplica_callWaitsForIt_orThrowsARetryableException(
       Routing routing, Access access, Store store) {
     String schema = createSchema();
-    SpyDataSource replica = new SpyDataSource(standby.jdbcUrl() + schema);
+    SpyDataSource replica = new SpyDataSource(standby.server().jdbcUrl() + schema);
     Bank.Setup setup =
         new Bank.Setup(primary.jdbcUrl() + schema, access)
             .store(store)
@@ -149,7 +141,7 @@ class ReplicaTest {
           id,
           () -> {
             read.run();
-            replay("pause");
+            standby.pause();
             deposit.run();
           });
       try {
@@ -165,13 +157,13 @@ class ReplicaTest {
         replica.listener =
             (step, connection) -> {
               if (polls.incrementAndGet() == 3) {
-                replay("resume");
+                standby.resume();
               }
             };
         bank.calls.programmatic(id, deposit);
         bank.calls.sharedWithoutTransaction(id, read);
       } finally {
-        replay("resume");
+        standby.resume();
       }
       assertThat(reads).containsExactly(0, 0, 5, 10);
       assertThat(bank.committedBalance(id)).isEqualTo(10);
@@ -185,8 +177,8 @@ class ReplicaTest {
     String schema = createSchema();
     Database.jdbc(primary.jdbcUrl() + schema).execute(Bank.TABLE);
     awaitReplay();
-    replay("pause");
-    DataSource replica = new SpyDataSource(standby.jdbcUrl() + schema);
+    standby.pause();
+    DataSource replica = new SpyDataSource(standby.server().jdbcUrl() + schema);
     Bank.Setup setup =
         new Bank.Setup(primary.jdbcUrl() + schema, Access.JDBC)
             .store(Store.SQL)
@@ -198,7 +190,7 @@ class ReplicaTest {
           .isInstanceOf(LockNotAcquiredException.class)
           .hasMessageContaining("replica has not caught up");
     } finally {
-      replay("resume");
+      standby.resume();
     }
   }
 

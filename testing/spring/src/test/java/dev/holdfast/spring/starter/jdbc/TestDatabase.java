@@ -1,13 +1,10 @@
 package dev.holdfast.spring.starter.jdbc;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import dev.holdfast.spi.Token;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
-import java.util.EnumMap;
+import dev.holdfast.testing.server.SharedServers;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -17,14 +14,12 @@ record TestDatabase(DatabaseServer server, String name) {
 
   static final String PASSWORD = "s3cr3t&p@ss/word";
 
-  // Guarded by this class's monitor.
-  private static final Map<DatabaseProgram, DatabaseServer> SERVERS =
-      new EnumMap<>(DatabaseProgram.class);
+  private static final SharedServers SERVERS =
+      SharedServers.untilExit(DatabaseServer::startWithLogins);
 
   static TestDatabase create(DatabaseProgram program) {
-    assumeTrue(program.isAvailable(), "No MySQL; dev/test --ci installs it");
     String name = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 20);
-    TestDatabase database = new TestDatabase(server(program), name);
+    TestDatabase database = new TestDatabase(SERVERS.get(program), name);
     JdbcTemplate admin = database.admin();
     if (database.isPostgres()) {
       admin.execute("CREATE USER %s PASSWORD '%s'".formatted(name, PASSWORD));
@@ -35,16 +30,6 @@ record TestDatabase(DatabaseServer server, String name) {
       admin.execute("GRANT ALL ON %1$s.* TO %1$s".formatted(name));
     }
     return database;
-  }
-
-  private static synchronized DatabaseServer server(DatabaseProgram program) {
-    return SERVERS.computeIfAbsent(program, TestDatabase::start);
-  }
-
-  private static DatabaseServer start(DatabaseProgram program) {
-    DatabaseServer server = DatabaseServer.startWithLogins(program);
-    Runtime.getRuntime().addShutdownHook(new Thread(server::close));
-    return server;
   }
 
   boolean isPostgres() {

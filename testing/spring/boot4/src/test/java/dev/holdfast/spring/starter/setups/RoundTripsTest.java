@@ -10,6 +10,7 @@ import dev.holdfast.guard.jdbc.FencedDatabase;
 import dev.holdfast.spring.starter.RoundTrips;
 import dev.holdfast.spring.starter.setups.Setup.Store;
 import dev.holdfast.testing.CiCases;
+import dev.holdfast.testing.server.DatabaseReplica;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.sql.DataSource;
@@ -191,7 +192,7 @@ class RoundTripsTest {
       Setup setup, Database database, RoundTrips roundTrips, String... properties) {
     if (setup.pool() == Pool.DRUID) {
       // Druid discards a connection whose statement is denied.
-      database.primary.execute("GRANT REPLICATION CLIENT ON *.* TO " + Servers.USER);
+      database.primary.execute("GRANT REPLICATION CLIENT ON *.* TO " + DatabaseReplica.USER);
     }
     int databasePort = roundTrips.proxyTo("database", servers.entryPort(setup.topology()));
     int redisPort = roundTrips.proxyTo("Redis", servers.redis().port());

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.starter.setups;
 
 import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseReplica;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.PgBouncer;
 import dev.holdfast.testing.server.Pgpool;
@@ -8,14 +9,9 @@ import dev.holdfast.testing.server.RedisServer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The servers that the cases of a test class share. Each starts on first use. Not thread-safe. */
 final class Servers implements AutoCloseable {
-
-  /** The application's user on MariaDB and MySQL. Unlike root, it is bound by {@code read_only}. */
-  static final String USER = "app";
 
   private final Map<String, AutoCloseable> started = new HashMap<>();
   private final Resources resources = new Resources();
@@ -25,11 +21,15 @@ final class Servers implements AutoCloseable {
   }
 
   DatabaseServer primary(DatabaseProgram program) {
-    return shared("primary " + program, DatabaseServer.class, () -> startPrimary(program));
+    return shared(
+        "primary " + program, DatabaseServer.class, () -> DatabaseReplica.startPrimary(program));
   }
 
-  DatabaseServer replica(DatabaseProgram program) {
-    return shared("replica " + program, DatabaseServer.class, () -> startReplica(program));
+  DatabaseReplica replica(DatabaseProgram program) {
+    return shared(
+        "replica " + program,
+        DatabaseReplica.class,
+        () -> new DatabaseReplica(primary(program), "--relay-log=relay"));
   }
 
   /** The port to which the application sends its writes. */
@@ -47,42 +47,10 @@ final class Servers implements AutoCloseable {
 
   private int pgpool(String setting) {
     DatabaseServer primary = primary(DatabaseProgram.POSTGRESQL);
-    DatabaseServer standby = replica(DatabaseProgram.POSTGRESQL);
+    DatabaseServer standby = replica(DatabaseProgram.POSTGRESQL).server();
     return shared(
             "pgpool " + setting, Pgpool.class, () -> Pgpool.inFrontOf(primary, standby, setting))
         .port();
-  }
-
-  private static DatabaseServer startPrimary(DatabaseProgram program) {
-    if (program == DatabaseProgram.POSTGRESQL) {
-      // Replicas receive an asynchronous commit only when the WAL writer next wakes up.
-      return DatabaseServer.startWith(program, "--synchronous_commit=on");
-    }
-    DatabaseServer primary =
-        DatabaseServer.startWithLogins(
-            program, "--server-id=1", "--log-bin=binlog", "--sync-binlog=0");
-    admin(primary).execute("CREATE USER " + USER);
-    return primary;
-  }
-
-  private DatabaseServer startReplica(DatabaseProgram program) {
-    DatabaseServer primary = primary(program);
-    if (program == DatabaseProgram.POSTGRESQL) {
-      return primary.startStandby();
-    }
-    DatabaseServer replica =
-        DatabaseServer.startWithLogins(program, "--server-id=2", "--relay-log=relay");
-    String source =
-        program == DatabaseProgram.MARIADB
-            ? "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_USER='root', MASTER_PORT="
-            : "CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_USER='root', SOURCE_PORT=";
-    admin(replica).execute(source + primary.port());
-    admin(replica).execute("START REPLICA");
-    return replica;
-  }
-
-  static JdbcTemplate admin(DatabaseServer server) {
-    return new JdbcTemplate(new DriverManagerDataSource(server.jdbcUrl()));
   }
 
   private <T extends AutoCloseable> T shared(String key, Class<T> type, Supplier<T> start) {

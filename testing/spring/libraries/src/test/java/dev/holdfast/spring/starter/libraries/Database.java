@@ -1,11 +1,12 @@
 package dev.holdfast.spring.starter.libraries;
 
-import static dev.holdfast.testing.server.DatabaseProgram.MYSQL;
 import static dev.holdfast.testing.server.DatabaseProgram.POSTGRESQL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.guard.jdbc.JdbcGuard;
+import dev.holdfast.testing.server.DatabaseReplica;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.RawDatabase;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -23,17 +24,14 @@ final class Database {
   final String name = "bank" + IDS.incrementAndGet();
   final JdbcTemplate jdbc;
   private final DatabaseServer server;
+  private final RawDatabase raw;
   private final List<String> tables;
 
   /** Spreads the accounts over these tables by the remainder of their id. */
   Database(DatabaseServer server, String... tables) {
     this.server = server;
     this.tables = List.of(tables);
-    JdbcTemplate admin = Servers.connect(server.jdbcUrl());
-    admin.execute("CREATE DATABASE " + name);
-    if (server.program() != POSTGRESQL) {
-      admin.execute("GRANT ALL ON %s.* TO %s".formatted(name, user()));
-    }
+    raw = DatabaseReplica.createDatabase(server, name);
     jdbc = Servers.connect(url());
     for (String table : tables) {
       jdbc.execute("CREATE TABLE " + table + " (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)");
@@ -41,17 +39,15 @@ final class Database {
   }
 
   String user() {
-    return server.program() == POSTGRESQL ? "holdfast" : Servers.USER;
+    return server.program() == POSTGRESQL ? "holdfast" : DatabaseReplica.USER;
   }
 
   String url() {
-    return url(server);
+    return raw.url();
   }
 
   String url(DatabaseServer on) {
-    String options = on.program() == MYSQL ? "&sslMode=DISABLED" : "";
-    return "jdbc:%s://127.0.0.1:%d/%s?user=%s%s"
-        .formatted(vendor(), on.port(), name, user(), options);
+    return raw.onPort(on.port()).url();
   }
 
   private String vendor() {
@@ -86,13 +82,6 @@ final class Database {
   }
 
   boolean hasRowWaiter() {
-    if (server.program() == POSTGRESQL) {
-      return !jdbc.queryForList(
-              "SELECT 1 FROM pg_locks WHERE NOT granted AND locktype <> 'advisory'")
-          .isEmpty();
-    }
-    return jdbc.queryForObject(
-        "SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_current_waits'",
-        (row, index) -> row.getLong(2) > 0);
+    return raw.hasRowWaiter();
   }
 }

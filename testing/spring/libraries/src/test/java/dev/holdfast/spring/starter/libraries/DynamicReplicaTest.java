@@ -33,7 +33,7 @@ class DynamicReplicaTest {
       DynamicBank bank =
           DynamicBank.start(
               deployment,
-              Map.of("primary", database.url(), "replica", database.url(replica.server)));
+              Map.of("primary", database.url(), "replica", database.url(replica.server())));
       replica.catchUp(database);
 
       replica.lag();

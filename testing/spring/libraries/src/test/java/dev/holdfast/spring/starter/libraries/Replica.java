@@ -1,81 +1,29 @@
 package dev.holdfast.spring.starter.libraries;
 
 import static dev.holdfast.spring.starter.libraries.Deployment.eventually;
-import static dev.holdfast.testing.server.DatabaseProgram.MARIADB;
-import static dev.holdfast.testing.server.DatabaseProgram.POSTGRESQL;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.server.DatabaseReplica;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** A replicating server that can fall behind. Not thread-safe. */
-final class Replica implements AutoCloseable {
+/** A replica that reports its errors and its own writes. */
+final class Replica extends DatabaseReplica {
 
-  private static final int SERVER_ID = 2;
-  private static final Executor AFTER_LAG = CompletableFuture.delayedExecutor(500, MILLISECONDS);
-
-  final DatabaseServer server;
-  private final JdbcTemplate admin;
-  private final boolean standby;
-  private CompletableFuture<Void> resumed = CompletableFuture.completedFuture(null);
+  private final JdbcTemplate admin = Servers.connect(admin().url());
 
   Replica(DatabaseServer primary) {
-    standby = primary.program() == POSTGRESQL;
-    server =
-        standby
-            ? primary.startStandby()
-            : DatabaseServer.startWithLogins(
-                primary.program(),
-                "--server-id=" + SERVER_ID,
-                "--relay-log=relay",
-                "--log-bin=binlog");
-    // On MariaDB, the server's own URL would log a CREATE DATABASE for each connection.
-    admin =
-        Servers.connect(
-            primary.program() == MARIADB
-                ? "jdbc:mariadb://127.0.0.1:" + server.port() + "/?user=root"
-                : server.jdbcUrl());
-    if (!standby) {
-      String source =
-          primary.program() == MARIADB
-              ? "MASTER TO MASTER_HOST='127.0.0.1', MASTER_USER='root', MASTER_PORT="
-              : "REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_USER='root', SOURCE_PORT=";
-      admin.execute("CHANGE " + source + primary.port());
-      admin.execute("START REPLICA");
-    }
-  }
-
-  void setReadOnly(boolean readOnly) {
-    if (!standby) {
-      admin.execute("SET GLOBAL read_only = " + readOnly);
-    }
-  }
-
-  /** Applies nothing for a while. */
-  void lag() {
-    resumed.join();
-    admin.execute(standby ? "SELECT pg_wal_replay_pause()" : "STOP REPLICA SQL_THREAD");
-    if (standby) {
-      eventually()
-          .until(
-              () -> admin.queryForObject("SELECT pg_get_wal_replay_pause_state()", String.class),
-              "paused"::equals);
-    }
-    String resume = standby ? "SELECT pg_wal_replay_resume()" : "START REPLICA SQL_THREAD";
-    resumed = CompletableFuture.runAsync(() -> admin.execute(resume), AFTER_LAG);
+    super(primary, "--relay-log=relay", "--log-bin=binlog");
   }
 
   /** Waits until every earlier change has arrived, and fails if replication has stopped. */
   void catchUp(Database database) {
-    resumed.join();
+    awaitLagEnd();
     long marker = database.openAccount(0);
-    JdbcTemplate copy = Servers.connect(database.url(server));
+    JdbcTemplate copy = Servers.connect(database.url(server()));
     eventually()
         .ignoreExceptionsInstanceOf(DataAccessException.class)
         .until(
@@ -99,12 +47,5 @@ final class Replica implements AutoCloseable {
     return admin.queryForList("SHOW BINLOG EVENTS IN '" + current + "'").stream()
         .filter(event -> ((Number) event.get("Server_id")).intValue() == SERVER_ID)
         .toList();
-  }
-
-  @Override
-  public void close() {
-    try (server) {
-      resumed.join();
-    }
   }
 }

@@ -1,11 +1,10 @@
 package dev.holdfast.spring.starter.libraries;
 
-import static dev.holdfast.testing.server.DatabaseProgram.POSTGRESQL;
-
-import dev.holdfast.testing.Prerequisites;
 import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseReplica;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.SharedServers;
 import java.util.EnumMap;
 import java.util.Map;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -28,11 +27,8 @@ final class Servers implements AutoCloseable {
     }
   }
 
-  /** The application's user on MariaDB and MySQL. Unlike root, it is bound by {@code read_only}. */
-  static final String USER = "app";
-
-  private final Map<DatabaseProgram, DatabaseServer> primaries =
-      new EnumMap<>(DatabaseProgram.class);
+  private final SharedServers primaries =
+      new SharedServers(it -> DatabaseReplica.startPrimary(it, "--binlog-format=ROW"));
   private final Map<DatabaseProgram, Replica> replicas = new EnumMap<>(DatabaseProgram.class);
   private RedisServer redis;
 
@@ -44,8 +40,7 @@ final class Servers implements AutoCloseable {
   }
 
   DatabaseServer primary(DatabaseProgram program) {
-    Prerequisites.assume(program.isAvailable(), "No " + program + "; dev/test --ci installs it");
-    return primaries.computeIfAbsent(program, Servers::startPrimary);
+    return primaries.get(program);
   }
 
   Replica replica(DatabaseProgram program) {
@@ -56,18 +51,6 @@ final class Servers implements AutoCloseable {
     return replicas.computeIfAbsent(program, it -> new Replica(primary(it)));
   }
 
-  private static DatabaseServer startPrimary(DatabaseProgram program) {
-    if (program == POSTGRESQL) {
-      // Replicas receive an asynchronous commit only when the WAL writer next wakes up.
-      return DatabaseServer.startWith(program, "--synchronous_commit=on");
-    }
-    DatabaseServer server =
-        DatabaseServer.startWithLogins(
-            program, "--server-id=1", "--log-bin=binlog", "--binlog-format=ROW", "--sync-binlog=0");
-    connect(server.jdbcUrl()).execute("CREATE USER " + USER);
-    return server;
-  }
-
   static JdbcTemplate connect(String url) {
     return new JdbcTemplate(new DriverManagerDataSource(url));
   }
@@ -76,7 +59,7 @@ final class Servers implements AutoCloseable {
   public void close() {
     try (RedisServer closed = redis) {
       replicas.values().forEach(Replica::close);
-      primaries.values().forEach(DatabaseServer::close);
+      primaries.close();
     }
   }
 }
