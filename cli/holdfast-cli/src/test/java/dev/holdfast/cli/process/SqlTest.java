@@ -6,14 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.holdfast.cli.report.Json;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.RawDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -44,10 +40,11 @@ class SqlTest {
     assertThat(rules.toFile().setReadable(true, false)).isTrue();
     try (DatabaseServer server =
         DatabaseServer.startWith(DatabaseProgram.POSTGRESQL, "--hba_file=" + rules)) {
-      execute(
-          server.jdbcUrl(),
-          "CREATE USER app PASSWORD '" + PASSWORD + "'",
-          "GRANT CREATE ON SCHEMA public TO app");
+      server
+          .raw()
+          .execute(
+              "CREATE USER app PASSWORD '" + PASSWORD + "'",
+              "GRANT CREATE ON SCHEMA public TO app");
       String address = "postgresql://%s127.0.0.1:" + server.port() + "/postgres";
 
       checkCommands(address, server.jdbcUrl(), "PostgreSQL");
@@ -61,7 +58,7 @@ class SqlTest {
   void mariadb_servesEveryCommand() throws Exception {
     try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.MARIADB)) {
       // Connecting creates the database.
-      execute(server.jdbcUrl());
+      server.raw().execute();
 
       checkCommands(
           "mariadb://%s127.0.0.1:" + server.port() + "/holdfast", server.jdbcUrl(), "MariaDB");
@@ -74,10 +71,10 @@ class SqlTest {
     assumeTrue(DatabaseProgram.MYSQL.isAvailable(), "No MySQL; dev/test --ci installs it");
     try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.MYSQL)) {
       String admin = server.jdbcUrl().replace("jdbc:mysql:", "jdbc:mariadb:");
-      execute(
-          admin,
-          "CREATE USER app IDENTIFIED BY '" + PASSWORD + "'",
-          "GRANT CREATE, SELECT, INSERT, UPDATE, DELETE ON holdfast.* TO app");
+      new RawDatabase(admin)
+          .execute(
+              "CREATE USER app IDENTIFIED BY '" + PASSWORD + "'",
+              "GRANT CREATE, SELECT, INSERT, UPDATE, DELETE ON holdfast.* TO app");
       String address = "mysql://%s127.0.0.1:" + server.port() + "/holdfast";
 
       checkCommands(address, admin, "MySQL");
@@ -95,7 +92,8 @@ class SqlTest {
 
     CliProcess holder = command(url + "&createTables=true", "run job --json -- sleep 600").start();
     holder.awaitErr("acquired");
-    assertThat(countRowsInUse(adminUrl)).isOne();
+    String rowsInUse = "SELECT count(*) FROM holdfast_resource WHERE length(state) > 0";
+    assertThat(new RawDatabase(adminUrl).query(rowsInUse)).isEqualTo("1");
 
     run(url, "run job --wait 0 -- true", 75);
     assertThat(run(url, "ls", 0).out()).contains("job");
@@ -149,25 +147,5 @@ class SqlTest {
     CliProcess.Result result = command(url, line).run().expect(exitCode);
     assertThat(result.out() + result.err()).doesNotContain(PASSWORD);
     return result;
-  }
-
-  private static void execute(String url, String... statements) throws SQLException {
-    try (Connection connection = DriverManager.getConnection(url);
-        Statement statement = connection.createStatement()) {
-      for (String text : statements) {
-        statement.execute(text);
-      }
-    }
-  }
-
-  private static int countRowsInUse(String url) throws SQLException {
-    try (Connection connection = DriverManager.getConnection(url);
-        Statement statement = connection.createStatement();
-        ResultSet count =
-            statement.executeQuery(
-                "SELECT count(*) FROM holdfast_resource WHERE length(state) > 0")) {
-      count.next();
-      return count.getInt(1);
-    }
   }
 }

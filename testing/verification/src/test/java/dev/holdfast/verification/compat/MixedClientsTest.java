@@ -27,12 +27,11 @@ import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.SharedServers;
 import dev.holdfast.testing.server.ZooKeeperNode;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -88,8 +87,7 @@ class MixedClientsTest implements UsesReleases {
   private static final String CACHING_OPTIONS = "&release=async&lockCache=10m";
 
   private static final List<RedisServer> REDIS = new ArrayList<>();
-  private static final Map<DatabaseProgram, DatabaseServer> DATABASES =
-      new EnumMap<>(DatabaseProgram.class);
+  private static final SharedServers DATABASES = new SharedServers(DatabaseServer::start);
   private static EtcdServer etcd;
   private static ZooKeeperNode zooKeeper;
 
@@ -109,7 +107,7 @@ class MixedClientsTest implements UsesReleases {
   @AfterAll
   static void stop() {
     REDIS.forEach(RedisServer::close);
-    DATABASES.values().forEach(DatabaseServer::close);
+    DATABASES.close();
     if (etcd != null) {
       etcd.close();
     }
@@ -548,7 +546,7 @@ class MixedClientsTest implements UsesReleases {
 
   /** Each test has its own tables, so that the version that connects first creates them. */
   private String sqlUri(DatabaseProgram program) {
-    return DATABASES.computeIfAbsent(program, DatabaseServer::start).jdbcUrl()
+    return DATABASES.get(program).jdbcUrl()
         + OPTIONS.replace('?', '&')
         + "&createTables=true&prefix=t"
         + name.replace("-", "");

@@ -16,6 +16,7 @@ import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
+import dev.holdfast.testing.server.SharedServers;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -23,9 +24,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -88,8 +87,7 @@ class MixedFencingTest implements UsesReleases {
   /** With this TTL, no renewal tells a holder that it has lost its lock. */
   private static final String OPTIONS = "ttl=10m&timeout=30s&connectTimeout=1m";
 
-  private static final Map<DatabaseProgram, DatabaseServer> SERVERS =
-      new EnumMap<>(DatabaseProgram.class);
+  private static final SharedServers SERVERS = new SharedServers(DatabaseServer::start);
   private static RedisServer redis;
 
   private final String schema = "s" + UUID.randomUUID().toString().replace("-", "");
@@ -109,7 +107,7 @@ class MixedFencingTest implements UsesReleases {
   @AfterAll
   static void stop() {
     redis.close();
-    SERVERS.values().forEach(DatabaseServer::close);
+    SERVERS.close();
   }
 
   @AfterEach
@@ -260,14 +258,9 @@ class MixedFencingTest implements UsesReleases {
       throws Exception {
     this.program = program;
     this.setup = setup;
-    String serverUrl = SERVERS.computeIfAbsent(program, DatabaseServer::start).jdbcUrl();
-    url =
-        program == POSTGRESQL
-            ? serverUrl + "&currentSchema=" + schema
-            : serverUrl.replace("/holdfast?", "/" + schema + "?");
+    url = SERVERS.get(program).raw().createSchema(schema).url();
     database = DriverManager.getConnection(url);
     execute(
-        "CREATE SCHEMA IF NOT EXISTS " + schema,
         "CREATE TABLE account (id VARCHAR(20) PRIMARY KEY, balance BIGINT)",
         "INSERT INTO account VALUES ('" + ACCOUNT + "', 0)");
     if (setup != Setup.LOCK_ROW) {

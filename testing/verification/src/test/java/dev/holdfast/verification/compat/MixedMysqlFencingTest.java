@@ -12,13 +12,13 @@ import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.Depth;
 import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseReplica;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,36 +44,36 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 @Tag("slow")
 class MixedMysqlFencingTest implements UsesReleases {
   private static final String ACCOUNT = "account";
-  private static final List<DatabaseServer> SERVERS = new ArrayList<>();
+  private static DatabaseServer source;
+  private static DatabaseReplica copy;
   private static RedisServer redis;
 
   private final String schema = "s" + UUID.randomUUID().toString().replace("-", "");
-  private final JdbcTemplate primary = jdbc(url(0));
-  private final JdbcTemplate replica = jdbc(url(1));
+  private final JdbcTemplate primary = jdbc(url(source));
+  private final JdbcTemplate replica = jdbc(url(copy.server()));
   private final Map<Version, Depositor> depositors = new HashMap<>();
 
   @BeforeAll
   static void start() {
     assumeTrue(DatabaseProgram.MYSQL.isAvailable(), "No MySQL; dev/test --ci installs it");
     redis = RedisServer.start();
-    for (int id = 1; id <= 2; id++) {
-      SERVERS.add(
-          DatabaseServer.startWith(
-              DatabaseProgram.MYSQL,
-              "--server-id=" + id,
-              "--log-bin=binlog",
-              "--log-replica-updates=OFF"));
-    }
-    admin(1)
-        .execute(
-            "CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_USER='root', SOURCE_PORT="
-                + SERVERS.get(0).port());
-    admin(1).execute("START REPLICA");
+    source =
+        DatabaseServer.startWith(
+            DatabaseProgram.MYSQL,
+            "--server-id=1",
+            "--log-bin=binlog",
+            "--log-replica-updates=OFF");
+    copy = new DatabaseReplica(source, "--log-bin=binlog", "--log-replica-updates=OFF");
   }
 
   @AfterAll
   static void stop() {
-    SERVERS.forEach(DatabaseServer::close);
+    if (copy != null) {
+      copy.close();
+    }
+    if (source != null) {
+      source.close();
+    }
     if (redis != null) {
       redis.close();
     }
@@ -134,7 +134,7 @@ class MixedMysqlFencingTest implements UsesReleases {
     CompletableFuture<Void> second;
     try {
       // The replica has the first holder's token, but does not get its deposit.
-      deposit(first, at(Depositor.READ, () -> replica.execute("STOP REPLICA SQL_THREAD"))).join();
+      deposit(first, at(Depositor.READ, copy::pause)).join();
       String poll = "SELECT%holdfast_guard%";
       long polls = statements(replica, poll);
       second = deposit(successor, step -> {});
@@ -142,7 +142,7 @@ class MixedMysqlFencingTest implements UsesReleases {
       assertThat(balance(replica)).isZero();
       assertThat(second).isNotDone();
     } finally {
-      replica.execute("START REPLICA SQL_THREAD");
+      copy.resume();
     }
     second.join();
 
@@ -150,14 +150,14 @@ class MixedMysqlFencingTest implements UsesReleases {
   }
 
   private void warmUp(Version first, Version second, boolean readsReplica) throws Exception {
-    admin(0).execute("CREATE DATABASE " + schema);
+    source.raw().named("").createDatabase(schema);
     primary.execute("CREATE TABLE account (id VARCHAR(20) PRIMARY KEY, balance BIGINT)");
     primary.update("INSERT INTO account VALUES (?, 0), ('other', 0)", ACCOUNT);
-    try (Connection connection = DriverManager.getConnection(url(0))) {
+    try (Connection connection = DriverManager.getConnection(url(source))) {
       first.guards().createTable(connection);
     }
     catchUp();
-    String urls = readsReplica ? url(0) + " " + url(1) : url(0);
+    String urls = readsReplica ? url(source) + " " + url(copy.server()) : url(source);
     // With this TTL, no renewal tells a holder that it has lost its lock.
     String store = redis.uri() + "?ttl=10m&timeout=30s&connectTimeout=1m&prefix=" + schema;
     for (Version version : List.of(first, second)) {
@@ -208,7 +208,9 @@ class MixedMysqlFencingTest implements UsesReleases {
   private void catchUp() {
     Map<String, Object> end = primary.queryForMap("SHOW BINARY LOG STATUS");
     String wait = "SELECT SOURCE_POS_WAIT(?, ?, 60)";
-    assertThat(admin(1).queryForObject(wait, Long.class, end.get("File"), end.get("Position")))
+    assertThat(
+            jdbc(copy.admin().url())
+                .queryForObject(wait, Long.class, end.get("File"), end.get("Position")))
         .as("replication still runs")
         .isNotNegative();
   }
@@ -239,17 +241,8 @@ class MixedMysqlFencingTest implements UsesReleases {
         pattern);
   }
 
-  private String url(int server) {
-    return url(server, schema);
-  }
-
-  private static String url(int server, String database) {
-    return "jdbc:mysql://127.0.0.1:%d/%s?user=root&sslMode=DISABLED"
-        .formatted(SERVERS.get(server).port(), database);
-  }
-
-  private static JdbcTemplate admin(int server) {
-    return jdbc(url(server, ""));
+  private String url(DatabaseServer server) {
+    return server.raw().named(schema).url();
   }
 
   private static JdbcTemplate jdbc(String url) {

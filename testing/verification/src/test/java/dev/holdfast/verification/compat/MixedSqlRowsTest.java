@@ -14,10 +14,9 @@ import dev.holdfast.spi.Token;
 import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.SharedServers;
 import java.time.Duration;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
@@ -47,8 +46,7 @@ class MixedSqlRowsTest implements UsesReleases {
   private record Row(long version, String state) {}
 
   private static final Duration WAIT = Duration.ofSeconds(30);
-  private static final Map<DatabaseProgram, DatabaseServer> SERVERS =
-      new EnumMap<>(DatabaseProgram.class);
+  private static final SharedServers SERVERS = new SharedServers(DatabaseServer::start);
 
   @Parameter(0)
   DatabaseProgram program;
@@ -70,12 +68,12 @@ class MixedSqlRowsTest implements UsesReleases {
 
   @AfterAll
   static void stop() {
-    SERVERS.values().forEach(DatabaseServer::close);
+    SERVERS.close();
   }
 
   @BeforeEach
   void connect() throws Exception {
-    String url = SERVERS.computeIfAbsent(program, DatabaseServer::start).jdbcUrl();
+    String url = SERVERS.get(program).jdbcUrl();
     sql = new JdbcTemplate(new DriverManagerDataSource(url));
     sql.execute("DROP TABLE IF EXISTS holdfast_resource, holdfast_session");
     // With this TTL, no expiry frees a lock.

@@ -10,10 +10,6 @@ import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RedisServer;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -82,21 +78,12 @@ class OutdatedLoginTest {
     try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.POSTGRESQL)) {
       LockClient.connect(server.jdbcUrl() + "&createTables=true&" + OPTIONS).close();
       for (String user : USERS) {
-        execute(server, "CREATE USER " + user);
-        execute(server, "GRANT ALL ON ALL TABLES IN SCHEMA public TO " + user);
+        server.raw().execute("CREATE USER " + user);
+        server.raw().execute("GRANT ALL ON ALL TABLES IN SCHEMA public TO " + user);
       }
       assertFollowsTheSupplier(
           server.jdbcUrl() + "&" + OPTIONS,
-          user -> execute(server, "REVOKE ALL ON ALL TABLES IN SCHEMA public FROM " + user));
-    }
-  }
-
-  private static void execute(DatabaseServer server, String sql) {
-    try (Connection connection = DriverManager.getConnection(server.jdbcUrl());
-        Statement statement = connection.createStatement()) {
-      statement.execute(sql);
-    } catch (SQLException failure) {
-      throw new IllegalStateException(sql, failure);
+          user -> server.raw().execute("REVOKE ALL ON ALL TABLES IN SCHEMA public FROM " + user));
     }
   }
 }
