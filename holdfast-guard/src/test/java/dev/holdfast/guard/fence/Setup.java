@@ -1,6 +1,6 @@
 package dev.holdfast.guard.fence;
 
-import dev.holdfast.guard.jdbc.TestDatabase;
+import dev.holdfast.guard.jdbc.GuardDatabase;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.Store;
 
@@ -23,7 +23,7 @@ enum Setup {
 
   /** Returns its JDBC URL. */
   String createSchema() {
-    String name = TestDatabase.uniqueName("ledger");
+    String name = GuardDatabase.uniqueName("ledger");
     return switch (product) {
       case H2 -> "jdbc:h2:mem:" + name;
       case MARIADB -> FullMariadb.create(name);

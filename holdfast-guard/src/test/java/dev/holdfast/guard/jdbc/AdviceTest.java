@@ -27,10 +27,10 @@ class AdviceTest {
   /** Far above the tokens that a clock gives. */
   private static final long AHEAD = 7_000_000_000_000_000_000L;
 
-  private final JdbcGuard guard = JdbcGuard.inTable(TestDatabase.uniqueName("advice"));
+  private final JdbcGuard guard = JdbcGuard.inTable(GuardDatabase.uniqueName("advice"));
   private final String store = "memory://" + guard.table();
   @AutoClose private final LockClient client = LockClient.connect(store);
-  private TestDatabase database = TestDatabase.H2;
+  private GuardDatabase database = GuardDatabase.H2;
 
   private static long withMargin(long token) {
     return (token + 3_600_000_000L * 1024) | 1023;
@@ -52,8 +52,8 @@ class AdviceTest {
   }
 
   @ParameterizedTest
-  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
-  void storeIsBehind_commandCoversAllRows_unlessAScanWouldLock(TestDatabase.Level level)
+  @MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#levels")
+  void storeIsBehind_commandCoversAllRows_unlessAScanWouldLock(GuardDatabase.Level level)
       throws Exception {
     database = level.database();
     accept("a", AHEAD);

@@ -28,7 +28,7 @@ public final class CounterWriter {
   /** A row of the history table. */
   public record Entry(long value, long token) {}
 
-  static void createTables(TestDatabase database) throws SQLException {
+  static void createTables(GuardDatabase database) throws SQLException {
     String name = "VARCHAR(200) NOT NULL";
     database.execute("CREATE TABLE IF NOT EXISTS counter (resource " + name + ", n BIGINT)");
     database.execute(
@@ -36,7 +36,7 @@ public final class CounterWriter {
   }
 
   /** Creates the counter row. */
-  public static void create(TestDatabase database, String resource) throws SQLException {
+  public static void create(GuardDatabase database, String resource) throws SQLException {
     createTables(database);
     database.execute("INSERT INTO counter (resource, n) VALUES ('" + resource + "', 0)");
   }
@@ -76,7 +76,7 @@ public final class CounterWriter {
   }
 
   /** Returns the whole history, ordered by value and then by token. */
-  public List<Entry> history(TestDatabase database) throws SQLException {
+  public List<Entry> history(GuardDatabase database) throws SQLException {
     try (Connection connection = database.connect();
         PreparedStatement select =
             connection.prepareStatement(

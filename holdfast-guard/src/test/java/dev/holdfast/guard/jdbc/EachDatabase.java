@@ -9,5 +9,5 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Runs a parameterized test on each database, including MySQL if it is available. */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
-@MethodSource("dev.holdfast.guard.jdbc.TestDatabase#available")
+@MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#available")
 public @interface EachDatabase {}

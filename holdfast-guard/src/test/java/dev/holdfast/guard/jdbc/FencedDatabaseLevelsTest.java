@@ -18,8 +18,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 class FencedDatabaseLevelsTest {
 
   @ParameterizedTest
-  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
-  void holderCommits_untilAHigherTokenIsRecorded(TestDatabase.Level level) throws Exception {
+  @MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#levels")
+  void holderCommits_untilAHigherTokenIsRecorded(GuardDatabase.Level level) throws Exception {
     String name = "t" + UUID.randomUUID().toString().replace("-", "");
     level.database().execute("CREATE TABLE " + name + " (id INT)");
     try (HikariDataSource pool = new HikariDataSource();

@@ -33,11 +33,11 @@ class FencedDatabaseLimitsTest {
   void busyRow_isReported_althoughThePoolEvictsTheConnection() throws Exception {
     Prerequisites.assume(
         DatabaseProgram.MYSQL.isAvailable(), "No MySQL; dev/test --ci installs it");
-    String name = TestDatabase.uniqueName("busy");
+    String name = GuardDatabase.uniqueName("busy");
     try (HikariDataSource pool = new HikariDataSource();
         LockClient locks = LockClient.connect("memory:");
-        Connection blocker = TestDatabase.MYSQL.begin()) {
-      pool.setJdbcUrl(TestDatabase.MYSQL.url());
+        Connection blocker = GuardDatabase.MYSQL.begin()) {
+      pool.setJdbcUrl(GuardDatabase.MYSQL.url());
       pool.setMaximumPoolSize(1);
       FencedDatabase database = FencedDatabase.of(pool);
       JdbcGuard.create().check(blocker, name, 1);

@@ -27,10 +27,10 @@ class FencedTableTest {
   private static final int ID = 42;
   private static final int MISSING_ID = 43;
 
-  private final String table = TestDatabase.uniqueName("report");
+  private final String table = GuardDatabase.uniqueName("report");
   private final FencedTable reports = FencedTable.of(table, "id", "fence");
 
-  private void create(TestDatabase database) throws SQLException {
+  private void create(GuardDatabase database) throws SQLException {
     database.execute(
         "CREATE TABLE " + table + " (id INT NOT NULL, body VARCHAR(100), fence BIGINT DEFAULT 0)");
     database.execute("INSERT INTO " + table + " (id, body) VALUES (42, 'first')");
@@ -45,7 +45,7 @@ class FencedTableTest {
 
   @ParameterizedTest
   @EachDatabase
-  void update_acceptsHigherOrEqualToken_rejectsLowerToken(TestDatabase database)
+  void update_acceptsHigherOrEqualToken_rejectsLowerToken(GuardDatabase database)
       throws SQLException {
     create(database);
     try (Connection connection = database.connect()) {
@@ -73,7 +73,7 @@ class FencedTableTest {
    */
   @ParameterizedTest
   @EachDatabase
-  void wrongNumberOfValues_isRejected(TestDatabase database) throws SQLException {
+  void wrongNumberOfValues_isRejected(GuardDatabase database) throws SQLException {
     create(database);
     database.execute("INSERT INTO " + table + " (id, body) VALUES (33, 'other')");
     try (Connection connection = database.connect()) {
@@ -90,7 +90,7 @@ class FencedTableTest {
 
   @Test
   void writeSuppressedByATrigger_throws() throws SQLException {
-    TestDatabase database = TestDatabase.POSTGRESQL;
+    GuardDatabase database = GuardDatabase.POSTGRESQL;
     create(database);
     database.execute("UPDATE " + table + " SET fence = 34");
     database.execute(
@@ -112,7 +112,7 @@ class FencedTableTest {
 
   @ParameterizedTest
   @EachDatabase
-  void missingRow_returnsFalse(TestDatabase database) throws SQLException {
+  void missingRow_returnsFalse(GuardDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.connect()) {
       assertThat(reports.update(connection, MISSING_ID, 33, "body = ?", "x")).isFalse();
@@ -125,7 +125,7 @@ class FencedTableTest {
 
   @ParameterizedTest
   @EachDatabase
-  void deleteWithAStaleToken_isRefused(TestDatabase database) throws SQLException {
+  void deleteWithAStaleToken_isRefused(GuardDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.connect()) {
       reports.update(connection, ID, 34, "body = ?", "by 34");
@@ -138,7 +138,7 @@ class FencedTableTest {
 
   @ParameterizedTest
   @EachDatabase
-  void rollback_restoresValueAndFence(TestDatabase database) throws SQLException {
+  void rollback_restoresValueAndFence(GuardDatabase database) throws SQLException {
     create(database);
     try (Connection connection = database.begin()) {
       reports.check(connection, ID, 40);
@@ -156,7 +156,7 @@ class FencedTableTest {
    */
   @ParameterizedTest
   @EachDatabase
-  void check_blocksAndThenRejectsAnEarlierHolder(TestDatabase database) throws Exception {
+  void check_blocksAndThenRejectsAnEarlierHolder(GuardDatabase database) throws Exception {
     create(database);
     ExecutorService executor = Executors.newSingleThreadExecutor();
     CountDownLatch writeStarted = new CountDownLatch(1);
@@ -186,7 +186,7 @@ class FencedTableTest {
 
   @ParameterizedTest
   @EachDatabase
-  void nullFenceAndDuplicateKey_haveDistinctErrors(TestDatabase database) throws SQLException {
+  void nullFenceAndDuplicateKey_haveDistinctErrors(GuardDatabase database) throws SQLException {
     create(database);
     database.execute("INSERT INTO " + table + " (id, body, fence) VALUES (44, 'x', NULL)");
     database.execute("INSERT INTO " + table + " (id, body, fence) VALUES (45, 'x', 0)");
@@ -208,8 +208,8 @@ class FencedTableTest {
    * values.
    */
   @ParameterizedTest
-  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#mysqlFamily")
-  void connectionThatCountsChangedRowsOnly_acceptsAnIdenticalWrite(TestDatabase database)
+  @MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#mysqlFamily")
+  void connectionThatCountsChangedRowsOnly_acceptsAnIdenticalWrite(GuardDatabase database)
       throws SQLException {
     create(database);
     String url = database.url() + "&useAffectedRows=true";
@@ -231,8 +231,8 @@ class FencedTableTest {
 
   @Test
   void checkOutsideOfATransaction_andWrongArguments_areRefused() throws SQLException {
-    create(TestDatabase.H2);
-    try (Connection connection = TestDatabase.H2.connect()) {
+    create(GuardDatabase.H2);
+    try (Connection connection = GuardDatabase.H2.connect()) {
       assertThatThrownBy(() -> reports.check(connection, ID, 33))
           .isInstanceOf(IllegalStateException.class);
       assertThatThrownBy(() -> reports.update(connection, ID, 0, "body = ?", "x"))

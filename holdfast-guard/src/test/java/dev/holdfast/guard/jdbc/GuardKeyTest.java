@@ -18,14 +18,14 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 /** The guard table loses its primary key while it is in use. */
 class GuardKeyTest {
 
-  static Stream<TestDatabase> servers() {
-    return Stream.concat(Stream.of(TestDatabase.POSTGRESQL), TestDatabase.mysqlFamily());
+  static Stream<GuardDatabase> servers() {
+    return Stream.concat(Stream.of(GuardDatabase.POSTGRESQL), GuardDatabase.mysqlFamily());
   }
 
   @ParameterizedTest
   @MethodSource("servers")
-  void checksFail_untilTheAdviceWasFollowed(TestDatabase database) throws Exception {
-    String table = TestDatabase.uniqueName("keyless");
+  void checksFail_untilTheAdviceWasFollowed(GuardDatabase database) throws Exception {
+    String table = GuardDatabase.uniqueName("keyless");
     JdbcGuard guard = JdbcGuard.inTable(table);
     FencedDatabase fenced =
         FencedDatabase.of(new DriverManagerDataSource(database.url())).withGuard(guard);
@@ -41,7 +41,7 @@ class GuardKeyTest {
       fenced.run(locks.lock("a"), work);
       Lease stale = locks.lock("a").acquire();
       String key =
-          database == TestDatabase.POSTGRESQL ? "CONSTRAINT " + table + "_pkey" : "PRIMARY KEY";
+          database == GuardDatabase.POSTGRESQL ? "CONSTRAINT " + table + "_pkey" : "PRIMARY KEY";
       database.execute("ALTER TABLE " + table + " DROP " + key);
       database.execute(
           "INSERT INTO %s VALUES ('a', %d, 1)".formatted(table, stale.fencingToken() + 1));

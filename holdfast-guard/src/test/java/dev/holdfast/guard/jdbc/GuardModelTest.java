@@ -38,16 +38,16 @@ class GuardModelTest {
   private static final int MAX_TOKEN_LAG = 8;
 
   private final JdbcGuard guard = JdbcGuard.create();
-  private final String resource = TestDatabase.uniqueName("model");
+  private final String resource = GuardDatabase.uniqueName("model");
   private final CounterWriter writer = new CounterWriter(guard, resource);
   private final AtomicLong newestToken = new AtomicLong(1_000);
   private final Queue<Long> acceptedTokensInRejections = new ConcurrentLinkedQueue<>();
   private final long seed = Depth.seed();
 
   @ParameterizedTest
-  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
+  @MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#levels")
   @Tag("slow")
-  void committedTokens_neverDecrease(TestDatabase.Level level) throws Exception {
+  void committedTokens_neverDecrease(GuardDatabase.Level level) throws Exception {
     System.out.println("seed " + seed);
     CounterWriter.create(level.database(), resource);
     long committed = 0;
@@ -79,12 +79,12 @@ class GuardModelTest {
     assertThat(acceptedTokensInRejections).isNotEmpty();
   }
 
-  private static HikariDataSource pool(TestDatabase.Level level) {
+  private static HikariDataSource pool(GuardDatabase.Level level) {
     HikariConfig config = new HikariConfig();
     config.setJdbcUrl(level.database().url());
     config.setMaximumPoolSize(POOL_SIZE);
     config.setAutoCommit(false);
-    if (level.database() != TestDatabase.SQLITE) {
+    if (level.database() != GuardDatabase.SQLITE) {
       config.setTransactionIsolation(Integer.toString(level.isolation()));
     }
     return new HikariDataSource(config);

@@ -32,9 +32,9 @@ class JdbcGuardTest {
   private static final long BASE_TOKEN = 1_849_201_939_281_920_001L;
 
   private final JdbcGuard guard = JdbcGuard.create();
-  private final String resource = TestDatabase.uniqueName("r");
+  private final String resource = GuardDatabase.uniqueName("r");
 
-  private void checkAndCommit(TestDatabase database, String name, long token) throws SQLException {
+  private void checkAndCommit(GuardDatabase database, String name, long token) throws SQLException {
     try (Connection connection = database.begin()) {
       guard.check(connection, name, token);
       connection.commit();
@@ -43,7 +43,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void check_acceptsHigherOrEqualToken_rejectsLowerToken(TestDatabase database)
+  void check_acceptsHigherOrEqualToken_rejectsLowerToken(GuardDatabase database)
       throws SQLException {
     for (long token :
         List.of(BASE_TOKEN, BASE_TOKEN, BASE_TOKEN + 1, BASE_TOKEN + 1_024, BASE_TOKEN + 1_024)) {
@@ -67,9 +67,9 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void refusal_leavesTheTransactionUsable_andTheTokenUnchanged(TestDatabase database)
+  void refusal_leavesTheTransactionUsable_andTheTokenUnchanged(GuardDatabase database)
       throws SQLException {
-    String other = TestDatabase.uniqueName("other");
+    String other = GuardDatabase.uniqueName("other");
     checkAndCommit(database, resource, BASE_TOKEN);
     try (Connection connection = database.begin()) {
       assertThatThrownBy(() -> guard.check(connection, resource, 7))
@@ -86,7 +86,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void readerTokens_areAcceptedInAnyOrder_unlessLowerThanAWritersToken(TestDatabase database)
+  void readerTokens_areAcceptedInAnyOrder_unlessLowerThanAWritersToken(GuardDatabase database)
       throws SQLException {
     try (Connection connection = database.begin()) {
       for (long token : List.of(5L, 4L)) {
@@ -109,7 +109,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void rollback_restoresThePreviousToken(TestDatabase database) throws SQLException {
+  void rollback_restoresThePreviousToken(GuardDatabase database) throws SQLException {
     try (Connection connection = database.begin()) {
       guard.check(connection, resource, BASE_TOKEN);
       connection.rollback();
@@ -129,8 +129,9 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void repeatedChecksAndAJdbcBatch_workInOneTransaction(TestDatabase database) throws SQLException {
-    String table = TestDatabase.uniqueName("lines");
+  void repeatedChecksAndAJdbcBatch_workInOneTransaction(GuardDatabase database)
+      throws SQLException {
+    String table = GuardDatabase.uniqueName("lines");
     database.execute("CREATE TABLE " + table + " (n INT NOT NULL)");
     try (Connection connection = database.begin();
         PreparedStatement insert =
@@ -150,7 +151,7 @@ class JdbcGuardTest {
     assertThat(count(database, table)).isEqualTo(3);
   }
 
-  private static long count(TestDatabase database, String table) throws SQLException {
+  private static long count(GuardDatabase database, String table) throws SQLException {
     try (Connection connection = database.connect();
         Statement statement = connection.createStatement();
         ResultSet rows = statement.executeQuery("SELECT COUNT(*) FROM " + table)) {
@@ -161,7 +162,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void similarAndUnusualNames_areDifferentResources(TestDatabase database) throws SQLException {
+  void similarAndUnusualNames_areDifferentResources(GuardDatabase database) throws SQLException {
     List<String> suffixes =
         List.of("A", "a", "a ", " a", "caf\u00e9", "cafe\u0301", "cafe", "\ud83d\udd12", "'", "%");
     for (int i = 0; i < suffixes.size(); i++) {
@@ -179,7 +180,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void checkOutsideTransaction_isRejected(TestDatabase database) throws SQLException {
+  void checkOutsideTransaction_isRejected(GuardDatabase database) throws SQLException {
     try (Connection connection = database.connect()) {
       assertThatThrownBy(() -> guard.check(connection, resource, BASE_TOKEN))
           .isInstanceOf(IllegalStateException.class)
@@ -193,7 +194,7 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void missingTable_throwsSqlException(TestDatabase database) throws SQLException {
+  void missingTable_throwsSqlException(GuardDatabase database) throws SQLException {
     try (Connection connection = database.begin()) {
       assertThatThrownBy(() -> JdbcGuard.inTable("nowhere").check(connection, resource, 1))
           .isInstanceOf(SQLException.class);
@@ -202,8 +203,8 @@ class JdbcGuardTest {
 
   @ParameterizedTest
   @EachDatabase
-  void concurrentCreateTable_succeeds(TestDatabase database) throws Exception {
-    JdbcGuard other = JdbcGuard.inTable(TestDatabase.uniqueName("guard"));
+  void concurrentCreateTable_succeeds(GuardDatabase database) throws Exception {
+    JdbcGuard other = JdbcGuard.inTable(GuardDatabase.uniqueName("guard"));
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {
       List<Future<Void>> creations =
@@ -233,8 +234,8 @@ class JdbcGuardTest {
   /** Applications often have write privileges but may not create tables. */
   @Test
   void existingTable_needsNoCreatePrivilege() throws SQLException {
-    String role = TestDatabase.uniqueName("app");
-    try (Connection connection = TestDatabase.POSTGRESQL.connect();
+    String role = GuardDatabase.uniqueName("app");
+    try (Connection connection = GuardDatabase.POSTGRESQL.connect();
         Statement statement = connection.createStatement()) {
       statement.execute("CREATE ROLE " + role);
       statement.execute("GRANT SELECT, INSERT, UPDATE ON holdfast_guard TO " + role);
@@ -257,18 +258,18 @@ class JdbcGuardTest {
     }
   }
 
-  static Stream<TestDatabase> servers() {
-    return Stream.concat(Stream.of(TestDatabase.POSTGRESQL), TestDatabase.mysqlFamily());
+  static Stream<GuardDatabase> servers() {
+    return Stream.concat(Stream.of(GuardDatabase.POSTGRESQL), GuardDatabase.mysqlFamily());
   }
 
   /** The guard cannot work in a read-only session or on a replica, and must fail there. */
   @ParameterizedTest
   @MethodSource("servers")
-  void readOnlyTransaction_throwsSqlException(TestDatabase database) throws SQLException {
+  void readOnlyTransaction_throwsSqlException(GuardDatabase database) throws SQLException {
     try (Connection connection = database.connect();
         Statement statement = connection.createStatement()) {
       statement.execute(
-          database == TestDatabase.POSTGRESQL
+          database == GuardDatabase.POSTGRESQL
               ? "SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY"
               : "SET SESSION TRANSACTION READ ONLY");
       connection.setAutoCommit(false);
@@ -281,12 +282,12 @@ class JdbcGuardTest {
   @Test
   void lease_isCheckedUnderTheNamesOfItsLocks() throws Exception {
     try (LockClient locks = LockClient.connect("memory:");
-        Connection connection = TestDatabase.H2.begin()) {
+        Connection connection = GuardDatabase.H2.begin()) {
       try (Lease lease = locks.lock(resource).acquire(Duration.ofSeconds(5))) {
         guard.check(connection, lease);
         assertThat(guard.acceptedToken(connection, resource)).hasValue(lease.fencingToken());
       }
-      String second = TestDatabase.uniqueName("second");
+      String second = GuardDatabase.uniqueName("second");
       try (Lease both =
           locks
               .multiLock(locks.lock(second), locks.lock(resource))
@@ -301,7 +302,7 @@ class JdbcGuardTest {
 
   @Test
   void invalidTokensAndNames_areRefused() throws SQLException {
-    try (Connection connection = TestDatabase.H2.begin()) {
+    try (Connection connection = GuardDatabase.H2.begin()) {
       for (long token : List.of(0L, -1L, Long.MIN_VALUE)) {
         assertThatThrownBy(() -> guard.check(connection, resource, token))
             .isInstanceOf(IllegalArgumentException.class)

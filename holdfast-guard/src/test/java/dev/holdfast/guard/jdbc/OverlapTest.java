@@ -47,8 +47,8 @@ class OverlapTest {
   private record Outcome(boolean refused, long counterValue, boolean ranAfterFirst, int retries) {}
 
   @ParameterizedTest
-  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
-  void higherToken_waitsForOpenTransaction_andReadsItsWrite(TestDatabase.Level level)
+  @MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#levels")
+  void higherToken_waitsForOpenTransaction_andReadsItsWrite(GuardDatabase.Level level)
       throws Exception {
     for (boolean newResource : new boolean[] {true, false}) {
       Outcome second =
@@ -60,8 +60,8 @@ class OverlapTest {
   }
 
   @ParameterizedTest
-  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
-  void lowerToken_isRejected_afterHigherTokenCommits(TestDatabase.Level level) throws Exception {
+  @MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#levels")
+  void lowerToken_isRejected_afterHigherTokenCommits(GuardDatabase.Level level) throws Exception {
     for (boolean newResource : new boolean[] {true, false}) {
       Outcome second =
           runOverlappingTransactions(level, newResource, HIGH_TOKEN, Completion.COMMIT, LOW_TOKEN);
@@ -71,8 +71,8 @@ class OverlapTest {
   }
 
   @ParameterizedTest
-  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
-  void lowerToken_isAccepted_afterHigherTokenRollsBack(TestDatabase.Level level) throws Exception {
+  @MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#levels")
+  void lowerToken_isAccepted_afterHigherTokenRollsBack(GuardDatabase.Level level) throws Exception {
     for (boolean newResource : new boolean[] {true, false}) {
       Outcome second =
           runOverlappingTransactions(
@@ -83,8 +83,8 @@ class OverlapTest {
   }
 
   @ParameterizedTest
-  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#levels")
-  void twoTransactionsOfOneLease_areSerialized(TestDatabase.Level level) throws Exception {
+  @MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#levels")
+  void twoTransactionsOfOneLease_areSerialized(GuardDatabase.Level level) throws Exception {
     for (boolean newResource : new boolean[] {true, false}) {
       Outcome second =
           runOverlappingTransactions(level, newResource, HIGH_TOKEN, Completion.COMMIT, HIGH_TOKEN);
@@ -95,13 +95,13 @@ class OverlapTest {
   }
 
   private Outcome runOverlappingTransactions(
-      TestDatabase.Level level,
+      GuardDatabase.Level level,
       boolean newResource,
       long firstToken,
       Completion completion,
       long secondToken)
       throws Exception {
-    String resource = TestDatabase.uniqueName("overlap");
+    String resource = GuardDatabase.uniqueName("overlap");
     CounterWriter.create(level.database(), resource);
     if (!newResource) {
       try (Connection setupConnection = begin(level)) {
@@ -131,7 +131,7 @@ class OverlapTest {
   }
 
   private static Outcome runSecond(
-      TestDatabase.Level level,
+      GuardDatabase.Level level,
       CounterWriter writer,
       long token,
       CountDownLatch secondCheckStarted,
@@ -156,7 +156,7 @@ class OverlapTest {
     }
   }
 
-  private static Connection begin(TestDatabase.Level level) throws SQLException {
+  private static Connection begin(GuardDatabase.Level level) throws SQLException {
     Connection connection = level.database().connect();
     connection.setTransactionIsolation(level.isolation());
     connection.setAutoCommit(false);

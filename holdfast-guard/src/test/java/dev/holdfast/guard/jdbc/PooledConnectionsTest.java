@@ -19,9 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 class PooledConnectionsTest {
 
   private final JdbcGuard guard = JdbcGuard.create();
-  private final String resource = TestDatabase.uniqueName("pooled");
+  private final String resource = GuardDatabase.uniqueName("pooled");
 
-  private static HikariDataSource pool(TestDatabase database, int size) {
+  private static HikariDataSource pool(GuardDatabase database, int size) {
     HikariConfig config = new HikariConfig();
     config.setJdbcUrl(database.url());
     config.setMaximumPoolSize(size);
@@ -30,7 +30,7 @@ class PooledConnectionsTest {
 
   @ParameterizedTest
   @EachDatabase
-  void moreTransactionsThanConnections_doNotDeadlock(TestDatabase database) throws Exception {
+  void moreTransactionsThanConnections_doNotDeadlock(GuardDatabase database) throws Exception {
     for (int size : new int[] {1, 2}) {
       ExecutorService threads = Executors.newFixedThreadPool(4);
       try (HikariDataSource pool = pool(database, size)) {
@@ -58,7 +58,7 @@ class PooledConnectionsTest {
 
   @ParameterizedTest
   @EachDatabase
-  void connectionAfterARefusal_returnsToThePoolClean(TestDatabase database) throws Exception {
+  void connectionAfterARefusal_returnsToThePoolClean(GuardDatabase database) throws Exception {
     try (HikariDataSource pool = pool(database, 1)) {
       try (Connection connection = pool.getConnection()) {
         connection.setAutoCommit(false);

@@ -42,7 +42,7 @@ class PruneConnectionsTest {
 
   @ParameterizedTest
   @MethodSource("dev.holdfast.guard.jdbc.PruneTest#withRowLocks")
-  void serializablePoolWithoutAutoCommit_commits_andWaitsForNoRow(TestDatabase database)
+  void serializablePoolWithoutAutoCommit_commits_andWaitsForNoRow(GuardDatabase database)
       throws SQLException {
     try (PrunedTable table = new PrunedTable(database);
         HikariDataSource pool = strictPool(database.url());
@@ -61,8 +61,8 @@ class PruneConnectionsTest {
 
   /** A trigger of this test stops the deletion while it has its locks. */
   @ParameterizedTest
-  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#mysqlFamily")
-  void runningDeletion_locksNeitherGapsNorKeptRows(TestDatabase database) throws Exception {
+  @MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#mysqlFamily")
+  void runningDeletion_locksNeitherGapsNorKeptRows(GuardDatabase database) throws Exception {
     try (PrunedTable table = new PrunedTable(database);
         HikariDataSource pool = strictPool(database.url());
         Connection gate = database.connect()) {
@@ -92,7 +92,7 @@ class PruneConnectionsTest {
 
   @ParameterizedTest
   @EachDatabase
-  void settings_areRestored_afterSuccessAndFailure(TestDatabase database) throws SQLException {
+  void settings_areRestored_afterSuccessAndFailure(GuardDatabase database) throws SQLException {
     try (PrunedTable table = new PrunedTable(database);
         Connection connection = database.connect()) {
       DataSource source = new SingleConnectionDataSource(connection, true);
@@ -116,10 +116,10 @@ class PruneConnectionsTest {
 
   @Test
   void schemaThatThePoolHasSelectedInATransaction_isUsed() throws SQLException {
-    String schema = TestDatabase.uniqueName("tenant");
-    TestDatabase.POSTGRESQL.execute("CREATE SCHEMA " + schema);
-    try (PrunedTable table = new PrunedTable(TestDatabase.POSTGRESQL, schema + ".holdfast_guard");
-        HikariDataSource pool = strictPool(TestDatabase.POSTGRESQL.url())) {
+    String schema = GuardDatabase.uniqueName("tenant");
+    GuardDatabase.POSTGRESQL.execute("CREATE SCHEMA " + schema);
+    try (PrunedTable table = new PrunedTable(GuardDatabase.POSTGRESQL, schema + ".holdfast_guard");
+        HikariDataSource pool = strictPool(GuardDatabase.POSTGRESQL.url())) {
       pool.setSchema(schema);
       table.fill("order:", 2);
       table.age();
@@ -144,7 +144,7 @@ class PruneConnectionsTest {
 
   @ParameterizedTest
   @EachDatabase
-  void callersTransaction_throwsIllegalStateException_andIsNotCommitted(TestDatabase database)
+  void callersTransaction_throwsIllegalStateException_andIsNotCommitted(GuardDatabase database)
       throws SQLException {
     try (PrunedTable table = new PrunedTable(database)) {
       var manager = new DataSourceTransactionManager(table.pool);
@@ -167,7 +167,7 @@ class PruneConnectionsTest {
   @ParameterizedTest
   @ValueSource(strings = {"EMPTY_STRING_IS_NULL", "STRICT_ALL_TABLES"})
   void sqlModeOfMariadb_hidesNoRow(String mode) throws SQLException {
-    try (PrunedTable table = new PrunedTable(TestDatabase.MARIADB);
+    try (PrunedTable table = new PrunedTable(GuardDatabase.MARIADB);
         Connection connection = table.database.connect()) {
       DataSource source = new SingleConnectionDataSource(connection, true);
       new JdbcTemplate(source).execute("SET sql_mode = '" + mode + "'");
@@ -183,7 +183,7 @@ class PruneConnectionsTest {
 
   @Test
   void fencedCall_throwsIllegalStateException() throws Exception {
-    try (PrunedTable table = new PrunedTable(TestDatabase.H2);
+    try (PrunedTable table = new PrunedTable(GuardDatabase.H2);
         LockClient locks = LockClient.connect("memory:")) {
       FencedDatabase.of(table.pool)
           .run(
@@ -200,8 +200,8 @@ class PruneConnectionsTest {
 
   @Test
   void userWhoCannotCreateTheNotes_getsSqlExceptionWithTheirDdl() throws SQLException {
-    try (PrunedTable table = new PrunedTable(TestDatabase.POSTGRESQL)) {
-      String user = TestDatabase.uniqueName("app");
+    try (PrunedTable table = new PrunedTable(GuardDatabase.POSTGRESQL)) {
+      String user = GuardDatabase.uniqueName("app");
       String grant = "GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO " + user;
       table.admin.execute("CREATE USER " + user + "; REVOKE CREATE ON SCHEMA public FROM PUBLIC");
       table.admin.execute(grant.formatted(table.name));

@@ -9,7 +9,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.guard.StaleTokenException;
-import dev.holdfast.guard.jdbc.TestDatabase.Level;
+import dev.holdfast.guard.jdbc.GuardDatabase.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -28,13 +28,13 @@ class PruneDuringCallsTest {
 
   private final LockClient locks = LockClient.connect("memory:");
   private final HikariDataSource pool = new HikariDataSource();
-  private final String name = TestDatabase.uniqueName("account");
+  private final String name = GuardDatabase.uniqueName("account");
   private final AtomicLong deleted = new AtomicLong();
   private PrunedTable table;
   private FencedDatabase fenced;
 
   static List<Level> levels() {
-    return TestDatabase.levels().filter(it -> it.database() != TestDatabase.SQLITE).toList();
+    return GuardDatabase.levels().filter(it -> it.database() != GuardDatabase.SQLITE).toList();
   }
 
   private void start(Level level) throws SQLException {
@@ -105,7 +105,7 @@ class PruneDuringCallsTest {
     table.write(name, 1);
     table.age();
     boolean seesDeletedRow =
-        level.database() == TestDatabase.POSTGRESQL
+        level.database() == GuardDatabase.POSTGRESQL
             && level.isolation() != TRANSACTION_READ_COMMITTED;
 
     try (Lease lease = locks.readWriteLock(name).readLock().acquire()) {
@@ -139,7 +139,7 @@ class PruneDuringCallsTest {
   }
 
   private static boolean isSerializableH2(Level level) {
-    return level.database() == TestDatabase.H2 && level.isolation() == TRANSACTION_SERIALIZABLE;
+    return level.database() == GuardDatabase.H2 && level.isolation() == TRANSACTION_SERIALIZABLE;
   }
 
   private void depositDuringPruning(Lease lease, boolean needsRetry) throws SQLException {

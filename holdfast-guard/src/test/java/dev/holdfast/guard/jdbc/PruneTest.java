@@ -27,13 +27,13 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 /** Which rows {@link JdbcGuard#prune} deletes. */
 class PruneTest {
 
-  static List<TestDatabase> withRowLocks() {
-    return TestDatabase.available().filter(it -> it != TestDatabase.SQLITE).toList();
+  static List<GuardDatabase> withRowLocks() {
+    return GuardDatabase.available().filter(it -> it != GuardDatabase.SQLITE).toList();
   }
 
   @ParameterizedTest
   @EachDatabase
-  void rows_areDeleted_onlyOnceTheirNotesAreOldEnough(TestDatabase database) throws SQLException {
+  void rows_areDeleted_onlyOnceTheirNotesAreOldEnough(GuardDatabase database) throws SQLException {
     try (PrunedTable table = new PrunedTable(database)) {
       assertThat(table.prune()).isZero();
       table.fill("order:", 2000);
@@ -57,7 +57,7 @@ class PruneTest {
   /** The tokens of two stores differ by orders of magnitude, which says nothing about age. */
   @ParameterizedTest
   @EachDatabase
-  void changedAndNewRows_areKept_andRejectStaleWriters(TestDatabase database) throws SQLException {
+  void changedAndNewRows_areKept_andRejectStaleWriters(GuardDatabase database) throws SQLException {
     long high = 1L << 60;
     try (PrunedTable table = new PrunedTable(database)) {
       for (String name : List.of("old", "raised", "checked")) {
@@ -88,7 +88,7 @@ class PruneTest {
 
   @ParameterizedTest
   @EachDatabase
-  void rowThatChangesJustBeforeItsDeletion_isKept(TestDatabase database) throws SQLException {
+  void rowThatChangesJustBeforeItsDeletion_isKept(GuardDatabase database) throws SQLException {
     try (PrunedTable table = new PrunedTable(database)) {
       table.fill("order:", 3);
       table.age();
@@ -113,7 +113,7 @@ class PruneTest {
 
   @ParameterizedTest
   @MethodSource("withRowLocks")
-  void lockedRows_areSkipped_untilALaterCall(TestDatabase database) throws SQLException {
+  void lockedRows_areSkipped_untilALaterCall(GuardDatabase database) throws SQLException {
     try (PrunedTable table = new PrunedTable(database);
         Connection paused = database.begin()) {
       table.fill("order:", 10);
@@ -131,7 +131,7 @@ class PruneTest {
 
   @ParameterizedTest
   @EachDatabase
-  void pausedPruner_holdsNoLock(TestDatabase database) throws SQLException {
+  void pausedPruner_holdsNoLock(GuardDatabase database) throws SQLException {
     try (PrunedTable table = new PrunedTable(database)) {
       table.fill("order:", 5);
       table.age();
@@ -152,7 +152,7 @@ class PruneTest {
 
   @ParameterizedTest
   @EachDatabase
-  void oldNotesWithoutRows_areRemoved(TestDatabase database) throws SQLException {
+  void oldNotesWithoutRows_areRemoved(GuardDatabase database) throws SQLException {
     try (PrunedTable table = new PrunedTable(database)) {
       table.fill("order:", 1500);
       table.age();
@@ -166,7 +166,7 @@ class PruneTest {
 
   @ParameterizedTest
   @EachDatabase
-  void severalPruners_deleteEachRowOnce(TestDatabase database) throws Exception {
+  void severalPruners_deleteEachRowOnce(GuardDatabase database) throws Exception {
     try (PrunedTable table = new PrunedTable(database)) {
       table.fill("order:", 3500);
 
@@ -202,7 +202,8 @@ class PruneTest {
 
   @ParameterizedTest
   @EachDatabase
-  void walk_ends_althoughNamesAreAddedFasterThanItReads(TestDatabase database) throws SQLException {
+  void walk_ends_althoughNamesAreAddedFasterThanItReads(GuardDatabase database)
+      throws SQLException {
     try (PrunedTable table = new PrunedTable(database)) {
       table.fill("a:", 1200);
       AtomicInteger batches = new AtomicInteger();
@@ -222,7 +223,7 @@ class PruneTest {
 
   @Test
   void interrupt_stopsAfterTheBatch() throws SQLException {
-    try (PrunedTable table = new PrunedTable(TestDatabase.POSTGRESQL)) {
+    try (PrunedTable table = new PrunedTable(GuardDatabase.POSTGRESQL)) {
       table.fill("order:", 2500);
       table.age();
       DataSource source =
@@ -238,7 +239,8 @@ class PruneTest {
 
   @ParameterizedTest
   @EachDatabase
-  void notedTime_isNotBeforeTheRowWasSeen_inAnyTimeZone(TestDatabase database) throws SQLException {
+  void notedTime_isNotBeforeTheRowWasSeen_inAnyTimeZone(GuardDatabase database)
+      throws SQLException {
     String setZone =
         switch (database) {
           case POSTGRESQL, H2 -> "SET TIME ZONE 'America/Los_Angeles'";
@@ -258,9 +260,9 @@ class PruneTest {
 
   @ParameterizedTest
   @EachDatabase
-  void longQualifiedNames_getNotesOfTheirOwn(TestDatabase database) throws SQLException {
-    String schema = database == TestDatabase.SQLITE ? "main" : TestDatabase.uniqueName("tenant");
-    if (database != TestDatabase.SQLITE) {
+  void longQualifiedNames_getNotesOfTheirOwn(GuardDatabase database) throws SQLException {
+    String schema = database == GuardDatabase.SQLITE ? "main" : GuardDatabase.uniqueName("tenant");
+    if (database != GuardDatabase.SQLITE) {
       database.execute("CREATE SCHEMA " + schema);
     }
     String stem = schema + "." + "g".repeat(62);
@@ -286,7 +288,7 @@ class PruneTest {
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("at least 1 hour");
     }
-    try (PrunedTable table = new PrunedTable(TestDatabase.H2)) {
+    try (PrunedTable table = new PrunedTable(GuardDatabase.H2)) {
       assertThat(table.guard.prune(table.pool, Duration.ofHours(1))).isZero();
     }
   }

@@ -17,17 +17,17 @@ public final class PrunedTable implements AutoCloseable {
   static final Duration WEEK = Duration.ofDays(7);
 
   public final JdbcGuard guard;
-  final TestDatabase database;
+  final GuardDatabase database;
   final String name;
   final String notes;
   final HikariDataSource pool = new HikariDataSource();
   final JdbcTemplate admin = new JdbcTemplate(pool);
 
-  public PrunedTable(TestDatabase database) throws SQLException {
-    this(database, TestDatabase.uniqueName("pruned"));
+  public PrunedTable(GuardDatabase database) throws SQLException {
+    this(database, GuardDatabase.uniqueName("pruned"));
   }
 
-  PrunedTable(TestDatabase database, String name) throws SQLException {
+  PrunedTable(GuardDatabase database, String name) throws SQLException {
     this.database = database;
     this.name = name;
     this.notes = name + "_seen";
@@ -52,7 +52,7 @@ public final class PrunedTable implements AutoCloseable {
   }
 
   Object key(String resource) {
-    return database == TestDatabase.POSTGRESQL || database == TestDatabase.SQLITE
+    return database == GuardDatabase.POSTGRESQL || database == GuardDatabase.SQLITE
         ? resource
         : resource.getBytes(StandardCharsets.UTF_8);
   }
@@ -93,7 +93,7 @@ public final class PrunedTable implements AutoCloseable {
 
   /** A text that only the statement which deletes guard rows contains. */
   String deletion() {
-    return database == TestDatabase.SQLITE ? "CROSS JOIN" : "SKIP LOCKED";
+    return database == GuardDatabase.SQLITE ? "CROSS JOIN" : "SKIP LOCKED";
   }
 
   int rowCount() {

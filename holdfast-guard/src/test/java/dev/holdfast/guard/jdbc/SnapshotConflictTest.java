@@ -23,9 +23,9 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
  */
 class SnapshotConflictTest {
 
-  private static final TestDatabase DATABASE = TestDatabase.MARIADB;
+  private static final GuardDatabase DATABASE = GuardDatabase.MARIADB;
 
-  private final String table = TestDatabase.uniqueName("snapshot");
+  private final String table = GuardDatabase.uniqueName("snapshot");
   private final JdbcGuard guard = JdbcGuard.inTable(table);
   private Connection connection;
 

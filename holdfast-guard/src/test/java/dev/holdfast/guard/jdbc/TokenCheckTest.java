@@ -29,16 +29,16 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 class TokenCheckTest {
 
   private final JdbcGuard guard = JdbcGuard.create();
-  private final String name = TestDatabase.uniqueName("check");
+  private final String name = GuardDatabase.uniqueName("check");
 
-  private void accept(TestDatabase database, String resource, long token) throws SQLException {
+  private void accept(GuardDatabase database, String resource, long token) throws SQLException {
     try (Connection connection = database.begin()) {
       guard.check(connection, resource, token);
       connection.commit();
     }
   }
 
-  private FencedTable createTable(TestDatabase database) throws SQLException {
+  private FencedTable createTable(GuardDatabase database) throws SQLException {
     database.execute("CREATE TABLE " + name + " (id INT PRIMARY KEY, body INT, fence BIGINT)");
     database.execute("INSERT INTO " + name + " VALUES (1, 0, 33)");
     return FencedTable.of(name, "id", "fence");
@@ -53,8 +53,8 @@ class TokenCheckTest {
   void lease_isRejectedIfAnyOfItsLocksIsStale(String stale) throws Exception {
     try (LockClient locks = LockClient.connect("memory:");
         Lease both = locks.multiLock(locks.lock(name + "a"), locks.lock(name + "b")).acquire();
-        Connection connection = TestDatabase.H2.begin()) {
-      accept(TestDatabase.H2, name + stale, both.fencingToken(name + stale) + 1);
+        Connection connection = GuardDatabase.H2.begin()) {
+      accept(GuardDatabase.H2, name + stale, both.fencingToken(name + stale) + 1);
 
       assertThatThrownBy(() -> guard.check(connection, both))
           .isInstanceOf(StaleTokenException.class);
@@ -66,7 +66,7 @@ class TokenCheckTest {
   /** Its successor may have committed under the lock's own row, before the guard table existed. */
   @Test
   void leaseOfTheSqlStore_thatEndsDuringItsCheck_isRejected() throws Exception {
-    SpyDataSource spy = new SpyDataSource(TestDatabase.POSTGRESQL.url());
+    SpyDataSource spy = new SpyDataSource(GuardDatabase.POSTGRESQL.url());
     try (LockClient locks =
             LockClient.connect(Database.POSTGRESQL.create() + "&createTables=true");
         Connection connection = spy.getConnection()) {
@@ -82,10 +82,11 @@ class TokenCheckTest {
 
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "MARIADB", "H2"})
-  void checkThatRaisesNoToken_stillLocksTheRow(TestDatabase database) throws Throwable {
+  void checkThatRaisesNoToken_stillLocksTheRow(GuardDatabase database) throws Throwable {
     accept(database, name, 33);
     String lock = "SELECT token FROM holdfast_guard WHERE resource = ? FOR UPDATE NOWAIT";
-    Object key = database == TestDatabase.POSTGRESQL ? name : name.getBytes(StandardCharsets.UTF_8);
+    Object key =
+        database == GuardDatabase.POSTGRESQL ? name : name.getBytes(StandardCharsets.UTF_8);
     try (Connection connection = database.begin();
         Connection other = database.connect()) {
       for (ThrowingCallable check :
@@ -104,11 +105,11 @@ class TokenCheckTest {
 
   @Test
   void snapshotThatMissesACommitWithAnEqualToken_failsItsCheck() throws SQLException {
-    accept(TestDatabase.POSTGRESQL, name, 33);
-    try (Connection connection = TestDatabase.POSTGRESQL.begin()) {
+    accept(GuardDatabase.POSTGRESQL, name, 33);
+    try (Connection connection = GuardDatabase.POSTGRESQL.begin()) {
       connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
       assertThat(guard.acceptedToken(connection, name)).hasValue(33);
-      accept(TestDatabase.POSTGRESQL, name, 33);
+      accept(GuardDatabase.POSTGRESQL, name, 33);
 
       assertThatThrownBy(() -> guard.check(connection, name, 34))
           .hasFieldOrPropertyWithValue("SQLState", "40001");
@@ -117,7 +118,7 @@ class TokenCheckTest {
 
   @Test
   void higherTokenThatTheSnapshotHides_stillRejects() throws SQLException {
-    TestDatabase database = TestDatabase.MARIADB;
+    GuardDatabase database = GuardDatabase.MARIADB;
     FencedTable table = createTable(database);
     accept(database, name, 33);
     try (Connection connection = database.begin()) {
@@ -135,8 +136,8 @@ class TokenCheckTest {
 
   @Test
   void checkOfARow_raisesItsFenceWithoutAWrite() throws SQLException {
-    FencedTable table = createTable(TestDatabase.H2);
-    try (Connection connection = TestDatabase.H2.begin()) {
+    FencedTable table = createTable(GuardDatabase.H2);
+    try (Connection connection = GuardDatabase.H2.begin()) {
       assertThat(table.check(connection, 1, 34)).isTrue();
       connection.commit();
 
@@ -150,12 +151,12 @@ class TokenCheckTest {
   @ValueSource(booleans = {false, true})
   void rowThatAnEarlierHolderInsertsDuringTheCheck_getsTheToken(boolean duplicateKey)
       throws SQLException {
-    SpyDataSource spy = new SpyDataSource(TestDatabase.H2.url());
+    SpyDataSource spy = new SpyDataSource(GuardDatabase.H2.url());
     spy.listener =
         (step, driver) -> {
           if (step.startsWith("INSERT")) {
             spy.listener = SpyDataSource.NONE;
-            accept(TestDatabase.H2, name, 33);
+            accept(GuardDatabase.H2, name, 33);
             if (duplicateKey) {
               throw new SQLException("Duplicate key", "23505");
             }
@@ -190,10 +191,10 @@ class TokenCheckTest {
   @ParameterizedTest
   @ValueSource(strings = {"SELECT .* 1 = 0", "(INSERT|UPDATE) .*", "SELECT .* FOR UPDATE"})
   void failedStatement_failsTheCheck(String failing) throws SQLException {
-    FencedTable table = createTable(TestDatabase.H2);
+    FencedTable table = createTable(GuardDatabase.H2);
     JdbcGuard fresh = JdbcGuard.create();
-    accept(TestDatabase.H2, name, 33);
-    SpyDataSource spy = new SpyDataSource(TestDatabase.H2.url());
+    accept(GuardDatabase.H2, name, 33);
+    SpyDataSource spy = new SpyDataSource(GuardDatabase.H2.url());
     try (Connection connection = spy.getConnection()) {
       connection.setAutoCommit(false);
       for (String state : List.of("08006", "40001", "HYT00")) {

@@ -22,12 +22,12 @@ class TokenColumnTest {
 
   private static final long TOKEN = (1L << 60) + 1;
 
-  private final String table = TestDatabase.uniqueName("narrow");
+  private final String table = GuardDatabase.uniqueName("narrow");
   private final FencedTable fenced = FencedTable.of(table, "id", "token");
 
-  private static Connection connectWithoutStrictMode(TestDatabase database) throws SQLException {
+  private static Connection connectWithoutStrictMode(GuardDatabase database) throws SQLException {
     Connection connection = database.connect();
-    if (database == TestDatabase.MARIADB || database == TestDatabase.MYSQL) {
+    if (database == GuardDatabase.MARIADB || database == GuardDatabase.MYSQL) {
       try (Statement statement = connection.createStatement()) {
         statement.execute("SET sql_mode = ''");
       }
@@ -35,7 +35,7 @@ class TokenColumnTest {
     return connection;
   }
 
-  private void create(TestDatabase database, String type) throws SQLException {
+  private void create(GuardDatabase database, String type) throws SQLException {
     database.execute("CREATE TABLE " + table + " (id INT, body INT, token " + type + ")");
     database.execute("INSERT INTO " + table + " VALUES (1, 0, 0)");
   }
@@ -48,7 +48,7 @@ class TokenColumnTest {
 
   static Stream<Arguments> narrowColumns() {
     return Stream.concat(
-        TestDatabase.mysqlFamily()
+        GuardDatabase.mysqlFamily()
             .flatMap(
                 database ->
                     Stream.of(
@@ -59,15 +59,15 @@ class TokenColumnTest {
                         arguments(database, "DECIMAL(10, 2) UNSIGNED", 99999999L),
                         arguments(database, "FLOAT", 16777216L))),
         Stream.of(
-            arguments(TestDatabase.POSTGRESQL, "INT", 2147483647L),
-            arguments(TestDatabase.POSTGRESQL, "DOUBLE PRECISION", 9007199254740992L),
-            arguments(TestDatabase.H2, "REAL", 16777216L),
-            arguments(TestDatabase.SQLITE, "REAL", 9007199254740992L)));
+            arguments(GuardDatabase.POSTGRESQL, "INT", 2147483647L),
+            arguments(GuardDatabase.POSTGRESQL, "DOUBLE PRECISION", 9007199254740992L),
+            arguments(GuardDatabase.H2, "REAL", 16777216L),
+            arguments(GuardDatabase.SQLITE, "REAL", 9007199254740992L)));
   }
 
   @ParameterizedTest
   @MethodSource("narrowColumns")
-  void fencedTable_acceptsOnlyTokensThatFit(TestDatabase database, String type, long max)
+  void fencedTable_acceptsOnlyTokensThatFit(GuardDatabase database, String type, long max)
       throws SQLException {
     create(database, type);
     try (Connection connection = connectWithoutStrictMode(database)) {
@@ -81,16 +81,16 @@ class TokenColumnTest {
 
   static Stream<Arguments> wideColumns() {
     return Stream.concat(
-        TestDatabase.mysqlFamily().map(database -> arguments(database, "DECIMAL(19)")),
+        GuardDatabase.mysqlFamily().map(database -> arguments(database, "DECIMAL(19)")),
         Stream.of(
-            arguments(TestDatabase.POSTGRESQL, "NUMERIC"),
-            arguments(TestDatabase.H2, "BIGINT"),
-            arguments(TestDatabase.SQLITE, "INT")));
+            arguments(GuardDatabase.POSTGRESQL, "NUMERIC"),
+            arguments(GuardDatabase.H2, "BIGINT"),
+            arguments(GuardDatabase.SQLITE, "INT")));
   }
 
   @ParameterizedTest
   @MethodSource("wideColumns")
-  void wideColumns_areAccepted(TestDatabase database, String type) throws SQLException {
+  void wideColumns_areAccepted(GuardDatabase database, String type) throws SQLException {
     create(database, type);
     try (Connection connection = database.connect()) {
       assertThat(fenced.update(connection, 1, Long.MAX_VALUE, "body = 1")).isTrue();
@@ -99,18 +99,18 @@ class TokenColumnTest {
 
   @Test
   void columnType_isLookedUpPerDatabase_andATextColumnIsRefused() throws SQLException {
-    create(TestDatabase.H2, "BIGINT");
-    create(TestDatabase.SQLITE, "TEXT");
-    try (Connection wide = TestDatabase.H2.connect();
-        Connection text = TestDatabase.SQLITE.connect()) {
+    create(GuardDatabase.H2, "BIGINT");
+    create(GuardDatabase.SQLITE, "TEXT");
+    try (Connection wide = GuardDatabase.H2.connect();
+        Connection text = GuardDatabase.SQLITE.connect()) {
       assertThat(fenced.update(wide, 1, 10, "body = 1")).isTrue();
       assertRefused(() -> fenced.update(text, 1, 10, "body = 1"));
     }
   }
 
   @ParameterizedTest
-  @MethodSource("dev.holdfast.guard.jdbc.TestDatabase#mysqlFamily")
-  void guardTable_isRefusedUntilItsColumnIsWidened(TestDatabase database) throws SQLException {
+  @MethodSource("dev.holdfast.guard.jdbc.GuardDatabase#mysqlFamily")
+  void guardTable_isRefusedUntilItsColumnIsWidened(GuardDatabase database) throws SQLException {
     database.execute(
         new GuardTable(table)
             .definition(MysqlDialect.INSTANCE)

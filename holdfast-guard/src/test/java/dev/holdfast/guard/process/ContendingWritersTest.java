@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.guard.jdbc.CounterWriter;
 import dev.holdfast.guard.jdbc.EachDatabase;
+import dev.holdfast.guard.jdbc.GuardDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
-import dev.holdfast.guard.jdbc.TestDatabase;
 import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.Depth;
 import dev.holdfast.testing.process.ChildJvm;
@@ -39,7 +39,7 @@ class ContendingWritersTest {
   private static final int SECONDS = Integer.getInteger("crowd.seconds", 5);
   private static final int PROCESSES = Integer.getInteger("crowd.processes", 3);
 
-  private final String resource = TestDatabase.uniqueName("crowd");
+  private final String resource = GuardDatabase.uniqueName("crowd");
   private final CounterWriter writer = new CounterWriter(JdbcGuard.create(), resource);
   private final long seed = Depth.seed();
   private final Random random = new Random(seed);
@@ -50,7 +50,7 @@ class ContendingWritersTest {
   @ParameterizedTest
   @EachDatabase
   @CiCases("POSTGRESQL")
-  void pausedAndKilledWriters_commitNoStaleWrite(TestDatabase database) throws Exception {
+  void pausedAndKilledWriters_commitNoStaleWrite(GuardDatabase database) throws Exception {
     BooleanSupplier hasEnoughWrites =
         () -> countLines("refused") > 0 && countLines("committed") > PROCESSES;
     run(database, "guarded", Duration.ofSeconds(SECONDS), true, hasEnoughWrites);
@@ -68,13 +68,13 @@ class ContendingWritersTest {
   @Test
   void withoutTheGuard_updatesAreLost() throws Exception {
     run(
-        TestDatabase.H2,
+        GuardDatabase.H2,
         "naive",
         Duration.ofSeconds(2),
         false,
         () -> countLines("committed") > 100);
 
-    assertThat(violations(TestDatabase.H2, writer.history(TestDatabase.H2))).isNotEmpty();
+    assertThat(violations(GuardDatabase.H2, writer.history(GuardDatabase.H2))).isNotEmpty();
   }
 
   private long countLines(String line) {
@@ -84,7 +84,7 @@ class ContendingWritersTest {
         .count();
   }
 
-  private List<String> violations(TestDatabase database, List<CounterWriter.Entry> history)
+  private List<String> violations(GuardDatabase database, List<CounterWriter.Entry> history)
       throws Exception {
     try (Connection connection = database.connect()) {
       return CounterWriter.violations(history, writer.readUnguarded(connection));
@@ -96,7 +96,7 @@ class ContendingWritersTest {
    * take longer on a busy machine.
    */
   private void run(
-      TestDatabase database,
+      GuardDatabase database,
       String mode,
       Duration duration,
       boolean injectFaults,
@@ -135,7 +135,7 @@ class ContendingWritersTest {
     }
   }
 
-  private LineProcess start(TestDatabase database, RedisServer redis, String mode) {
+  private LineProcess start(GuardDatabase database, RedisServer redis, String mode) {
     String processSeed = Long.toString(seed + allProcesses.size());
     LineProcess process =
         ChildJvm.of(

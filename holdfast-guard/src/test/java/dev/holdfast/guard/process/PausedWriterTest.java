@@ -7,8 +7,8 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.guard.jdbc.CounterWriter;
 import dev.holdfast.guard.jdbc.EachDatabase;
+import dev.holdfast.guard.jdbc.GuardDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
-import dev.holdfast.guard.jdbc.TestDatabase;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.RedisServer;
@@ -42,7 +42,7 @@ class PausedWriterTest {
 
   private static RedisServer redis;
 
-  private final String resource = TestDatabase.uniqueName("paused");
+  private final String resource = GuardDatabase.uniqueName("paused");
   private final CounterWriter writer = new CounterWriter(JdbcGuard.create(), resource);
 
   @BeforeAll
@@ -55,7 +55,7 @@ class PausedWriterTest {
     redis.close();
   }
 
-  private LineProcess start(TestDatabase database, String urlOptions) throws SQLException {
+  private LineProcess start(GuardDatabase database, String urlOptions) throws SQLException {
     CounterWriter.create(database, resource);
     LineProcess process =
         ChildJvm.of(SteppedWriterMain.class, database.url() + urlOptions, redis.uri(), resource)
@@ -74,7 +74,7 @@ class PausedWriterTest {
     return process.await(line -> line.matches("(done|refused|failed).*"), RESPONSE_TIMEOUT);
   }
 
-  private void assertHistory(TestDatabase database, List<CounterWriter.Entry> expected)
+  private void assertHistory(GuardDatabase database, List<CounterWriter.Entry> expected)
       throws SQLException {
     List<CounterWriter.Entry> history = writer.history(database);
     assertThat(history).isEqualTo(expected);
@@ -85,8 +85,8 @@ class PausedWriterTest {
 
   @ParameterizedTest
   @EachDatabase
-  void pausedHolder_isRejectedIfNotYetChecked_otherwiseCommitsBeforeSuccessor(TestDatabase database)
-      throws Exception {
+  void pausedHolder_isRejectedIfNotYetChecked_otherwiseCommitsBeforeSuccessor(
+      GuardDatabase database) throws Exception {
     try (LineProcess holder = start(database, "");
         LockClient locks = LockClient.connect(redis.uri());
         Connection connection = database.begin()) {
@@ -135,12 +135,12 @@ class PausedWriterTest {
   }
 
   static Stream<Arguments> idleTimeouts() {
-    Map<TestDatabase, String> options =
+    Map<GuardDatabase, String> options =
         Map.of(
-            TestDatabase.POSTGRESQL, "&options=-c%20idle_in_transaction_session_timeout=1000",
-            TestDatabase.MARIADB, "&sessionVariables=idle_write_transaction_timeout=1",
-            TestDatabase.MYSQL, "&sessionVariables=wait_timeout=1");
-    return TestDatabase.available()
+            GuardDatabase.POSTGRESQL, "&options=-c%20idle_in_transaction_session_timeout=1000",
+            GuardDatabase.MARIADB, "&sessionVariables=idle_write_transaction_timeout=1",
+            GuardDatabase.MYSQL, "&sessionVariables=wait_timeout=1");
+    return GuardDatabase.available()
         .filter(options::containsKey)
         .map(database -> arguments(database, options.get(database)));
   }
@@ -152,7 +152,7 @@ class PausedWriterTest {
   @ParameterizedTest
   @MethodSource("idleTimeouts")
   void idleTimeout_abortsThePausedTransaction_andTheNextHolderProceeds(
-      TestDatabase database, String option) throws Exception {
+      GuardDatabase database, String option) throws Exception {
     try (LineProcess holder = start(database, option);
         LockClient locks = LockClient.connect(redis.uri());
         Connection connection = database.begin()) {

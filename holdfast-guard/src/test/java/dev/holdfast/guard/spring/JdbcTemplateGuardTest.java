@@ -8,8 +8,8 @@ import dev.holdfast.LockClient;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.guard.jdbc.EachDatabase;
 import dev.holdfast.guard.jdbc.FencedTable;
+import dev.holdfast.guard.jdbc.GuardDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
-import dev.holdfast.guard.jdbc.TestDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,12 +25,12 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 class JdbcTemplateGuardTest {
 
-  private final String resource = TestDatabase.uniqueName("spring");
-  private final String table = TestDatabase.uniqueName("note");
+  private final String resource = GuardDatabase.uniqueName("spring");
+  private final String table = GuardDatabase.uniqueName("note");
 
   @ParameterizedTest
   @EachDatabase
-  void transactionTemplate_commitsUnderTheGuard_andARefusalRollsBack(TestDatabase database)
+  void transactionTemplate_commitsUnderTheGuard_andARefusalRollsBack(GuardDatabase database)
       throws SQLException {
     database.execute("CREATE TABLE " + table + " (body VARCHAR(20), fence BIGINT)");
     DriverManagerDataSource source = new DriverManagerDataSource(database.url());
@@ -70,14 +70,14 @@ class JdbcTemplateGuardTest {
   /** A nested transaction is a savepoint in the outer one. */
   @ParameterizedTest
   @EachDatabase
-  void nestedRollback_undoesOnlyItsOwnChecks(TestDatabase database) throws SQLException {
+  void nestedRollback_undoesOnlyItsOwnChecks(GuardDatabase database) throws SQLException {
     DriverManagerDataSource source = new DriverManagerDataSource(database.url());
     JdbcTransactionManager manager = new JdbcTransactionManager(source);
     TransactionTemplate outer = new TransactionTemplate(manager);
     TransactionTemplate nested = new TransactionTemplate(manager);
     nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
     JdbcTemplateGuard guard = new JdbcTemplateGuard(new JdbcTemplate(source));
-    String inner = TestDatabase.uniqueName("inner");
+    String inner = GuardDatabase.uniqueName("inner");
 
     outer.executeWithoutResult(
         status -> {
@@ -101,7 +101,7 @@ class JdbcTemplateGuardTest {
 
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "H2"})
-  void leaseIsChecked_andDatabaseErrorsAreTranslated(TestDatabase database) throws Exception {
+  void leaseIsChecked_andDatabaseErrorsAreTranslated(GuardDatabase database) throws Exception {
     DriverManagerDataSource source = new DriverManagerDataSource(database.url());
     JdbcTemplate jdbc = new JdbcTemplate(source);
     TransactionTemplate transactions = new TransactionTemplate(new JdbcTransactionManager(source));

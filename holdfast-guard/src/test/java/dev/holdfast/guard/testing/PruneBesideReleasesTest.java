@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.guard.jdbc.FencedDatabase;
+import dev.holdfast.guard.jdbc.GuardDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.jdbc.PlainBanks;
 import dev.holdfast.guard.jdbc.PrunedTable;
-import dev.holdfast.guard.jdbc.TestDatabase;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import java.io.BufferedReader;
@@ -39,13 +39,13 @@ class PruneBesideReleasesTest {
     return EarlierRelease.compared().stream()
         .flatMap(
             release ->
-                Stream.of(TestDatabase.POSTGRESQL, TestDatabase.MARIADB)
+                Stream.of(GuardDatabase.POSTGRESQL, GuardDatabase.MARIADB)
                     .map(database -> Arguments.of(release, database)));
   }
 
   @ParameterizedTest
   @MethodSource("clients")
-  void call_commits_andStoresItsTokenAgain(EarlierRelease earlier, TestDatabase database)
+  void call_commits_andStoresItsTokenAgain(EarlierRelease earlier, GuardDatabase database)
       throws Exception {
     try (PrunedTable table = new PrunedTable(database);
         LineProcess client = start(earlier, database.url(), table.guard.table());

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("slow")
 class BothProvidersTest extends ProviderContract {
 
-  private static final Database DATABASE = new Database();
+  private static final ShedLockDatabase DATABASE = new ShedLockDatabase();
 
   BothProvidersTest() {
     super(DATABASE.uri());

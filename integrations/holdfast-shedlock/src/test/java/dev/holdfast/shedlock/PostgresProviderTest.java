@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("full")
 class PostgresProviderTest extends ProviderContract {
 
-  private static final Database DATABASE = new Database();
+  private static final ShedLockDatabase DATABASE = new ShedLockDatabase();
 
   PostgresProviderTest() {
     super(DATABASE.uri());

@@ -34,7 +34,7 @@ class RollingDeployTest {
 
   private static final Duration LONG = Duration.ofMinutes(5);
   private static final Duration LONGER = Duration.ofHours(1);
-  private static final Database DATABASE = new Database();
+  private static final ShedLockDatabase DATABASE = new ShedLockDatabase();
 
   enum Version {
     OLD,

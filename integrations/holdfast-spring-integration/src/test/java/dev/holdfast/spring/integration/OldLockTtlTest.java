@@ -15,7 +15,7 @@ class OldLockTtlTest {
 
   @Test
   void oldLock_getsEachTtl_andOtherwiseHasItsDefault() throws Exception {
-    try (Database database = new Database()) {
+    try (RegistryDatabase database = new RegistryDatabase()) {
       HoldfastLockRegistry both =
           new HoldfastLockRegistry(database.connect(), "app").alsoLocking(database.oldRegistry());
 

@@ -36,7 +36,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 @Timeout(120)
 class RollingDeployTest {
 
-  private static final Database DATABASE = new Database();
+  private static final RegistryDatabase DATABASE = new RegistryDatabase();
 
   enum Version {
     OLD,

@@ -6,7 +6,7 @@ import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.verification.start.FirstLock.Setup;
-import dev.holdfast.verification.start.Servers.Kind;
+import dev.holdfast.verification.start.WarmStore.Kind;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -61,7 +61,7 @@ class SlowJvmTest {
   void serverThatAnswersAtOnce_grantsTheFirstLock_whoseValidityFollowsTheRealClock(
       Kind kind, Setup setup, String driverClass) throws Exception {
     String slowClasses = "\\Q" + driverClass + "\\E|" + GRANT;
-    try (Servers servers = Servers.start(kind, folder);
+    try (WarmStore servers = WarmStore.start(kind, folder);
         LineProcess client = start(slowClasses, setup, servers.address())) {
       String result = client.await("result", WAIT);
 

@@ -2,7 +2,7 @@ package dev.holdfast.spring.starter.jdbc;
 
 import static dev.holdfast.spring.starter.jdbc.SqlContexts.lockOnce;
 import static dev.holdfast.spring.starter.jdbc.SqlContexts.runner;
-import static dev.holdfast.spring.starter.jdbc.TestDatabase.PASSWORD;
+import static dev.holdfast.spring.starter.jdbc.UserSchema.PASSWORD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -68,7 +68,7 @@ class ChangingDataSourceTest {
   @Test
   void setCredentials_isFollowed() throws Exception {
     assumeTrue(ClassUtils.isPresent(CREDENTIALS, null), "Needs HikariCP 6");
-    TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+    UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
     HikariDataSource pool = pool(database);
     with(pool)
         .run(
@@ -84,7 +84,7 @@ class ChangingDataSourceTest {
   @Test
   void credentialsProvider_isAskedAgain() throws Exception {
     assumeTrue(ClassUtils.isPresent(PROVIDER, null), "Needs HikariCP 7");
-    TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+    UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
     HikariDataSource pool = pool(database);
     Class<?> type = Class.forName(PROVIDER);
     Object provider =
@@ -98,7 +98,7 @@ class ChangingDataSourceTest {
 
   @Test
   void overriddenGetPassword_isAskedAgain() {
-    TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+    UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
     HikariDataSource pool =
         new HikariDataSource() {
           @Override
@@ -113,7 +113,7 @@ class ChangingDataSourceTest {
 
   @Test
   void passwordInTheDriverProperties_isReadAgain() {
-    TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+    UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
     HikariDataSource pool = pool(database);
     pool.setPassword(null);
     pool.addDataSourceProperty("password", PASSWORD);
@@ -129,7 +129,7 @@ class ChangingDataSourceTest {
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "MARIADB"})
   void replacedTarget_atAnotherAddressOfTheSameTables_keepsHeldLocks(DatabaseProgram program) {
-    TestDatabase database = TestDatabase.create(program);
+    UserSchema database = UserSchema.create(program);
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     with(source)
         .run(
@@ -151,7 +151,7 @@ class ChangingDataSourceTest {
   void refreshScope_isFollowed(boolean fenced) {
     assumeTrue(ClassUtils.isPresent(REFRESH_SCOPE, null), "Needs Spring Cloud");
     Class<?> scope = ClassUtils.resolveClassName(REFRESH_SCOPE, null);
-    TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+    UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
     Supplier<DataSource> pools = () -> pool(database);
     (fenced ? runner().withBean(DataSourcesTest.FencedService.class) : runner())
         .withBean(scope)
@@ -168,11 +168,11 @@ class ChangingDataSourceTest {
   @ParameterizedTest
   @CsvSource({"POSTGRESQL, sql", "POSTGRESQL, property", "POSTGRESQL, server", "MARIADB, catalog"})
   void otherTables_areUsedOnlyOnceNoLockIsHeld(DatabaseProgram program, String setting) {
-    TestDatabase database = TestDatabase.create(program);
+    UserSchema database = UserSchema.create(program);
     try (DatabaseServer second =
         setting.equals("server") ? DatabaseServer.startWithLogins(program) : null) {
-      TestDatabase other =
-          second == null ? TestDatabase.create(program) : sameSchemaOn(second, database);
+      UserSchema other =
+          second == null ? UserSchema.create(program) : sameSchemaOn(second, database);
       if (second == null && database.isPostgres()) {
         // Otherwise the client creates the tables at the new place.
         runner(other).run(context -> assertThat(context).hasNotFailed());
@@ -217,8 +217,8 @@ class ChangingDataSourceTest {
 
   @Test
   void otherSchema_isRefused_ifTheEarlierSettingsFail() {
-    TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
-    TestDatabase other = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+    UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
+    UserSchema other = UserSchema.create(DatabaseProgram.POSTGRESQL);
     runner(other).run(context -> assertThat(context).hasNotFailed());
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     with(source)
@@ -247,8 +247,8 @@ class ChangingDataSourceTest {
   @ParameterizedTest
   @EnumSource(names = {"POSTGRESQL", "MARIADB"})
   void otherTables_areNotUsed_whileAnotherInstanceUsesTheFirst(DatabaseProgram program) {
-    TestDatabase database = TestDatabase.create(program);
-    TestDatabase other = TestDatabase.create(program);
+    UserSchema database = UserSchema.create(program);
+    UserSchema other = UserSchema.create(program);
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     with(source)
         .run(
@@ -271,8 +271,8 @@ class ChangingDataSourceTest {
   @ParameterizedTest
   @EnumSource(DatabaseProgram.class)
   void otherTables_areNotUsed_whileAnInstanceThatNeverLockedIsConnected(DatabaseProgram program) {
-    TestDatabase database = TestDatabase.create(program);
-    TestDatabase other = TestDatabase.create(program);
+    UserSchema database = UserSchema.create(program);
+    UserSchema other = UserSchema.create(program);
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     String connections =
         database.isPostgres()
@@ -312,10 +312,10 @@ class ChangingDataSourceTest {
   @Test
   @Tag("full")
   void otherServer_isUsedAfterOneTtl_ifTheEarlierSettingsFail() {
-    TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+    UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     try (DatabaseServer second = DatabaseServer.startWithLogins(DatabaseProgram.POSTGRESQL)) {
-      TestDatabase other = sameSchemaOn(second, database);
+      UserSchema other = sameSchemaOn(second, database);
       runner(database)
           .withPropertyValues("holdfast.session.ttl=4s")
           .run(
@@ -336,8 +336,8 @@ class ChangingDataSourceTest {
 
   @Test
   void otherSchema_isRefused_ifItWasSetInPlace() {
-    TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
-    TestDatabase other = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+    UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
+    UserSchema other = UserSchema.create(DatabaseProgram.POSTGRESQL);
     database.admin().execute("GRANT %s TO %s".formatted(other.name(), database.name()));
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setUrl(database.url());
@@ -360,8 +360,8 @@ class ChangingDataSourceTest {
 
   @Test
   void otherTables_areVerified() {
-    TestDatabase database = TestDatabase.create(DatabaseProgram.MARIADB);
-    TestDatabase other = TestDatabase.create(DatabaseProgram.MARIADB);
+    UserSchema database = UserSchema.create(DatabaseProgram.MARIADB);
+    UserSchema other = UserSchema.create(DatabaseProgram.MARIADB);
     runner(other).run(context -> assertThat(context).hasNotFailed());
     other.admin().execute("ALTER TABLE " + other.name() + ".holdfast_session ENGINE = MyISAM");
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
@@ -381,7 +381,7 @@ class ChangingDataSourceTest {
 
   @Test
   void replacedTarget_withUnknownSettings_namesTheRemedy() {
-    TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+    UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     with(source)
         .run(
@@ -399,14 +399,14 @@ class ChangingDataSourceTest {
             });
   }
 
-  private static TestDatabase sameSchemaOn(DatabaseServer server, TestDatabase original) {
-    TestDatabase twin = new TestDatabase(server, original.name());
+  private static UserSchema sameSchemaOn(DatabaseServer server, UserSchema original) {
+    UserSchema twin = new UserSchema(server, original.name());
     twin.admin().execute("CREATE USER %s PASSWORD '%s'".formatted(twin.name(), PASSWORD));
     twin.admin().execute("CREATE SCHEMA %1$s AUTHORIZATION %1$s".formatted(twin.name()));
     return twin;
   }
 
-  private void assertFollowsRotation(ApplicationContextRunner runner, TestDatabase database) {
+  private void assertFollowsRotation(ApplicationContextRunner runner, UserSchema database) {
     runner.run(
         context -> {
           rotate(database);
@@ -414,8 +414,7 @@ class ChangingDataSourceTest {
         });
   }
 
-  private static void assertReconnects(
-      ApplicationContext context, TestDatabase from, TestDatabase to) {
+  private static void assertReconnects(ApplicationContext context, UserSchema from, UserSchema to) {
     terminateConnections(from);
     String row = "SELECT 1 FROM " + to.name() + ".holdfast_resource WHERE version >= ?";
     long token =
@@ -429,7 +428,7 @@ class ChangingDataSourceTest {
     }
   }
 
-  private static void terminateConnections(TestDatabase database) {
+  private static void terminateConnections(UserSchema database) {
     JdbcTemplate admin = database.admin();
     if (database.isPostgres()) {
       admin.queryForList(
@@ -440,19 +439,19 @@ class ChangingDataSourceTest {
     }
   }
 
-  private void rotate(TestDatabase database) {
+  private void rotate(UserSchema database) {
     String clause = database.isPostgres() ? " PASSWORD '" : " IDENTIFIED BY '";
     database.admin().execute("ALTER USER " + database.name() + clause + ROTATED + "'");
     password.set(ROTATED);
   }
 
-  private Object credentials(TestDatabase database) throws ReflectiveOperationException {
+  private Object credentials(UserSchema database) throws ReflectiveOperationException {
     return Class.forName(CREDENTIALS)
         .getMethod("of", String.class, String.class)
         .invoke(null, database.name(), password.get());
   }
 
-  private HikariDataSource pool(TestDatabase database) {
+  private HikariDataSource pool(UserSchema database) {
     HikariDataSource pool = new HikariDataSource();
     pool.setJdbcUrl(database.url());
     pool.setUsername(database.name());

@@ -3,7 +3,7 @@ package dev.holdfast.spring.starter.jdbc;
 import static dev.holdfast.spring.starter.jdbc.SqlContexts.analysis;
 import static dev.holdfast.spring.starter.jdbc.SqlContexts.lockOnce;
 import static dev.holdfast.spring.starter.jdbc.SqlContexts.runner;
-import static dev.holdfast.spring.starter.jdbc.TestDatabase.PASSWORD;
+import static dev.holdfast.spring.starter.jdbc.UserSchema.PASSWORD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -44,7 +44,7 @@ import org.springframework.transaction.annotation.Transactional;
 @Tag("slow")
 class DataSourcesTest {
 
-  private final TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+  private final UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
 
   static class FencedService {
     @Locked(name = "a", fenced = true)
@@ -56,7 +56,7 @@ class DataSourcesTest {
   static class Connector extends AbstractDataSource {
     private final DataSource target;
 
-    Connector(TestDatabase database) {
+    Connector(UserSchema database) {
       target = new DriverManagerDataSource(database.url(), database.name(), PASSWORD);
     }
 

@@ -38,7 +38,7 @@ class LateWorkTest {
 
   private static final int CALLS = 5;
 
-  private final TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+  private final UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
 
   static class Ledger {
     private final JdbcTemplate jdbc;

@@ -111,7 +111,7 @@ class MigrationAdviceTest {
   @ParameterizedTest
   @MethodSource("renames")
   void bothNames_excludeTheVersionsBeforeAndAfter(Rename rename) {
-    TestDatabase database = TestDatabase.create(DatabaseProgram.MARIADB);
+    UserSchema database = UserSchema.create(DatabaseProgram.MARIADB);
     var context =
         instance(
             "before=" + rename.before,
@@ -120,7 +120,7 @@ class MigrationAdviceTest {
             "holdfast.jdbc.initialize-schema=always");
     context.registerBean(
         DataSource.class,
-        () -> new DriverManagerDataSource(database.url(), database.name(), TestDatabase.PASSWORD));
+        () -> new DriverManagerDataSource(database.url(), database.name(), UserSchema.PASSWORD));
     context.registerBean(
         JdbcTransactionManager.class,
         () -> new JdbcTransactionManager(context.getBean(DataSource.class)));

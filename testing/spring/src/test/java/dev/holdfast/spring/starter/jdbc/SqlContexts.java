@@ -32,7 +32,7 @@ final class SqlContexts {
         .withPropertyValues("holdfast.store=jdbc");
   }
 
-  static ApplicationContextRunner runner(TestDatabase database) {
+  static ApplicationContextRunner runner(UserSchema database) {
     return runner().withPropertyValues(database.properties().toArray(String[]::new));
   }
 

@@ -34,7 +34,7 @@ class SqlOperationTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private final TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+  private final UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
 
   @Test
   void actuator_showsTheStore_withoutPasswordsOrRedis(CapturedOutput log) throws Exception {

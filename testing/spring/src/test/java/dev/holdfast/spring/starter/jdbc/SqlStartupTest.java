@@ -31,7 +31,7 @@ import org.springframework.context.annotation.Import;
 @Tag("slow")
 class SqlStartupTest {
 
-  private final TestDatabase database = TestDatabase.create(DatabaseProgram.POSTGRESQL);
+  private final UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
 
   @ParameterizedTest
   @ValueSource(strings = {"never", "embedded"})
@@ -49,7 +49,7 @@ class SqlStartupTest {
   @ValueSource(strings = {"CREATE", "ALL"})
   void roleThatMayNotUseThePublicSchema_isToldAboutThePrefix(String revoked) {
     try (DatabaseServer server = DatabaseServer.start(DatabaseProgram.POSTGRESQL)) {
-      TestDatabase role = new TestDatabase(server, "app");
+      UserSchema role = new UserSchema(server, "app");
       role.admin().execute("CREATE USER app; CREATE SCHEMA shop AUTHORIZATION app");
       role.admin().execute("REVOKE " + revoked + " ON SCHEMA public FROM PUBLIC");
       for (String advice : List.of("may create them", "existing lock tables")) {
@@ -137,7 +137,7 @@ class SqlStartupTest {
             server.restart();
             await().atMost(Duration.ofSeconds(30)).until(() -> LockHealth.of(client).up());
             assertThat(lockOnce(context))
-                .matches(token -> new TestDatabase(server, "public").hasRecorded(token));
+                .matches(token -> new UserSchema(server, "public").hasRecorded(token));
           });
     }
   }

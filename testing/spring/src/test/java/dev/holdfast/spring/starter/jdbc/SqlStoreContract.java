@@ -49,7 +49,7 @@ abstract class SqlStoreContract {
   @RegisterExtension final LogCapture log = new LogCapture("boot.StoreReport");
 
   private final DatabaseProgram program;
-  private TestDatabase database;
+  private UserSchema database;
 
   SqlStoreContract(DatabaseProgram program) {
     this.program = program;
@@ -68,7 +68,7 @@ abstract class SqlStoreContract {
 
   @BeforeEach
   void createDatabase() {
-    database = TestDatabase.create(program);
+    database = UserSchema.create(program);
   }
 
   @Test
@@ -143,7 +143,7 @@ abstract class SqlStoreContract {
         "holdfast.store=",
         "holdfast.url=" + database.url(),
         "holdfast.username=" + database.name(),
-        "holdfast.password=" + TestDatabase.PASSWORD);
+        "holdfast.password=" + UserSchema.PASSWORD);
   }
 
   @Test
@@ -236,7 +236,7 @@ abstract class SqlStoreContract {
   }
 
   private String addressWithLogin() {
-    String password = URLEncoder.encode(TestDatabase.PASSWORD, StandardCharsets.UTF_8);
+    String password = URLEncoder.encode(UserSchema.PASSWORD, StandardCharsets.UTF_8);
     return database
         .url()
         .substring("jdbc:".length())

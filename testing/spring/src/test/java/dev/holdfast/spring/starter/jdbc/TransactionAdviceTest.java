@@ -238,10 +238,10 @@ class TransactionAdviceTest {
   }
 
   private void check(List<Mistake> table, DatabaseProgram server, String access) {
-    TestDatabase database = TestDatabase.create(server);
+    UserSchema database = UserSchema.create(server);
     pool.setJdbcUrl(database.url());
     pool.setUsername(database.name());
-    pool.setPassword(TestDatabase.PASSWORD);
+    pool.setPassword(UserSchema.PASSWORD);
     jdbc.execute("CREATE TABLE counter (id INT PRIMARY KEY, amount INT)");
     jdbc.execute("CREATE TABLE receipt (amount INT)");
     jdbc.execute("INSERT INTO counter VALUES (1, 0)");

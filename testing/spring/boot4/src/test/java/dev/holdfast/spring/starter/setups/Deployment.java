@@ -23,17 +23,17 @@ final class Deployment implements AutoCloseable {
   static final String HOST = "127.0.0.1";
 
   final Setup setup;
-  final Database database;
+  final SetupDatabase database;
   final Instance first;
   final Instance second;
   private final TcpProxy databaseProxy;
   private final TcpProxy redisProxy;
   private final Resources resources = new Resources();
 
-  Deployment(Servers servers, Setup setup) {
+  Deployment(TopologyServers servers, Setup setup) {
     this.setup = setup;
     try {
-      database = resources.add(new Database(servers, setup));
+      database = resources.add(new SetupDatabase(servers, setup));
       int port = servers.entryPort(setup.topology());
       RedisServer redis = servers.redis();
       databaseProxy = resources.add(TcpProxy.ofBytes(HOST, port));

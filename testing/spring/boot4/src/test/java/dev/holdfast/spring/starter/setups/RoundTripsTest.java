@@ -34,7 +34,7 @@ class RoundTripsTest {
   /** The lock, the read, the write, the commit and the release. */
   private static final int NEEDED_WITHOUT_FENCING = 5;
 
-  private final Servers servers = new Servers();
+  private final TopologyServers servers = new TopologyServers();
 
   @AfterAll
   void stop() {
@@ -85,7 +85,7 @@ class RoundTripsTest {
       Topology on, Store store, int idleSeconds, int toWrite, int toRead) {
     assumeTrue(on.program.isAvailable(), "No MySQL; dev/test --ci installs it");
     Setup setup = Setup.on(on, store);
-    try (Database database = new Database(servers, setup);
+    try (SetupDatabase database = new SetupDatabase(servers, setup);
         RoundTrips roundTrips = new RoundTrips();
         Instance instance =
             start(
@@ -128,7 +128,7 @@ class RoundTripsTest {
 
   private void assertFencedDeposit(Setup setup, int limit) {
     assumeTrue(setup.topology().program.isAvailable(), "No MySQL; dev/test --ci installs it");
-    try (Database database = new Database(servers, setup);
+    try (SetupDatabase database = new SetupDatabase(servers, setup);
         RoundTrips roundTrips = new RoundTrips();
         Instance instance = start(setup, database, roundTrips)) {
       long id = database.openAccount();
@@ -161,7 +161,7 @@ class RoundTripsTest {
   /** Compares the application's beans with its bare pool, after a fenced call has used both. */
   private void assertNoExtraCost(Setup setup) {
     assumeTrue(setup.topology().program.isAvailable(), "No MySQL; dev/test --ci installs it");
-    try (Database database = new Database(servers, setup);
+    try (SetupDatabase database = new SetupDatabase(servers, setup);
         RoundTrips roundTrips = new RoundTrips();
         Instance instance = start(setup, database, roundTrips)) {
       long id = database.openAccount();
@@ -189,7 +189,7 @@ class RoundTripsTest {
   }
 
   private Instance start(
-      Setup setup, Database database, RoundTrips roundTrips, String... properties) {
+      Setup setup, SetupDatabase database, RoundTrips roundTrips, String... properties) {
     if (setup.pool() == Pool.DRUID) {
       // Druid discards a connection whose statement is denied.
       database.primary.execute("GRANT REPLICATION CLIENT ON *.* TO " + DatabaseReplica.USER);

@@ -43,7 +43,7 @@ class SetupsTest {
               .with(Wrapper.PROXY_REMOVED_LATER)
               .expecting(Expected.REFUSED_BEFORE_A_WRITE));
 
-  private final Servers servers = new Servers();
+  private final TopologyServers servers = new TopologyServers();
 
   /** Consecutive cases of one setup share a deployment, unless one of them fails. */
   private Deployment deployment;

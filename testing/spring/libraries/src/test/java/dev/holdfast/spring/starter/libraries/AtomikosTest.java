@@ -18,15 +18,16 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Atomikos lends a connection with auto-commit on, and enlists it at its first statement. */
 @Tag("slow")
-@ExtendWith(Servers.Resolver.class)
+@ExtendWith(SuiteServers.Resolver.class)
 class AtomikosTest {
 
   private static final String ADD = "UPDATE account SET balance = balance + 1";
 
   @Test
-  void plainCall_isRefusedInAnEmptyJtaTransaction_andWorksOutside(Servers servers)
+  void plainCall_isRefusedInAnEmptyJtaTransaction_andWorksOutside(SuiteServers servers)
       throws Exception {
-    Database rows = new Database(servers.primary(DatabaseProgram.POSTGRESQL), "account");
+    AccountDatabase rows =
+        new AccountDatabase(servers.primary(DatabaseProgram.POSTGRESQL), "account");
     long account = rows.openAccount(0);
     System.setProperty("com.atomikos.icatch.enable_logging", "false");
     System.setProperty("com.atomikos.icatch.registered", "true");

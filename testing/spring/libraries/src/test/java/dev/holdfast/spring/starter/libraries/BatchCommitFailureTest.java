@@ -50,7 +50,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** What each kind of step does if a lost lock fails the commit of its second chunk. */
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@ExtendWith(Servers.Resolver.class)
+@ExtendWith(SuiteServers.Resolver.class)
 class BatchCommitFailureTest {
 
   private static final List<Long> ITEMS = LongStream.rangeClosed(1, 50).boxed().toList();
@@ -112,13 +112,13 @@ class BatchCommitFailureTest {
     }
   }
 
-  private Database database;
+  private AccountDatabase database;
   private Deployment deployment;
   private Jobs jobs;
 
   @BeforeAll
-  void start(Servers servers) {
-    database = new Database(servers.primary(POSTGRESQL), "account");
+  void start(SuiteServers servers) {
+    database = new AccountDatabase(servers.primary(POSTGRESQL), "account");
     database.migrate("org/springframework/batch/core/schema-{vendor}.sql");
     deployment = new Deployment(servers, database, Store.REDIS).autoConfiguring("batch");
     jobs =

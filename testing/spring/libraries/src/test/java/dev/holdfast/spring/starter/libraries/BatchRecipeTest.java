@@ -61,11 +61,11 @@ class BatchRecipeTest {
   }
 
   @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-  @ExtendWith(Servers.Resolver.class)
+  @ExtendWith(SuiteServers.Resolver.class)
   abstract static class Contract {
     private final DatabaseProgram program;
     private final Store store;
-    private Database database;
+    private AccountDatabase database;
     private Deployment deployment;
     private String[] properties;
     private InvoiceApplication first;
@@ -79,8 +79,8 @@ class BatchRecipeTest {
     }
 
     @BeforeAll
-    void start(Servers servers) {
-      database = new Database(servers.primary(program));
+    void start(SuiteServers servers) {
+      database = new AccountDatabase(servers.primary(program));
       database.migrate("org/springframework/batch/core/schema-{vendor}.sql");
       database.jdbc.execute("CREATE TABLE sale (id BIGINT PRIMARY KEY, sold_on DATE, billed BOOL)");
       // No unique key, so that a repeated item shows.

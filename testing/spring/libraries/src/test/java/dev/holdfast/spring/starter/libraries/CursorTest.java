@@ -128,10 +128,10 @@ class CursorTest {
   }
 
   @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-  @ExtendWith(Servers.Resolver.class)
+  @ExtendWith(SuiteServers.Resolver.class)
   abstract static class Contract {
     private final DatabaseProgram program;
-    private Database database;
+    private AccountDatabase database;
     private Deployment deployment;
     Jobs jobs;
     List<Long> ids;
@@ -141,8 +141,8 @@ class CursorTest {
     }
 
     @BeforeAll
-    void start(Servers servers) {
-      database = new Database(servers.primary(program), "account");
+    void start(SuiteServers servers) {
+      database = new AccountDatabase(servers.primary(program), "account");
       ids = Stream.generate(() -> database.openAccount(0)).limit(ROWS).toList();
       deployment = new Deployment(servers, database, Store.SQL);
       jobs =

@@ -46,7 +46,7 @@ final class Deployment implements AutoCloseable {
       "(dev\\.holdfast|com\\.baomidou"
           + "|org\\.springframework\\.boot\\.(autoconfigure\\.aop|jdbc|transaction))\\..*";
 
-  private final Database database;
+  private final AccountDatabase database;
   private final Store store;
   private final RedisServer redis;
   private final TcpProxy redisProxy;
@@ -54,7 +54,7 @@ final class Deployment implements AutoCloseable {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private String autoConfigurations = AUTO_CONFIGURATIONS;
 
-  Deployment(Servers servers, Database database, Store store) {
+  Deployment(SuiteServers servers, AccountDatabase database, Store store) {
     this.database = database;
     this.store = store;
     redis = servers.redis();

@@ -15,15 +15,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A thread-local key routes reads to a lagging replica, on connections that are not read-only. */
-@ExtendWith(Servers.Resolver.class)
+@ExtendWith(SuiteServers.Resolver.class)
 class DynamicReplicaTest {
 
   @Tag("slow")
   @ParameterizedTest(name = "{0} {1} read-only: {2}")
   @CsvSource({"POSTGRESQL, REDIS, true", "MARIADB, REDIS, false"})
   void deposits_readFromTheReplica_allCount(
-      DatabaseProgram program, Store store, boolean readOnly, Servers servers) {
-    Database database = new Database(servers.primary(program), "account");
+      DatabaseProgram program, Store store, boolean readOnly, SuiteServers servers) {
+    AccountDatabase database = new AccountDatabase(servers.primary(program), "account");
     long id = database.openAccount(0);
     Replica replica = servers.replica(program);
     replica.setReadOnly(readOnly);
@@ -69,7 +69,7 @@ class DynamicReplicaTest {
     "MYSQL, REDIS, false"
   })
   void deposits_onOtherSetups_allCount(
-      DatabaseProgram program, Store store, boolean readOnly, Servers servers) {
+      DatabaseProgram program, Store store, boolean readOnly, SuiteServers servers) {
     deposits_readFromTheReplica_allCount(program, store, readOnly, servers);
   }
 

@@ -89,11 +89,11 @@ class DynamicTransactionTest {
   }
 
   @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-  @ExtendWith(Servers.Resolver.class)
+  @ExtendWith(SuiteServers.Resolver.class)
   abstract static class Contract {
     private final DatabaseProgram program;
     private final Store store;
-    private Database database;
+    private AccountDatabase database;
     private Deployment deployment;
     private DynamicBank first;
     private DynamicBank second;
@@ -104,8 +104,8 @@ class DynamicTransactionTest {
     }
 
     @BeforeAll
-    void start(Servers servers) {
-      database = new Database(servers.primary(program), "account");
+    void start(SuiteServers servers) {
+      database = new AccountDatabase(servers.primary(program), "account");
       deployment = new Deployment(servers, database, store);
       first = DynamicBank.start(deployment, Map.of("primary", database.url()));
       second = DynamicBank.start(deployment, Map.of("primary", database.url()));

@@ -39,7 +39,7 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 
 /** Tests {@link JdbcFence} in transactions that Narayana, jOOQ or Jdbi ends. */
 @Tag("slow")
-@ExtendWith(Servers.Resolver.class)
+@ExtendWith(SuiteServers.Resolver.class)
 @ParameterizedClass
 @EnumSource(DatabaseProgram.class)
 class FailClosedTest {
@@ -49,13 +49,13 @@ class FailClosedTest {
   @Parameter DatabaseProgram program;
 
   private final TransactionManager jta = Jta.MANAGER;
-  private Database database;
+  private AccountDatabase database;
   private LockClient locks;
   private long account;
 
   @BeforeEach
-  void open(Servers servers) {
-    database = new Database(servers.primary(program), "account");
+  void open(SuiteServers servers) {
+    database = new AccountDatabase(servers.primary(program), "account");
     account = database.openAccount(0);
     locks =
         LockClient.connect(database.url() + "&createTables=true&timeout=30s&connectTimeout=30s");

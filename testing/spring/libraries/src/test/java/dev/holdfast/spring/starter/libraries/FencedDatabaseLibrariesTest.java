@@ -33,7 +33,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Libraries that commit on the connection of a {@link FencedDatabase}, whose pool knows JTA. */
 @Tag("slow")
-@ExtendWith(Servers.Resolver.class)
+@ExtendWith(SuiteServers.Resolver.class)
 @ParameterizedClass
 @EnumSource(DatabaseProgram.class)
 class FencedDatabaseLibrariesTest {
@@ -97,8 +97,8 @@ class FencedDatabaseLibrariesTest {
 
   @ParameterizedTest
   @EnumSource
-  void pausedHolder_losesNoAcknowledgedUpdate(Store store, Servers servers) throws Exception {
-    Database rows = new Database(servers.primary(program), "account");
+  void pausedHolder_losesNoAcknowledgedUpdate(Store store, SuiteServers servers) throws Exception {
+    AccountDatabase rows = new AccountDatabase(servers.primary(program), "account");
     long account = rows.openAccount(0);
     String address =
         store == Store.SQL
@@ -147,8 +147,8 @@ class FencedDatabaseLibrariesTest {
   @ParameterizedTest
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})
   void callInAJtaTransaction_isRefused_andLeavesItToItsOwner(
-      boolean xa, boolean hasWritten, Servers servers) throws Exception {
-    Database rows = new Database(servers.primary(program), "account");
+      boolean xa, boolean hasWritten, SuiteServers servers) throws Exception {
+    AccountDatabase rows = new AccountDatabase(servers.primary(program), "account");
     long account = rows.openAccount(0);
     try (AgroalDataSource pool = Jta.pool(program, rows, xa);
         LockClient locks = LockClient.connect("memory:")) {

@@ -27,7 +27,7 @@ final class Jta {
     return new TransactionManagerImple();
   }
 
-  static AgroalDataSource pool(DatabaseProgram program, Database database, boolean xa)
+  static AgroalDataSource pool(DatabaseProgram program, AccountDatabase database, boolean xa)
       throws SQLException {
     var configuration = new AgroalDataSourceConfigurationSupplier();
     var factory =

@@ -18,7 +18,7 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /** Spring does not know these JTA transactions, so Holdfast cannot refuse them in advance. */
 @Tag("slow")
-@ExtendWith(Servers.Resolver.class)
+@ExtendWith(SuiteServers.Resolver.class)
 class JtaInFencedMethodTest {
 
   @EnableLocked
@@ -40,9 +40,9 @@ class JtaInFencedMethodTest {
 
   @ParameterizedTest
   @CsvSource({"POSTGRESQL, false", "POSTGRESQL, true", "MARIADB, false"})
-  void committedWrites_areKept(DatabaseProgram program, boolean xa, Servers servers)
+  void committedWrites_areKept(DatabaseProgram program, boolean xa, SuiteServers servers)
       throws Exception {
-    Database rows = new Database(servers.primary(program), "account");
+    AccountDatabase rows = new AccountDatabase(servers.primary(program), "account");
     long first = rows.openAccount(0);
     long second = rows.openAccount(0);
     FencedDatabase.of(rows.jdbc.getDataSource()).createGuardTable();

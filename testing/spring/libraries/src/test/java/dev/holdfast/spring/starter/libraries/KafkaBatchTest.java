@@ -32,7 +32,7 @@ import org.springframework.kafka.test.utils.KafkaTestUtils;
 
 /** Runs the recipe for a Kafka batch listener on a real broker, with 500 records in one poll. */
 @Tag("full")
-@ExtendWith(Servers.Resolver.class)
+@ExtendWith(SuiteServers.Resolver.class)
 class KafkaBatchTest {
 
   private static final int RECORDS = 500;
@@ -58,14 +58,14 @@ class KafkaBatchTest {
   private final List<Throwable> failures = new CopyOnWriteArrayList<>();
 
   private final List<Integer> batchSizes = new CopyOnWriteArrayList<>();
-  private Database database;
+  private AccountDatabase database;
   private Deployment deployment;
   private LockClient other;
 
   @BeforeEach
-  void start(Servers servers) {
+  void start(SuiteServers servers) {
     broker.afterPropertiesSet();
-    database = new Database(servers.primary(POSTGRESQL));
+    database = new AccountDatabase(servers.primary(POSTGRESQL));
     database.jdbc.execute("CREATE TABLE product (id TEXT PRIMARY KEY, stock INT NOT NULL)");
     database.jdbc.update(
         "INSERT INTO product SELECT i, ? FROM generate_series(0, ?) i", STOCK, PRODUCTS - 1);

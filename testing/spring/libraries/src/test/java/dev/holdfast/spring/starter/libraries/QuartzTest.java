@@ -47,7 +47,7 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** Boot creates a Quartz job for each run, so no bean definition shows its locked methods. */
 @Tag("slow")
-@ExtendWith(Servers.Resolver.class)
+@ExtendWith(SuiteServers.Resolver.class)
 class QuartzTest {
 
   private static final String PROXIES = "holdfast.fencing.template=true";
@@ -160,12 +160,12 @@ class QuartzTest {
         public void close() {}
       };
 
-  private Database database;
+  private AccountDatabase database;
   private Deployment deployment;
 
   @BeforeEach
-  void createDatabase(Servers servers) {
-    database = new Database(servers.primary(POSTGRESQL), "account");
+  void createDatabase(SuiteServers servers) {
+    database = new AccountDatabase(servers.primary(POSTGRESQL), "account");
     deployment = new Deployment(servers, database, Store.REDIS).autoConfiguring("quartz");
     logger.addHandler(capture);
   }

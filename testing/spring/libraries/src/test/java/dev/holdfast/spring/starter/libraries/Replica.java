@@ -13,17 +13,17 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /** A replica that reports its errors and its own writes. */
 final class Replica extends DatabaseReplica {
 
-  private final JdbcTemplate admin = Servers.connect(admin().url());
+  private final JdbcTemplate admin = SuiteServers.connect(admin().url());
 
   Replica(DatabaseServer primary) {
     super(primary, "--relay-log=relay", "--log-bin=binlog");
   }
 
   /** Waits until every earlier change has arrived, and fails if replication has stopped. */
-  void catchUp(Database database) {
+  void catchUp(AccountDatabase database) {
     awaitLagEnd();
     long marker = database.openAccount(0);
-    JdbcTemplate copy = Servers.connect(database.url(server()));
+    JdbcTemplate copy = SuiteServers.connect(database.url(server()));
     eventually()
         .ignoreExceptionsInstanceOf(DataAccessException.class)
         .until(

@@ -45,7 +45,7 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** A wrapper selects the tenant with a setting that lasts only as long as its transaction. */
 @Tag("full")
-@ExtendWith(Servers.Resolver.class)
+@ExtendWith(SuiteServers.Resolver.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ParameterizedClass
 @MethodSource("setups")
@@ -173,7 +173,7 @@ class RowLevelSecurityTest {
   private static volatile Settings settings;
 
   @Parameter Setup setup;
-  private Database database;
+  private AccountDatabase database;
   private Deployment deployment;
   private Accounts first;
   private Accounts second;
@@ -193,8 +193,8 @@ class RowLevelSecurityTest {
   }
 
   @BeforeParameterizedClassInvocation
-  void start(Setup current, Servers servers) {
-    database = new Database(servers.primary(POSTGRESQL), "account");
+  void start(Setup current, SuiteServers servers) {
+    database = new AccountDatabase(servers.primary(POSTGRESQL), "account");
     database.migrate(
         current.store == Store.SQL
             ? "dev/holdfast/jdbc/schema/postgresql.sql"

@@ -57,7 +57,7 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** Seata parses each statement of a global transaction, and logs how to undo its writes. */
 @Tag("full")
-@ExtendWith(Servers.Resolver.class)
+@ExtendWith(SuiteServers.Resolver.class)
 class SeataTest {
 
   /** How the application gets Seata's proxy. */
@@ -206,7 +206,7 @@ class SeataTest {
 
   private static final List<HikariDataSource> POOLS = new ArrayList<>();
 
-  private Database database;
+  private AccountDatabase database;
   private Deployment deployment;
   private DatabaseServer xaServer;
   private long account;
@@ -244,7 +244,7 @@ class SeataTest {
   @ParameterizedTest
   @MethodSource("setups")
   void globalRollback_undoesOnlyTheDeposit(
-      DatabaseProgram program, Store store, Layout layout, Servers servers) throws Exception {
+      DatabaseProgram program, Store store, Layout layout, SuiteServers servers) throws Exception {
     open(servers, program, store);
     Accounts accounts = start(layout);
 
@@ -256,7 +256,7 @@ class SeataTest {
   @ParameterizedTest
   @MethodSource("databases")
   void globalRollback_afterJdbcGuardOrJdbcFence_undoesOnlyTheDeposit(
-      DatabaseProgram program, Store store, Servers servers) throws Exception {
+      DatabaseProgram program, Store store, SuiteServers servers) throws Exception {
     open(servers, program, store);
     for (Layout layout : List.of(Layout.OVER_A_BEAN, Layout.AUTOMATIC)) {
       Accounts accounts = start(layout);
@@ -282,8 +282,8 @@ class SeataTest {
 
   @ParameterizedTest
   @MethodSource("setups")
-  void staleHolder_isRejected(DatabaseProgram program, Store store, Layout layout, Servers servers)
-      throws Exception {
+  void staleHolder_isRejected(
+      DatabaseProgram program, Store store, Layout layout, SuiteServers servers) throws Exception {
     open(servers, program, store);
     Accounts first = start(layout);
     Accounts second = start(layout);
@@ -304,7 +304,8 @@ class SeataTest {
 
   @ParameterizedTest
   @EnumSource
-  void hiddenProxy_isRefusedOnlyInAGlobalTransaction(DatabaseProgram program, Servers servers) {
+  void hiddenProxy_isRefusedOnlyInAGlobalTransaction(
+      DatabaseProgram program, SuiteServers servers) {
     open(servers, program, Store.REDIS);
     Accounts accounts = start(Layout.HIDDEN);
 
@@ -324,7 +325,7 @@ class SeataTest {
   /** Seata's XA mode cannot use the current drivers of MariaDB and MySQL. */
   @ParameterizedTest
   @EnumSource
-  void xaBranch_isFenced(Store store, Servers servers) throws Exception {
+  void xaBranch_isFenced(Store store, SuiteServers servers) throws Exception {
     xaServer = DatabaseServer.startWith(POSTGRESQL, "--max_prepared_transactions=10");
     open(servers, xaServer, store);
     Accounts first = start(Layout.XA);
@@ -347,12 +348,12 @@ class SeataTest {
     assertThat(database.balance(account)).isOne();
   }
 
-  private void open(Servers servers, DatabaseProgram program, Store store) {
+  private void open(SuiteServers servers, DatabaseProgram program, Store store) {
     open(servers, servers.primary(program), store);
   }
 
-  private void open(Servers servers, DatabaseServer server, Store store) {
-    database = new Database(server, "account");
+  private void open(SuiteServers servers, DatabaseServer server, Store store) {
+    database = new AccountDatabase(server, "account");
     account = database.openAccount(0);
     database.jdbc.execute(
         """

@@ -105,11 +105,11 @@ class ShardingSphereTest {
   }
 
   @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-  @ExtendWith(Servers.Resolver.class)
+  @ExtendWith(SuiteServers.Resolver.class)
   abstract static class Contract {
     private final DatabaseProgram program;
     private final Store store;
-    private Database database;
+    private AccountDatabase database;
     private Deployment deployment;
     private Accounts first;
     private Accounts second;
@@ -120,7 +120,7 @@ class ShardingSphereTest {
     }
 
     @BeforeAll
-    void start(Servers servers, @TempDir Path folder) throws IOException {
+    void start(SuiteServers servers, @TempDir Path folder) throws IOException {
       database = createDatabase(servers);
       deployment = new Deployment(servers, database, store);
       String[] properties = configure(folder, database);
@@ -172,9 +172,9 @@ class ShardingSphereTest {
     }
 
     @Test
-    void startup_overSeveralDatabases_isRefused(Servers servers, @TempDir Path folder)
+    void startup_overSeveralDatabases_isRefused(SuiteServers servers, @TempDir Path folder)
         throws IOException {
-      Database even = createDatabase(servers);
+      AccountDatabase even = createDatabase(servers);
       String[] properties = configure(folder, even, createDatabase(servers));
 
       try (Deployment sharded = new Deployment(servers, even, store)) {
@@ -186,8 +186,9 @@ class ShardingSphereTest {
       }
     }
 
-    private Database createDatabase(Servers servers) {
-      Database created = new Database(servers.primary(program), "account_0", "account_1");
+    private AccountDatabase createDatabase(SuiteServers servers) {
+      AccountDatabase created =
+          new AccountDatabase(servers.primary(program), "account_0", "account_1");
       if (store == Store.REDIS) {
         created.migrate("dev/holdfast/guard/flyway/{vendor}/R__holdfast_guard.sql");
       }
@@ -195,7 +196,7 @@ class ShardingSphereTest {
     }
 
     /** Returns the properties of an application with its two shards in one or two databases. */
-    private String[] configure(Path folder, Database... databases) throws IOException {
+    private String[] configure(Path folder, AccountDatabase... databases) throws IOException {
       StringBuilder yaml = new StringBuilder("dataSources:\n");
       for (int i = 0; i < databases.length; i++) {
         // The driver never closes these pools, so they must not reconnect by themselves.

@@ -14,16 +14,16 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The servers that all tests share. Each starts on first use. Not thread-safe. */
-final class Servers implements AutoCloseable {
+final class SuiteServers implements AutoCloseable {
 
   /** Passes the servers to test methods. JUnit closes them after the last class. */
-  static final class Resolver extends TypeBasedParameterResolver<Servers> {
+  static final class Resolver extends TypeBasedParameterResolver<SuiteServers> {
     @Override
-    public Servers resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    public SuiteServers resolveParameter(ParameterContext parameter, ExtensionContext context) {
       return context
           .getRoot()
           .getStore(ExtensionContext.Namespace.GLOBAL)
-          .computeIfAbsent(Servers.class);
+          .computeIfAbsent(SuiteServers.class);
     }
   }
 

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 // The URL is assigned lazily, when the database starts.
 @SuppressWarnings("ImmutableEnumChecker")
-public enum TestDatabase {
+public enum GuardDatabase {
   POSTGRESQL,
   MARIADB,
   /** Available only if installed, for example by {@code dev/test-servers mysql}. */
@@ -96,12 +96,12 @@ public enum TestDatabase {
   }
 
   /** The databases that this run tests. */
-  public static Stream<TestDatabase> available() {
+  public static Stream<GuardDatabase> available() {
     return Stream.of(values()).filter(it -> it != MYSQL || Database.MYSQL.isAvailable());
   }
 
   /** MariaDB and, if it is available, MySQL. */
-  static Stream<TestDatabase> mysqlFamily() {
+  static Stream<GuardDatabase> mysqlFamily() {
     return available().filter(it -> it == MARIADB || it == MYSQL);
   }
 
@@ -112,7 +112,7 @@ public enum TestDatabase {
   }
 
   /** A database and an isolation level. */
-  record Level(TestDatabase database, int isolation) {
+  record Level(GuardDatabase database, int isolation) {
 
     @Override
     public String toString() {

@@ -17,7 +17,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /** A new database of accounts, as seen through connections that no application uses. */
-final class Database {
+final class AccountDatabase {
 
   private static final AtomicLong IDS = new AtomicLong();
 
@@ -28,11 +28,11 @@ final class Database {
   private final List<String> tables;
 
   /** Spreads the accounts over these tables by the remainder of their id. */
-  Database(DatabaseServer server, String... tables) {
+  AccountDatabase(DatabaseServer server, String... tables) {
     this.server = server;
     this.tables = List.of(tables);
     raw = DatabaseReplica.createDatabase(server, name);
-    jdbc = Servers.connect(url());
+    jdbc = SuiteServers.connect(url());
     for (String table : tables) {
       jdbc.execute("CREATE TABLE " + table + " (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)");
     }

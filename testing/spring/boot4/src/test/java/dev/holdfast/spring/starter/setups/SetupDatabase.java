@@ -18,7 +18,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /** A new database for one setup, as seen through plain connections that no application uses. */
-final class Database implements AutoCloseable {
+final class SetupDatabase implements AutoCloseable {
 
   private static final AtomicLong IDS = new AtomicLong();
 
@@ -32,7 +32,7 @@ final class Database implements AutoCloseable {
   private final DatabaseReplica replicaServer;
   private final Resources resources = new Resources();
 
-  Database(Servers servers, Setup setup) {
+  SetupDatabase(TopologyServers servers, Setup setup) {
     topology = setup.topology();
     table = setup.access().table();
     DatabaseServer server = servers.primary(topology.program);

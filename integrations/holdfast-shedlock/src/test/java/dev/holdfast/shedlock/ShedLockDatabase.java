@@ -10,12 +10,12 @@ import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** A PostgreSQL server with the tables of Holdfast and of ShedLock. */
-final class Database extends MigrationDatabase<LockClient> {
+final class ShedLockDatabase extends MigrationDatabase<LockClient> {
 
   private final HikariDataSource pool = new HikariDataSource();
   final JdbcTemplate sql;
 
-  Database() {
+  ShedLockDatabase() {
     super("shedlock", LockClient::connect, LockClient::close);
     pool.setJdbcUrl(jdbcUrl());
     sql = new JdbcTemplate(pool);

@@ -10,16 +10,16 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** An empty schema on a shared server, and a user of the same name who needs a password. */
-record TestDatabase(DatabaseServer server, String name) {
+record UserSchema(DatabaseServer server, String name) {
 
   static final String PASSWORD = "s3cr3t&p@ss/word";
 
   private static final SharedServers SERVERS =
       SharedServers.untilExit(DatabaseServer::startWithLogins);
 
-  static TestDatabase create(DatabaseProgram program) {
+  static UserSchema create(DatabaseProgram program) {
     String name = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 20);
-    TestDatabase database = new TestDatabase(SERVERS.get(program), name);
+    UserSchema database = new UserSchema(SERVERS.get(program), name);
     JdbcTemplate admin = database.admin();
     if (database.isPostgres()) {
       admin.execute("CREATE USER %s PASSWORD '%s'".formatted(name, PASSWORD));

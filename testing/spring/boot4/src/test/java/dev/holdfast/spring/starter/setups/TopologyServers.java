@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /** The servers that the cases of a test class share. Each starts on first use. Not thread-safe. */
-final class Servers implements AutoCloseable {
+final class TopologyServers implements AutoCloseable {
 
   private final Map<String, AutoCloseable> started = new HashMap<>();
   private final Resources resources = new Resources();

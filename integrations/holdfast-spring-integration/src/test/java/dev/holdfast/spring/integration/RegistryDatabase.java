@@ -14,12 +14,12 @@ import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /** A PostgreSQL server with the tables of Holdfast and of Spring Integration. */
-final class Database extends MigrationDatabase<LockClient> {
+final class RegistryDatabase extends MigrationDatabase<LockClient> {
 
   private final HikariDataSource pool = new HikariDataSource();
   final JdbcTemplate sql;
 
-  Database() {
+  RegistryDatabase() {
     super("int_lock", LockClient::connect, LockClient::close);
     pool.setJdbcUrl(jdbcUrl());
     sql = new JdbcTemplate(pool);

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** The running servers of a store. They have served a lock, and so answer at once. */
-record Servers(String address, List<? extends AutoCloseable> running) implements AutoCloseable {
+record WarmStore(String address, List<? extends AutoCloseable> running) implements AutoCloseable {
 
   enum Kind {
     REDIS,
@@ -35,8 +35,8 @@ record Servers(String address, List<? extends AutoCloseable> running) implements
     MYSQL
   }
 
-  static Servers start(Kind kind, Path folder) throws IOException, InterruptedException {
-    Servers servers = startCold(kind, folder);
+  static WarmStore start(Kind kind, Path folder) throws IOException, InterruptedException {
+    WarmStore servers = startCold(kind, folder);
     String options =
         (servers.address.contains("?") ? "&" : "?")
             + "timeout=20s&connectTimeout=30s"
@@ -47,7 +47,7 @@ record Servers(String address, List<? extends AutoCloseable> running) implements
     return servers;
   }
 
-  private static Servers startCold(Kind kind, Path folder) throws IOException {
+  private static WarmStore startCold(Kind kind, Path folder) throws IOException {
     return switch (kind) {
       case REDIS -> redis("redis://", 1, "");
       case PLAIN -> redis("redis-plain://", 1, "");
@@ -55,21 +55,21 @@ record Servers(String address, List<? extends AutoCloseable> running) implements
       case REDIS_TLS -> {
         TestCertificates certificates = TestCertificates.create(folder);
         RedisServer server = RedisServer.builder().tls(certificates).start();
-        yield new Servers(
+        yield new WarmStore(
             "rediss://localhost:" + server.port() + "?ca=" + certificates.caCertificate(),
             List.of(server));
       }
       case SENTINEL -> {
         RedisSentinel sentinel = RedisSentinel.builder().start();
-        yield new Servers(sentinel.uri(), List.of(sentinel));
+        yield new WarmStore(sentinel.uri(), List.of(sentinel));
       }
       case CLUSTER -> {
         RedisCluster cluster = RedisCluster.builder().replicas(0).start();
-        yield new Servers(cluster.uri(), List.of(cluster));
+        yield new WarmStore(cluster.uri(), List.of(cluster));
       }
       case ETCD -> {
         EtcdServer server = EtcdServer.start();
-        yield new Servers(server.uri(), List.of(server));
+        yield new WarmStore(server.uri(), List.of(server));
       }
       case ETCD_TLS -> {
         TestCertificates files = TestCertificates.create(folder);
@@ -77,26 +77,26 @@ record Servers(String address, List<? extends AutoCloseable> running) implements
         String options =
             "?ca=%s&cert=%s&key=%s"
                 .formatted(files.caCertificate(), files.clientCertificate(), files.clientKey());
-        yield new Servers(server.uri() + options, List.of(server));
+        yield new WarmStore(server.uri() + options, List.of(server));
       }
       case ZOOKEEPER -> {
         ZooKeeperNode server = ZooKeeperNode.start("maxSessionTimeout=600000");
-        yield new Servers(server.uri(), List.of(server));
+        yield new WarmStore(server.uri(), List.of(server));
       }
       case POSTGRESQL, MARIADB, MYSQL -> {
         DatabaseProgram program = DatabaseProgram.valueOf(kind.name());
         Prerequisites.assume(program.isAvailable(), program + " is not installed");
         DatabaseServer server = DatabaseServer.start(program);
-        yield new Servers(server.jdbcUrl(), List.of(server));
+        yield new WarmStore(server.jdbcUrl(), List.of(server));
       }
     };
   }
 
-  private static Servers redis(String scheme, int count, String query) {
+  private static WarmStore redis(String scheme, int count, String query) {
     List<RedisServer> servers = Stream.generate(RedisServer::start).limit(count).toList();
     String hosts =
         servers.stream().map(server -> server.host() + ":" + server.port()).collect(joining(","));
-    return new Servers(scheme + hosts + query, servers);
+    return new WarmStore(scheme + hosts + query, servers);
   }
 
   @Override
