@@ -230,12 +230,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- The fixtures of dev/chaos need these two too. -->
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
-      <scope>test</scope>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
-      <!-- The server fixtures of dev/chaos need it too. -->
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
       <scope>runtime</scope>

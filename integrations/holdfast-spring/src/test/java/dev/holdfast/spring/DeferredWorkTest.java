@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.Lease;
+import dev.holdfast.testing.LogCapture;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -94,16 +95,16 @@ class DeferredWorkTest {
 
   @Test
   void ambiguousResults_keepWorking_withOneWarningEach() {
-    try (var warnings = new Warnings("intercept.DeferredWork");
+    try (var warnings = LogCapture.of("dev.holdfast.spring.intercept.DeferredWork");
         var context = TestApplication.start(STORE, Ambiguous.class)) {
-      assertThat(warnings.texts()).singleElement().asString().startsWith("Ambiguous.stream()");
+      assertThat(warnings.messages()).singleElement().asString().startsWith("Ambiguous.stream()");
       Ambiguous bean = context.getBean(Ambiguous.class);
       for (int i = 0; i < 2; i++) {
         assertThat(bean.stream()).containsExactly("a");
         assertThat(bean.claim().call()).isEqualTo("a");
         assertThat(bean.hidden()).isInstanceOf(Mono.class);
       }
-      assertThat(warnings.texts()).hasSize(2).last().asString().startsWith("Ambiguous.hidden()");
+      assertThat(warnings.messages()).hasSize(2).last().asString().startsWith("Ambiguous.hidden()");
     }
   }
 

@@ -7,6 +7,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.intercept.GuardedCalls;
 import dev.holdfast.spring.intercept.LockAcquirer;
+import dev.holdfast.testing.LogCapture;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -133,9 +134,9 @@ class JobsTest {
 
   @Test
   void periodicJobWithoutMinimumHold_logsAWarningAtStartup() {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks")) {
       TestApplication.start(store, Periodic.class).close();
-      assertThat(warnings.texts())
+      assertThat(warnings.messages())
           .allMatch(text -> text.contains("has no atLeast"))
           .map(text -> text.substring(0, text.indexOf(' ')))
           .containsExactlyInAnyOrder("Periodic.rate()", "Periodic.delay()");

@@ -2,6 +2,7 @@ package dev.holdfast.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.LogCapture;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
@@ -79,13 +80,13 @@ class OpenTransactionsTest {
 
   @Test
   void lockInsideTheCallersTransaction_logsOneWarning() {
-    try (Warnings warnings = new Warnings("intercept.OpenTransactions");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.OpenTransactions");
         var context =
             TestApplication.start(
                 "memory://OpenTransactions", Transactions.class, Outer.class, Inner.class)) {
       context.getBean(Inner.class).withoutOuterTransaction();
       context.getBean(Outer.class).callInner();
-      assertThat(warnings.texts())
+      assertThat(warnings.messages())
           .singleElement()
           .asString()
           .startsWith("Inner.joins() is called within");
@@ -135,7 +136,7 @@ class OpenTransactionsTest {
 
   @Test
   void warningsAboutProxiesTurnedOff_lostUpdatesAreStillReported() {
-    try (Warnings warnings = new Warnings("intercept");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept");
         var context =
             TestApplication.start(
                 "memory://OpenTransactions",
@@ -147,7 +148,7 @@ class OpenTransactionsTest {
                 SelfCaller.class)) {
       context.getBean(Outer.class).callInner();
       context.getBean(RepeatableRead.class).callInner();
-      assertThat(warnings.texts())
+      assertThat(warnings.messages())
           .satisfiesExactly(
               it -> assertThat(it).startsWith("Inner.joins() is called within"),
               it -> assertThat(it).startsWith("Inner.kept() acquires a lock inside"));
@@ -156,7 +157,7 @@ class OpenTransactionsTest {
 
   @Test
   void warningsAboutProxiesTurnedOff_wrongAdviceOrderIsStillReported() {
-    try (Warnings warnings = new Warnings("intercept")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept")) {
       TestApplication.start(
               "memory://OpenTransactions",
               TransactionsFirst.class,
@@ -164,7 +165,10 @@ class OpenTransactionsTest {
               Quiet.class,
               Inner.class)
           .close();
-      assertThat(warnings.texts()).singleElement().asString().contains("begin before their locks");
+      assertThat(warnings.messages())
+          .singleElement()
+          .asString()
+          .contains("begin before their locks");
     }
   }
 }

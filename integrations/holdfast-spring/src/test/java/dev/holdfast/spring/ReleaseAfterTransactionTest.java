@@ -15,6 +15,7 @@ import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.spring.OpenTransactionsTest.NoOpTransactionManager;
 import dev.holdfast.spring.intercept.GuardedCalls;
+import dev.holdfast.testing.LogCapture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -279,10 +280,10 @@ class ReleaseAfterTransactionTest {
 
   @Test
   void lockOfAnAsynchronousCall_isNotKept_andItsReleaseIsReported() {
-    try (Warnings warnings = new Warnings("intercept.OpenTransactions")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.OpenTransactions")) {
       transaction(() -> service.stage(() -> service.keep("a")).get(1, MINUTES));
       assertThat(commits).containsExactly(false);
-      assertThat(warnings.texts()).singleElement().asString().contains("released before");
+      assertThat(warnings.messages()).singleElement().asString().contains("released before");
     }
   }
 
@@ -297,10 +298,10 @@ class ReleaseAfterTransactionTest {
             heldAfterCall.add(service.keep("a").isHeld());
           }
         };
-    try (Warnings warnings = new Warnings("intercept.OpenTransactions")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.OpenTransactions")) {
       transaction(() -> TransactionSynchronizationManager.registerSynchronization(listener));
       assertThat(heldAfterCall).containsExactly(false);
-      assertThat(warnings.texts()).singleElement().asString().contains("completion callback");
+      assertThat(warnings.messages()).singleElement().asString().contains("completion callback");
     }
   }
 
@@ -364,16 +365,19 @@ class ReleaseAfterTransactionTest {
   void globalDefault_appliesWhereItCan_andWarnsForAsynchronousMethods() {
     context.close();
     start(Service.class, KeepByDefault.class);
-    try (Warnings warnings = new Warnings("intercept.OpenTransactions")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.OpenTransactions")) {
       transaction(() -> service.byDefault(List.of("a"), () -> {}));
       transaction(service::afterMethod);
       transaction(service::requiresNew);
       assertThat(commits).containsExactly(true, false, false);
-      assertThat(warnings.texts()).isEmpty();
+      assertThat(warnings.messages()).isEmpty();
 
       service.mono().block();
       service.mono().block();
-      assertThat(warnings.texts()).singleElement().asString().startsWith("Service.mono() is asyn");
+      assertThat(warnings.messages())
+          .singleElement()
+          .asString()
+          .startsWith("Service.mono() is asyn");
     }
     assertThatThrownBy(() -> new ReleaseSettings(Locked.Release.DEFAULT))
         .isInstanceOf(IllegalArgumentException.class);

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.AdminTool;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.TestCertificates;
@@ -24,13 +25,13 @@ class AuthenticationSwitchTest {
   @Test
   void enabledAndDisabled_locksStayHeld_andWaitersAreNotified() throws Exception {
     try (EtcdServer server = EtcdServer.start();
-        Warnings warnings = new Warnings(server.port())) {
+        LogCapture warnings = LogCapture.warningsOf("dev.holdfast.etcd")) {
       server.raw().addUser("app", "pw", "hf/");
       String uri = "etcd://app:pw@" + server.hostAndPort() + OPTIONS;
       try (LockClient holder = LockClient.connect(uri);
           LockClient waiter = LockClient.connect(uri);
           Lease kept = holder.lock("kept").acquire(WAIT)) {
-        warnings.awaitMessageContaining("authentication disabled");
+        warnings.awaitMessageWith(":" + server.port(), "authentication disabled");
         assertThat(holder.diagnose())
             .anyMatch(it -> it.detail().equals("authentication is disabled"));
         handOver(holder, waiter, "before");

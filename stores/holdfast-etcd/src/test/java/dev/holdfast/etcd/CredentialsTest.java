@@ -9,6 +9,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
@@ -130,13 +131,13 @@ class CredentialsTest {
     String role = "{\"name\":\"locks\",\"user\":\"locks\",\"role\":\"locks\"}";
     try (EtcdServer server = start("simple");
         TcpProxy network = TcpProxy.ofBytes("127.0.0.1", server.port());
-        Warnings warnings = new Warnings(network.port());
+        LogCapture warnings = LogCapture.warningsOf("dev.holdfast.etcd");
         LockClient client = LockClient.connect("etcd://locks:first@127.0.0.1:" + network.port())) {
       client.lock("n").acquire(WAIT).close();
       server.raw().callAsRoot("s3cret", "auth/user/revoke", role);
       network.cut();
 
-      warnings.awaitMessageContaining("refuses a watch");
+      warnings.awaitMessageWith(":" + network.port(), "refuses a watch");
 
       awaitWatchers(server, 0);
       server.raw().callAsRoot("s3cret", "auth/user/grant", role);

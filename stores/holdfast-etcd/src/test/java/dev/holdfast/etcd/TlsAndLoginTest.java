@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
@@ -70,18 +71,18 @@ class TlsAndLoginTest {
     Path key = Files.copy(certificates.clientKey(), clientCerts.resolve("key"));
     String options = "?ttl=2m&connectTimeout=30s&ca=" + ca + "&cert=" + cert + "&key=" + key;
     try (EtcdServer server = EtcdServer.start(certificates);
-        Warnings warnings = new Warnings(server.port());
+        LogCapture warnings = LogCapture.warningsOf("dev.holdfast.etcd");
         LockClient client = LockClient.connect(server.uri() + options);
         Lease lease = client.lock("n").acquire(timeout)) {
       server.kill();
       Files.writeString(key, "half written");
-      warnings.awaitMessageContaining("previous certificates");
+      warnings.awaitMessageWith(":" + server.port(), "previous certificates");
       Files.copy(certificates.clientKey(), key, StandardCopyOption.REPLACE_EXISTING);
 
       TestCertificates renewed = TestCertificates.create(folder);
       Files.copy(renewed.caCertificate(), ca, StandardCopyOption.REPLACE_EXISTING);
       server.restart();
-      warnings.awaitMessageContaining("TLS handshake");
+      warnings.awaitMessageWith(":" + server.port(), "TLS handshake");
 
       Files.copy(renewed.clientCertificate(), cert, StandardCopyOption.REPLACE_EXISTING);
       Files.copy(renewed.clientKey(), key, StandardCopyOption.REPLACE_EXISTING);

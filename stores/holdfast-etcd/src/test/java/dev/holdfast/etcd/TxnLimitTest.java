@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.Permits;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.EtcdServer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,7 +61,7 @@ class TxnLimitTest {
 
   @Test
   void deletedKeyAmongManyHeldLocks_isReportedLost() throws Exception {
-    try (Warnings warnings = new Warnings(server.port())) {
+    try (LogCapture warnings = LogCapture.warningsOf("dev.holdfast.etcd")) {
       List<Lease> leases = new ArrayList<>();
       for (String name : names("held")) {
         leases.add(client.lock(name).acquire(WAIT));
@@ -71,7 +72,7 @@ class TxnLimitTest {
       await().atMost(WAIT).until(() -> !deleted.isHeld());
 
       assertThat(leases).allMatch(Lease::isHeld);
-      warnings.awaitMessageContaining("--max-txn-ops");
+      warnings.awaitMessageWith(":" + server.port(), "--max-txn-ops");
     }
   }
 

@@ -12,6 +12,7 @@ import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -102,7 +103,7 @@ class DeploymentTest {
   @Test
   void rdsProxy_isNamedOnce_andAccepted() throws SQLException {
     try (StoreFixture database = new StoreFixture(POSTGRESQL);
-        LogCapture log = new LogCapture()) {
+        LogCapture log = LogCapture.ofAllLevels()) {
       // Only the reported URL changes. The connections lead to the test's server.
       String url = "jdbc:postgresql://shop.proxy-abc123.eu-west-1.rds.amazonaws.com/postgres";
       UnaryOperator<Object> same = UnaryOperator.identity();
@@ -115,7 +116,7 @@ class DeploymentTest {
                   connection -> proxy(Connection.class, connection, "getMetaData", same, withUrl)));
 
       assertThat(finding(client, "proxy").status()).isEqualTo(Status.OK);
-      assertThat(log.messages()).filteredOn(each -> each.contains("RDS Proxy pins")).hasSize(1);
+      assertThat(log.printed()).filteredOn(each -> each.contains("RDS Proxy pins")).hasSize(1);
     }
   }
 
@@ -158,7 +159,7 @@ class DeploymentTest {
   @Test
   void exposedTables_areLoggedAsAWarning_alsoIfTheFirstConnectFailed() throws Exception {
     try (StoreFixture database = new StoreFixture(POSTGRESQL);
-        LogCapture log = new LogCapture()) {
+        LogCapture log = LogCapture.ofAllLevels()) {
       String address = StoreFixture.patient(database.useOwnServer(DatabaseServer::start).jdbcUrl());
       database.tables();
       createApiRoles(database);
@@ -168,7 +169,7 @@ class DeploymentTest {
       assertThatThrownBy(() -> lazy.lock("job").tryLock()).hasMessageContaining("does not exist");
       Supplier<Long> warnings =
           () ->
-              log.messages().stream()
+              log.printed().stream()
                   .filter(it -> it.matches("(?s).*WARNING: .*Supabase.*"))
                   .count();
 

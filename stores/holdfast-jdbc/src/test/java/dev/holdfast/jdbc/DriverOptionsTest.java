@@ -8,6 +8,7 @@ import dev.holdfast.jdbc.connection.DriverSource;
 import dev.holdfast.jdbc.connection.JdbcOptions;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -70,11 +71,11 @@ class DriverOptionsTest {
     "postgresql, socketFactory=a.Plugin&cloudSqlInstance=a:b:c, 1"
   })
   void optionsOfOtherClientsAndPlugins_areAccepted(String scheme, String options, int warnings) {
-    try (LogCapture log = new LogCapture()) {
+    try (LogCapture log = LogCapture.ofAllLevels()) {
       var unused = source(scheme + "://localhost/shop?" + options);
 
-      assertThat(log.messages()).filteredOn(it -> it.contains("may ignore")).hasSize(warnings);
-      assertThat(log.messages()).noneMatch(it -> it.contains("s3cret"));
+      assertThat(log.printed()).filteredOn(it -> it.contains("may ignore")).hasSize(warnings);
+      assertThat(log.printed()).noneMatch(it -> it.contains("s3cret"));
     }
   }
 
@@ -91,10 +92,10 @@ class DriverOptionsTest {
     "mysql, useSSL=true&verifyServerCertificate=false, 0"
   })
   void weakerModeThanTheDriverWouldChoose_warns(String scheme, String options, int warnings) {
-    try (LogCapture log = new LogCapture()) {
+    try (LogCapture log = LogCapture.ofAllLevels()) {
       var unused = source(scheme + "://app:s3cret@localhost/shop?" + options);
 
-      assertThat(log.messages())
+      assertThat(log.printed())
           .noneMatch(it -> it.contains("s3cret"))
           .filteredOn(it -> it.contains("is not verified"))
           .hasSize(warnings);

@@ -12,6 +12,7 @@ import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.tck.fixture.TestSession;
 import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.CiCases;
+import dev.holdfast.testing.LogCapture;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +27,7 @@ class DroppedTablesTest {
   @OnEachDatabase
   void nextCall_createsThemAgain_andTheHolderLearnsOfItsLoss(StoreFixture database)
       throws Exception {
-    LogCapture log = database.closeLater(new LogCapture());
+    LogCapture log = database.closeLater(LogCapture.ofAllLevels());
     LockClient client = database.client(CREATE);
     for (int round = 1; round <= 2; round++) {
       Lease held = client.lock("held" + round).acquire();
@@ -40,7 +41,7 @@ class DroppedTablesTest {
         assertThat(database.row("job").entries()).hasSize(1);
       }
       assertThat(TestSession.await(loss)).isEqualTo(LossReason.STORE_SAID);
-      assertThat(log.messages()).filteredOn(line -> line.contains("created again")).hasSize(round);
+      assertThat(log.printed()).filteredOn(line -> line.contains("created again")).hasSize(round);
     }
   }
 

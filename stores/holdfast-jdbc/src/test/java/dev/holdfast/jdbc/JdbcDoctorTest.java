@@ -17,6 +17,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.jdbc.table.Sql;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.sql.Connection;
@@ -37,13 +38,13 @@ class JdbcDoctorTest {
   void relaxedDurability_isAWarningFromTheStart() {
     try (TestTables tables = new TestTables(StoreFixture.SHARED.get(POSTGRESQL))) {
       execute(tables, "ALTER TABLE " + tables.names().resource() + " SET UNLOGGED");
-      try (LogCapture log = new LogCapture();
+      try (LogCapture log = LogCapture.ofAllLevels();
           LockClient client = LockClient.connect(tables.uri() + PATIENT)) {
         assertThat(client.storeWarnings()).singleElement().asString().contains("fsync=off");
-        assertThat(log.messages()).anyMatch(each -> each.contains("A crash can lose a grant"));
+        assertThat(log.printed()).anyMatch(each -> each.contains("A crash can lose a grant"));
 
         Map<String, StoreFinding> found = diagnose(client);
-        assertThat(log.messages()).filteredOn(each -> each.contains("A crash can")).hasSize(1);
+        assertThat(log.printed()).filteredOn(each -> each.contains("A crash can")).hasSize(1);
         expect(found, "durability", WARNING, "fsync=off", "_resource is UNLOGGED");
         expect(found, "version", OK, "PostgreSQL");
         expect(found, "notifications", OK, "arrived");

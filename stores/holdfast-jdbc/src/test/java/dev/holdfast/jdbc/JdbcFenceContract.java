@@ -18,6 +18,7 @@ import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.CiCases;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -544,12 +545,12 @@ abstract class JdbcFenceContract {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void commitInsideTheFence_isStored_andWarnsOnce(boolean fenceCommits) throws Exception {
-    try (LogCapture log = new LogCapture();
+    try (LogCapture log = LogCapture.ofAllLevels();
         LockClient holder = client("");
         Lease lease = holder.lock(name).acquire(WAIT)) {
       commitIncrement(lease);
       beginAndIncrement(lease).close();
-      assertThat(log.messages()).noneMatch(it -> it.contains(name + "' ended"));
+      assertThat(log.printed()).noneMatch(it -> it.contains(name + "' ended"));
       for (int i = 0; i < 2; i++) {
         try (JdbcFence fence = beginAndIncrement(lease)) {
           connection.commit();
@@ -558,7 +559,7 @@ abstract class JdbcFenceContract {
           }
         }
       }
-      assertThat(log.messages())
+      assertThat(log.printed())
           .filteredOn(
               it -> it.contains(Level.WARNING.getLocalizedName()) && it.contains(name + "' ended"))
           .hasSize(1);
@@ -609,7 +610,7 @@ abstract class JdbcFenceContract {
   @SuppressWarnings("LockNotBeforeTry") // The time of the unlock is under test.
   void releaseBeforeTheCommit_returnsAndWarns_andTheWaiterSeesTheWrite(String kind)
       throws Exception {
-    try (LogCapture log = new LogCapture();
+    try (LogCapture log = LogCapture.ofAllLevels();
         LockClient holder = client("")) {
       DistributedLock lock =
           kind.equals("multi")
@@ -626,7 +627,7 @@ abstract class JdbcFenceContract {
         fence.check();
       }
       release.run();
-      assertThat(log.messages())
+      assertThat(log.printed())
           .anyMatch(it -> it.contains(name) && it.contains("Commit before closing"));
       assertThat(waiter).isNotDone();
       connection.commit();
@@ -651,7 +652,7 @@ abstract class JdbcFenceContract {
 
   @Test
   void releaseAfterTheCommit_isStillAwaited() throws Exception {
-    try (LogCapture log = new LogCapture()) {
+    try (LogCapture log = LogCapture.ofAllLevels()) {
       try (Lease lease = first.lock(name).acquire(WAIT)) {
         try (JdbcFence fence = beginAndIncrement(lease)) {
           fence.check();
@@ -659,7 +660,7 @@ abstract class JdbcFenceContract {
         connection.commit();
       }
       assertThat(second.lock(name).isLocked()).isFalse();
-      assertThat(log.messages()).noneMatch(it -> it.contains(name + "' was closed"));
+      assertThat(log.printed()).noneMatch(it -> it.contains(name + "' was closed"));
     }
   }
 

@@ -8,6 +8,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.sql.DriverManager;
 import java.time.Duration;
@@ -66,11 +67,11 @@ class LocationTest {
       String url = database.server().jdbcUrl().replaceFirst("/\\w+\\?", "/" + name + "?");
       Sql sql = new Sql(database.closeLater(DriverManager.getConnection(url)));
       sql.update("CREATE SCHEMA " + schema + "; CREATE SCHEMA tenant");
-      LogCapture log = database.closeLater(new LogCapture());
+      LogCapture log = database.closeLater(LogCapture.ofAllLevels());
       String create = url + "&createTables=true";
       database.connect(create + "&currentSchema=" + schema).lock("report").acquire();
       assertThatThrownBy(() -> database.connect(url)).hasMessageContaining("set " + options + ".");
-      assertThat(log.messages()).noneMatch(line -> line.contains("other lock tables"));
+      assertThat(log.printed()).noneMatch(line -> line.contains("other lock tables"));
 
       database.connect(create);
       // These create nothing, or say that they want a set of their own.
@@ -78,7 +79,7 @@ class LocationTest {
       database.connect(create + "&prefix=tenant.holdfast");
       database.connect(create + "&prefix=billing");
 
-      assertThat(log.messages())
+      assertThat(log.printed())
           .filteredOn(line -> line.contains("other lock tables"))
           .singleElement()
           .asString()
@@ -86,7 +87,7 @@ class LocationTest {
       assertThat(database.connect(url + "&" + options).lock("report").tryLock()).isFalse();
 
       database.connect(create + "&prefix=billing&currentSchema=tenant");
-      assertThat(log.messages()).anyMatch(line -> line.contains("set prefix=public.billing and"));
+      assertThat(log.printed()).anyMatch(line -> line.contains("set prefix=public.billing and"));
     }
   }
 
@@ -95,12 +96,12 @@ class LocationTest {
       throws Exception {
     database.update("CREATE DATABASE beside");
     String url = database.server().jdbcUrl().replaceFirst("/\\w+\\?", "/beside?");
-    LogCapture log = database.closeLater(new LogCapture());
+    LogCapture log = database.closeLater(LogCapture.ofAllLevels());
     database.connect(url + "&prefix=shop&createTables=true");
 
     database.connect(url + "&createTables=true");
 
-    assertThat(log.messages())
+    assertThat(log.printed())
         .filteredOn(line -> line.contains("other lock tables"))
         .singleElement()
         .asString()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.holdfast.testing.LogCapture;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
@@ -278,14 +279,14 @@ class LoginTest {
 
     void assertFails(Class<? extends HoldfastException> type, String pattern) throws SQLException {
       for (Callable<LockClient> connect : forms()) {
-        try (LogCapture log = new LogCapture()) {
+        try (LogCapture log = LogCapture.ofAllLevels()) {
           Throwable failure = catchThrowable(() -> connect.call().close());
 
           assertThat(failure).isInstanceOf(type).hasMessageFindingMatch(pattern);
           StringWriter trace = new StringWriter();
           failure.printStackTrace(new PrintWriter(trace));
           assertThat(trace + ((HoldfastException) failure).store()).doesNotContain(PASSWORD);
-          assertThat(log.messages()).noneMatch(message -> message.contains(PASSWORD));
+          assertThat(log.printed()).noneMatch(message -> message.contains(PASSWORD));
         }
       }
     }

@@ -10,6 +10,7 @@ import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.tck.fixture.Waits;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.PgBouncer;
@@ -81,15 +82,15 @@ class NotificationTest {
   @Test
   void behindPgBouncer_aClientWarnsAndPolls() throws Exception {
     PgBouncer pooler = database.closeLater(PgBouncer.inFrontOf(database.server()));
-    LogCapture log = database.closeLater(new LogCapture());
+    LogCapture log = database.closeLater(LogCapture.ofAllLevels());
 
     RawSession session = database.sessionAt(database.tables().uriThrough(pooler.port()));
 
     assertThat(isListening(session)).isFalse();
     Waits.await("the warning")
-        .until(() -> log.messages().stream().anyMatch(line -> line.contains("set listenUrl")));
+        .until(() -> log.printed().stream().anyMatch(line -> line.contains("set listenUrl")));
     // The pooler's server connections, which the application shares, have no subscription.
-    assertThat(log.messages()).noneMatch(line -> line.contains("LISTEN"));
+    assertThat(log.printed()).noneMatch(line -> line.contains("LISTEN"));
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.tck.fixture.TestSession;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.proxy.TcpProxy;
 import java.sql.SQLException;
 import java.util.Set;
@@ -59,7 +60,7 @@ class RenewalCheckTest {
   void failingCheck_warnsOncePerOutage_andTheRenewalCounts(StoreFixture database) throws Exception {
     RawSession holder = database.session();
     Request held = holder.acquire("job");
-    LogCapture log = database.closeLater(new LogCapture());
+    LogCapture log = database.closeLater(LogCapture.ofAllLevels());
     String table = database.resourceTable();
 
     for (int outages = 1; outages <= 2; outages++) {
@@ -69,7 +70,7 @@ class RenewalCheckTest {
       database.update("ALTER TABLE %1$s_away RENAME TO %1$s".formatted(table));
       assertThat(holder.renewHolding(held)).isEqualTo(RenewAnswer.RENEWED);
 
-      assertThat(log.messages())
+      assertThat(log.printed())
           .filteredOn(line -> line.contains("WARNING: Session " + holder.id()))
           .hasSize(outages)
           .allMatch(line -> line.contains(table));

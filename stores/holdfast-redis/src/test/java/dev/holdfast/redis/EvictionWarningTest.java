@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisSentinel;
 import dev.holdfast.testing.server.RedisServer;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +42,7 @@ class EvictionWarningTest {
       throws Exception {
     try (RedisServer server = server(limit, policy);
         RewritingProxy proxy = RewritingProxy.hiding(server, hiddenInfoField);
-        WarningCapture log = WarningCapture.of("dev.holdfast.redis.connection")) {
+        LogCapture log = LogCapture.warningsOf("dev.holdfast.redis.connection")) {
       String uri = scheme + "://" + proxy.address();
       try (LockClient warningClient = lenientBuilder(uri).connect();
           LockClient ignoring = lenientBuilder(uri + "?eviction=ignore").connect()) {
@@ -52,7 +53,7 @@ class EvictionWarningTest {
         assertThat(ignoring.storeWarnings()).isEmpty();
         command(server, "CLIENT", "KILL", "USER", "default");
         assertCanLock(warningClient);
-        assertThat(log.warnings()).containsOnlyOnceElementsOf(warningClient.storeWarnings());
+        assertThat(log.messages()).containsOnlyOnceElementsOf(warningClient.storeWarnings());
       }
       assertThatThrownBy(() -> lenientBuilder(uri + "?eviction=refuse").connect())
           .isInstanceOf(StoreRefusedException.class)

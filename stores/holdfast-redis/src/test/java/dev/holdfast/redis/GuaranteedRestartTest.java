@@ -12,6 +12,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisServerOptions;
 import dev.holdfast.testing.server.RedisVersion;
@@ -82,11 +83,11 @@ class GuaranteedRestartTest {
   void holderWithThreeSecondsLeft_givesUp() throws Exception {
     redis = new RestartFixture(server().start(), "?ttl=3s&longestTtl=3s");
     List<Lease> leases = redis.hold("n", 1);
-    try (WarningCapture log = WarningCapture.of("dev.holdfast")) {
+    try (LogCapture log = LogCapture.warningsOf("dev.holdfast")) {
       redis.server.restartWithData();
 
       redis.assertLost(leases);
-      assertThat(log.warnings()).anyMatch(line -> line.contains("3s or less of its TTL left"));
+      assertThat(log.messages()).anyMatch(line -> line.contains("3s or less of its TTL left"));
     }
   }
 
@@ -137,10 +138,10 @@ class GuaranteedRestartTest {
     redis = new RestartFixture(server().start(), "?ttl=4s&longestTtl=20s");
     Lease lease = redis.hold("n", 1).get(0);
     simulateFailover();
-    try (WarningCapture log = WarningCapture.of("dev.holdfast")) {
+    try (LogCapture log = LogCapture.warningsOf("dev.holdfast")) {
       CompletableFuture<Lease> next = redis.rival().lock("n0").acquireAsync();
       await().until(() -> !lease.isHeld());
-      assertThat(log.warnings()).anyMatch(line -> line.contains("awaits holder (pid "));
+      assertThat(log.messages()).anyMatch(line -> line.contains("awaits holder (pid "));
       assertThat(next).isNotDone();
       redis.command("CONFIG", "SET", "min-replicas-to-write", "1");
       long refusedBefore = redis.proxy.requests("EVALSHA");

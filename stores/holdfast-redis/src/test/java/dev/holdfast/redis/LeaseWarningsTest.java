@@ -9,61 +9,36 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
 import dev.holdfast.LockLostException;
 import dev.holdfast.RevokeMode;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.logging.Handler;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The warnings about lost and leaked leases, on a real Redis. */
 @Tag("slow")
 class LeaseWarningsTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Logger LOGGER = Logger.getLogger("dev.holdfast.lease");
 
   @AutoClose private final RedisServer redis = RedisServer.start();
   private final String name = UUID.randomUUID().toString();
-  private final List<LogRecord> records = new CopyOnWriteArrayList<>();
-  private final Set<String> loggingThreads = ConcurrentHashMap.newKeySet();
-  private final Handler handler =
-      new Handler() {
-        @Override
-        public void publish(LogRecord record) {
-          if (record.getMessage().contains(name)) {
-            loggingThreads.add(Thread.currentThread().getName());
-            records.add(record);
-          }
-        }
-
-        @Override
-        public void flush() {}
-
-        @Override
-        public void close() {}
-      };
-
-  @BeforeEach
-  void capture() {
-    LOGGER.addHandler(handler);
-  }
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.lease");
 
   @AfterEach
   void onlyPoolThreadsLogged() {
-    LOGGER.removeHandler(handler);
-    assertThat(loggingThreads).allMatch(thread -> thread.startsWith("holdfast-callback-"));
+    assertThat(entries()).allMatch(each -> each.thread().startsWith("holdfast-callback-"));
+  }
+
+  private List<LogCapture.Entry> entries() {
+    return log.entries().stream().filter(each -> each.message().contains(name)).toList();
   }
 
   private LockClientBuilder builder() {
@@ -71,9 +46,9 @@ class LeaseWarningsTest {
   }
 
   private List<String> awaitWarnings(String logger, int count) {
-    await().atMost(TIMEOUT).until(() -> records.size() >= count);
-    assertThat(records).hasSize(count).allMatch(each -> each.getLoggerName().endsWith(logger));
-    return records.stream().map(LogRecord::getMessage).toList();
+    await().atMost(TIMEOUT).until(() -> entries().size() >= count);
+    assertThat(entries()).hasSize(count).allMatch(each -> each.logger().endsWith(logger));
+    return entries().stream().map(LogCapture.Entry::message).toList();
   }
 
   private void evict() {
@@ -97,7 +72,7 @@ class LeaseWarningsTest {
           .doesNotContain("\n");
       assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
     }
-    assertThat(records).hasSize(1);
+    assertThat(entries()).hasSize(1);
   }
 
   @Test
@@ -149,8 +124,8 @@ class LeaseWarningsTest {
       client.semaphore(name).trySetPermits(1);
       var unusedPermit = client.semaphore(name).acquire();
       assertThat(awaitWarnings("leak", 4)).noneMatch(text -> text.contains("leader"));
-      assertThat(records)
-          .allSatisfy(each -> assertThat(each.getThrown()).hasStackTraceContaining("butNoLeader"));
+      assertThat(entries())
+          .allSatisfy(each -> assertThat(each.printed()).containsPattern("\\sat .*butNoLeader"));
       assertThat(lease.lossReason()).isEmpty();
     }
   }

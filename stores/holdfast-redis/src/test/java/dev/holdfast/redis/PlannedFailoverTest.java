@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisSentinel;
 import dev.holdfast.testing.server.RedisServer;
@@ -170,11 +171,11 @@ class PlannedFailoverTest {
   @Test
   void clientThatConnectsDuringAFailover_acquiresOnlyAfterItsAbort() throws Exception {
     startFailoverThatCannotPromote(Duration.ofSeconds(2));
-    try (WarningCapture log = WarningCapture.of("dev.holdfast.redis.topology");
+    try (LogCapture log = LogCapture.warningsOf("dev.holdfast.redis.topology");
         LockClient client = LockClient.connect(group.uri());
         Lease unused = client.lock("n").acquire(WAIT)) {
       assertThat(isFailingOver()).isFalse();
-      assertThat(log.warnings()).noneMatch(text -> text.contains(":" + group.primary().port()));
+      assertThat(log.messages()).noneMatch(text -> text.contains(":" + group.primary().port()));
     }
   }
 
@@ -221,7 +222,7 @@ class PlannedFailoverTest {
   /** Calls are held back for 5 s, which would end the short TTLs and shorten a lease time. */
   private void keepsLeasesInAStuckFailover(Runnable fault) throws Exception {
     List<LockClient> clients = new ArrayList<>();
-    try (WarningCapture log = WarningCapture.of("dev.holdfast.redis.topology")) {
+    try (LogCapture log = LogCapture.warningsOf("dev.holdfast.redis.topology")) {
       Map<String, Lease> leases = new LinkedHashMap<>();
       for (String options :
           List.of(
@@ -241,7 +242,7 @@ class PlannedFailoverTest {
 
       Duration leaseTime = Duration.ofSeconds(20);
       try (Lease fresh = clients.get(0).lock("fresh").leaseTime(leaseTime).acquire(WAIT)) {
-        assertThat(log.warnings()).anyMatch(text -> text.contains("no outcome"));
+        assertThat(log.messages()).anyMatch(text -> text.contains("no outcome"));
         assertThat(leases).allSatisfy((name, held) -> assertThat(held.isHeld()).as(name).isTrue());
         assertThat(fresh.remaining()).isGreaterThan(leaseTime.minusSeconds(3));
       }
@@ -264,10 +265,10 @@ class PlannedFailoverTest {
             + " +sentinel|master";
     group.sentinels().forEach(sentinel -> command(sentinel, acl.split(" ", -1)));
     List<RedisServer> replicas = group.replicas();
-    try (WarningCapture log = WarningCapture.of("dev.holdfast.redis.topology");
+    try (LogCapture log = LogCapture.warningsOf("dev.holdfast.redis.topology");
         LockClient client =
             LockClient.connect(group.uri() + "?sentinelUser=old&sentinelPassword=secret")) {
-      await().atMost(WAIT).until(() -> log.warnings().toString().contains("&+try-failover"));
+      await().atMost(WAIT).until(() -> log.messages().toString().contains("&+try-failover"));
       Lease held = client.lock("n").acquire(WAIT);
       CompletableFuture<Lease> waiter = client.fairLock("n").acquireAsync(WAIT);
       command(group.primary(), "CLIENT", "PAUSE", "30000", "WRITE");

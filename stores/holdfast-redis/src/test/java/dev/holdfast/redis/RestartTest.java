@@ -17,6 +17,7 @@ import dev.holdfast.Permits;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.script.Script;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.proxy.HeldRequest;
 import dev.holdfast.testing.proxy.MessageMatcher;
 import dev.holdfast.testing.proxy.TcpProxy;
@@ -65,7 +66,7 @@ class RestartTest {
   void emptyRestart_holderKeepsItsLocksAndTokens_andANewClientWaits() throws Exception {
     List<Lease> leases = startAndHold("");
     assertThat(redis.isPaused()).isFalse();
-    try (WarningCapture log = WarningCapture.of("dev.holdfast")) {
+    try (LogCapture log = LogCapture.warningsOf("dev.holdfast")) {
       redis.restartEmpty();
       LockClient rival = redis.rival();
 
@@ -75,8 +76,8 @@ class RestartTest {
       }
       redis.assertKept(leases, rival);
       await().untilAsserted(() -> assertThat(redis.reclaimed).hasSize(40));
-      assertThat(log.warnings()).filteredOn(line -> line.contains("was reclaimed")).hasSize(40);
-      assertThat(log.warnings()).anyMatch(line -> line.contains("the pause ends in"));
+      assertThat(log.messages()).filteredOn(line -> line.contains("was reclaimed")).hasSize(40);
+      assertThat(log.messages()).anyMatch(line -> line.contains("the pause ends in"));
       CompletableFuture<Lease> next = rival.lock("n0").acquireAsync();
       leases.forEach(Lease::close);
       next.get(30, SECONDS).close();

@@ -15,6 +15,7 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.RedisVersion;
@@ -52,14 +53,14 @@ class RestrictedServerTest {
   void forbiddenMessaging_isLoggedBeforeAnyContention(String command, RedisVersion version)
       throws Exception {
     try (RedisServer server = startServerWithout(command, version);
-        WarningCapture log = WarningCapture.of("dev.holdfast.redis.connection");
+        LogCapture log = LogCapture.warningsOf("dev.holdfast.redis.connection");
         LockClient client = lenientBuilder(server.uri()).connect()) {
       assertCanLock(client);
       await()
           .atMost(WAIT_TIMEOUT)
           .untilAsserted(
               () ->
-                  assertThat(log.warnings())
+                  assertThat(log.messages())
                       .filteredOn(warning -> warning.contains(hostAndPort(server)))
                       .singleElement()
                       .asString()

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreFinding.Status;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +39,7 @@ class RolloutTest {
 
   @Test
   void clientsWithoutTheOption_warnAndAreNamed_untilNobodyUsesIt() throws Exception {
-    try (WarningCapture log = WarningCapture.of("dev.holdfast");
+    try (LogCapture log = LogCapture.warningsOf("dev.holdfast");
         LockClient early = withSession("early", WITHOUT)) {
       assertThat(early.storeWarnings()).isEmpty();
       assertThat(rollout(WITHOUT)).isEmpty();
@@ -62,7 +63,7 @@ class RolloutTest {
 
       await().atMost(WAIT_TIMEOUT).until(() -> early.storeWarnings().isEmpty());
       assertThat(rollout(WITHOUT)).isEmpty();
-      assertThat(log.warnings())
+      assertThat(log.messages())
           .filteredOn(line -> line.contains(server.port() + " has clients with longestTtl"))
           .hasSize(2);
     }
@@ -80,14 +81,14 @@ class RolloutTest {
 
   @Test
   void freshServer_explainsItsPauseInTheFirstMessage() {
-    try (WarningCapture log = WarningCapture.of("dev.holdfast");
+    try (LogCapture log = LogCapture.warningsOf("dev.holdfast");
         LockClient unused = withSession("app", "?longestTtl=30s")) {
       Optional<String> first =
           await()
               .atMost(WAIT_TIMEOUT)
               .until(
                   () ->
-                      log.warnings().stream()
+                      log.messages().stream()
                           .filter(line -> line.contains(server.port() + " grants no"))
                           .findFirst(),
                   Optional::isPresent);

@@ -13,6 +13,7 @@ import dev.holdfast.Credentials;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -150,18 +151,18 @@ class RotationTest {
   void refusalAfterAnOutage_isLogged() {
     try (RedisServer server = server();
         TcpProxy proxy = TcpProxy.to(server.host(), server.port());
-        WarningCapture log = WarningCapture.of("dev.holdfast.redis.connection.ShardReconnector");
+        LogCapture log = LogCapture.warningsOf("dev.holdfast.redis.connection.ShardReconnector");
         LockClient client =
             lenientBuilder("redis://app:first-secret@127.0.0.1:" + proxy.port()).connect()) {
       proxy.refuse();
       command(server, "ACL", "DELUSER", "app");
       await()
           .atMost(WAIT_TIMEOUT)
-          .until(() -> log.warnings().toString().contains(proxy.port() + " can't be reached"));
+          .until(() -> log.messages().toString().contains(proxy.port() + " can't be reached"));
       proxy.restore();
       await()
           .atMost(WAIT_TIMEOUT)
-          .until(() -> log.warnings().toString().contains(proxy.port() + " refused: WRONGPASS"));
+          .until(() -> log.messages().toString().contains(proxy.port() + " refused: WRONGPASS"));
     }
   }
 

@@ -13,6 +13,7 @@ import dev.holdfast.spi.RequestAnswer.Granted;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.Ports;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisSentinel;
@@ -253,7 +254,7 @@ class SentinelTest {
   void lostConnections_areClosedOnce_andMessagesNameTheirServer() throws Exception {
     RedisServer primary = group.primary();
     String server = "Redis at " + primary.host() + ":" + primary.port();
-    try (WarningCapture driverLog = WarningCapture.of("io.lettuce")) {
+    try (LogCapture driverLog = LogCapture.warningsOf("io.lettuce")) {
       try (Peer a = Peer.connect(uri(), "a")) {
         a.request(waitingRequest("r1", "closed-once"));
         for (RedisServer each : group.sentinels()) {
@@ -273,7 +274,7 @@ class SentinelTest {
             .isInstanceOf(Granted.class);
         a.release("r1", "closed-once");
       }
-      assertThat(driverLog.warnings()).isEmpty();
+      assertThat(driverLog.messages()).isEmpty();
     }
   }
 }

@@ -14,6 +14,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.tck.time.VirtualTime;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisCluster;
 import dev.holdfast.testing.server.RedisServer;
@@ -98,14 +99,14 @@ class SweepTest {
 
   @Test
   void foreignDataUnderOneName_isLogged_andTheOtherNamesAreSwept() throws Exception {
-    try (WarningCapture log = WarningCapture.of(ShardSweeper.class.getName());
+    try (LogCapture log = LogCapture.warningsOf(ShardSweeper.class.getName());
         RedisServer server = RedisServer.start(RedisVersion.EMBEDDED_6_2.assumeAvailable());
         RawRedis raw = server.raw()) {
       simulateCrashedClient(server.uri() + Peer.LONG_TIMEOUT, raw, SESSION_TABLE, 1);
       raw.command("LPUSH", "{hf:0}:w:one", "foreign");
       try (Peer peer = Peer.connect(server.uri() + Peer.LONG_TIMEOUT, "a")) {
-        await().atMost(TIMEOUT).until(() -> !log.warnings().isEmpty());
-        assertThat(log.warnings()).singleElement().asString().contains("WRONGTYPE", "w:one");
+        await().atMost(TIMEOUT).until(() -> !log.messages().isEmpty());
+        assertThat(log.messages()).singleElement().asString().contains("WRONGTYPE", "w:one");
         assertThat(keys(raw)).containsExactly("d:open", "l:one", "m:permits", "w:one");
         assertThat(peer.log.events()).isEmpty();
       }

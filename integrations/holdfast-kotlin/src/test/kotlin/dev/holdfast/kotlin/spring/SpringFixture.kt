@@ -8,6 +8,7 @@ import dev.holdfast.spring.EnableLocked
 import dev.holdfast.spring.Locked
 import dev.holdfast.spring.Locked.IfBusy
 import dev.holdfast.spring.Locked.OnLost
+import dev.holdfast.testing.LogCapture
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.flow
 import kotlinx.coroutines.flow.flowOf
@@ -16,10 +17,6 @@ import org.junit.jupiter.api.AfterAll
 import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.core.env.MapPropertySource
 import org.springframework.transaction.annotation.EnableTransactionManagement
-import java.util.logging.Handler
-import java.util.logging.LogRecord
-import java.util.logging.Logger
-import java.util.logging.SimpleFormatter
 
 /** Two instances of an application, on the two clients. */
 abstract class SpringFixture : RedisFixture() {
@@ -55,24 +52,9 @@ fun startStrict(client: LockClient, vararg beans: Class<*>, exempt: String = "")
 @EnableTransactionManagement(proxyTargetClass = true)
 class ClassProxies
 
-fun warningsDuring(block: () -> Unit): List<String> {
-    val texts = mutableListOf<String>()
-    val handler = object : Handler() {
-        override fun publish(record: LogRecord) {
-            texts += SimpleFormatter().formatMessage(record)
-        }
-
-        override fun flush() {}
-
-        override fun close() {}
-    }
-    val logger = Logger.getLogger("dev.holdfast.spring").apply { addHandler(handler) }
-    try {
-        block()
-    } finally {
-        logger.removeHandler(handler)
-    }
-    return texts
+fun warningsDuring(block: () -> Unit): List<String> = LogCapture.of("dev.holdfast.spring").use {
+    block()
+    it.messages()
 }
 
 @JvmInline

@@ -10,8 +10,8 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.ReleaseSettings;
-import dev.holdfast.spring.Warnings;
 import dev.holdfast.spring.intercept.LockedAdvisor;
+import dev.holdfast.testing.LogCapture;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -19,7 +19,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.logging.Logger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -140,7 +139,7 @@ class PropertiesTest {
 
   @Test
   void leakThreshold_reportsALongHold_andMustNotBeNegative() {
-    try (Warnings warnings = new Warnings(Logger.getLogger("dev.holdfast.lease.leak"))) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.lease.leak")) {
       RUNNER
           .withPropertyValues("holdfast.leak-threshold=100ms")
           .run(
@@ -148,7 +147,7 @@ class PropertiesTest {
                 try (Lease held = TestContexts.client(context).lock("leaked").acquire(TIMEOUT)) {
                   Awaitility.await()
                       .atMost(TIMEOUT)
-                      .until(() -> warnings.texts().toString().contains("'leaked'"));
+                      .until(() -> warnings.messages().toString().contains("'leaked'"));
                 }
               });
     }
@@ -269,7 +268,7 @@ class PropertiesTest {
 
   @Test
   void durationWithoutAUnit_meansMilliseconds_withAWarning() {
-    try (Warnings warnings = new Warnings("boot.SuspectValues")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.boot.SuspectValues")) {
       RUNNER
           .withPropertyValues(
               "holdfast.shutdownTimeout=20", "holdfast.default-wait=0", "holdfast.session.ttl=5s")
@@ -277,7 +276,7 @@ class PropertiesTest {
               context ->
                   assertThat(context.getBean(LockedSettings.class).shutdownTimeout())
                       .hasMillis(20));
-      assertThat(warnings.texts())
+      assertThat(warnings.messages())
           .singleElement()
           .asString()
           .contains("holdfast.shutdown-timeout", "20s");

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.Warnings;
 import dev.holdfast.spring.startup.LockedBeans;
+import dev.holdfast.testing.LogCapture;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import org.junit.jupiter.api.Test;
@@ -82,9 +82,9 @@ class UninspectableBeansTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void unreadableClassFile_causesAWarning(boolean corrupt) throws Exception {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks")) {
       withLazyBean(copy(Unfenced.class, corrupt)).run(it -> assertThat(it).hasNotFailed());
-      assertThat(warnings.texts())
+      assertThat(warnings.messages())
           .singleElement()
           .asString()
           .contains("$Unfenced cannot be checked for self-invocation");
@@ -107,11 +107,11 @@ class UninspectableBeansTest {
 
   @Test
   void lambda_hasNoClassFile_andCausesNoWarning() {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks")) {
       TestContexts.runner()
           .withBean(Job.class, () -> () -> {})
           .run(context -> assertThat(context).hasNotFailed());
-      assertThat(warnings.texts()).isEmpty();
+      assertThat(warnings.messages()).isEmpty();
     }
   }
 

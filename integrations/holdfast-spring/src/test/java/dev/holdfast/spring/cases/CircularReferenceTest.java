@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.TestApplication;
-import dev.holdfast.spring.Warnings;
+import dev.holdfast.testing.LogCapture;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.reflect.Method;
@@ -46,7 +46,7 @@ class CircularReferenceTest {
 
   private static final String STORE = "memory://CircularReferenceTest";
 
-  private final Warnings warnings = new Warnings("intercept.LockedChecks");
+  private final LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
 
   @AfterEach
   void close() {
@@ -370,12 +370,12 @@ class CircularReferenceTest {
   @Test
   void interfaceMethodOfABeanThatStaysBare_causesAWarning() {
     runOneLockedCall(TriggerOutsideTheInterface.class);
-    assertThat(warnings.texts()).singleElement().asString().contains("run() takes no lock if");
+    assertThat(warnings.messages()).singleElement().asString().contains("run() takes no lock if");
   }
 
   private void assertOneLockedCall(Class<?>... beans) {
     runOneLockedCall(beans);
-    assertThat(warnings.texts()).isEmpty();
+    assertThat(warnings.messages()).isEmpty();
   }
 
   private static void runOneLockedCall(Class<?>... beans) {
@@ -421,7 +421,7 @@ class CircularReferenceTest {
   void postProcessorThatNeedsTheTarget_stillGetsIt() {
     try (var context = start(FieldInjector.class, WithInjectedField.class)) {
       assertThat(context.getBean(WithInjectedField.class).text()).isEqualTo("injected");
-      assertThat(warnings.texts()).isEmpty();
+      assertThat(warnings.messages()).isEmpty();
     }
   }
 
@@ -440,7 +440,7 @@ class CircularReferenceTest {
   void postProcessorThatNeedsTheTarget_getsItDespiteALockedInterfaceMethod() {
     try (var context = start(FieldInjector.class, TaskWithInjectedField.class)) {
       context.getBean(Task.class).run();
-      assertThat(warnings.texts()).singleElement().asString().contains("does not forward text");
+      assertThat(warnings.messages()).singleElement().asString().contains("does not forward text");
     }
   }
 
@@ -468,7 +468,7 @@ class CircularReferenceTest {
   @Test
   void proxyThatCannotForwardACallback_isReported() {
     start(UnreachableJob.class).close();
-    assertThat(warnings.texts())
+    assertThat(warnings.messages())
         .singleElement()
         .asString()
         .contains("UnreachableJob.run() takes no lock", "circular reference", "onMessage");
@@ -476,7 +476,7 @@ class CircularReferenceTest {
     // Startup gets as far as the fence's own requirements, which this application does not meet.
     assertThatThrownBy(() -> start(UnreachableFencedJob.class))
         .hasStackTraceContaining("no JDBC or JPA transaction manager");
-    assertThat(warnings.texts())
+    assertThat(warnings.messages())
         .last()
         .asString()
         .contains("UnreachableFencedJob.run() takes no lock");
@@ -513,7 +513,7 @@ class CircularReferenceTest {
   @Test
   void lifecycleCallbacks_areReported() {
     start(Initialized.class, Declaration.class).close();
-    assertThat(warnings.texts())
+    assertThat(warnings.messages())
         .allMatch(it -> it.contains("initializes or destroys its bean"))
         .map(it -> it.replaceAll(".*\\.(\\w+)\\(\\) is @Locked.*", "$1"))
         .containsExactlyInAnyOrder("afterPropertiesSet", "destroy", "open", "close");

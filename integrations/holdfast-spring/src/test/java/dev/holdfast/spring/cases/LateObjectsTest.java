@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.TestApplication;
-import dev.holdfast.spring.Warnings;
+import dev.holdfast.testing.LogCapture;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.config.AutowireCapableBeanFactory;
@@ -64,14 +64,14 @@ class LateObjectsTest {
 
   @Test
   void methodsThatBypassTheProxy_areReportedOncePerClass() {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context = TestApplication.start(STORE, HidingPrototype.class)) {
       for (int i = 0; i < 2; i++) {
         context.getBean("hidden");
         context.getBeanFactory().createBean(Unproxyable.class);
       }
 
-      assertThat(warnings.texts())
+      assertThat(warnings.messages())
           .hasSize(3)
           .anyMatch(it -> it.contains("caller calls callee"))
           .anyMatch(it -> it.contains("privateMethod() is @Locked and private"))
@@ -81,39 +81,39 @@ class LateObjectsTest {
 
   @Test
   void objectCreatedDuringStartup_isReported() {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks")) {
       TestApplication.start(STORE, CreatingAtStartup.class).close();
 
-      assertThat(warnings.texts()).singleElement().asString().contains("caller calls callee");
+      assertThat(warnings.messages()).singleElement().asString().contains("caller calls callee");
     }
   }
 
   @Test
   void classOfABean_isNotReportedAgain() {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context = TestApplication.start(STORE, SelfCalling.class)) {
       context.getBeanFactory().createBean(SelfCalling.class);
 
-      assertThat(warnings.texts()).hasSize(1);
+      assertThat(warnings.messages()).hasSize(1);
     }
   }
 
   @Test
   void strictMode_onlyWarns() {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context = TestApplication.start(STORE, STRICT, HidingPrototype.class)) {
       assertThat(context.getBean("hidden")).isInstanceOf(SelfCalling.class);
-      assertThat(warnings.texts()).hasSize(1);
+      assertThat(warnings.messages()).hasSize(1);
     }
   }
 
   @Test
   void callFromAFinalMethod_takesTheLock_andIsNotReported() {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context = TestApplication.start(STORE, STRICT, HidingPrototype.class)) {
       assertThat(context.getBeanFactory().createBean(TemplateMethod.class).execute(context))
           .isTrue();
-      assertThat(warnings.texts()).isEmpty();
+      assertThat(warnings.messages()).isEmpty();
     }
   }
 }

@@ -7,7 +7,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.TestApplication;
-import dev.holdfast.spring.Warnings;
+import dev.holdfast.testing.LogCapture;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -191,11 +191,11 @@ class LockNameTemplateTest {
         List.of(
             Optional.of(7), new Key(null), Arrays.asList(1, null), new HashSet<>(Set.of(1, 2)))) {
       try (var context = TestApplication.start(STORE, Named.class);
-          Warnings warnings = new Warnings("intercept.LockName")) {
+          LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockName")) {
         Named named = context.getBean(Named.class);
         assertThat(List.of(named.object(part), named.object(part))).containsOnly("order:" + part);
         // A collection also gets the warning that it forms one name.
-        assertThat(warnings.texts())
+        assertThat(warnings.messages())
             .hasSize(part instanceof Iterable ? 2 : 1)
             .doesNotHaveDuplicates()
             .allMatch(text -> text.contains("#{#id}"));
@@ -206,12 +206,12 @@ class LockNameTemplateTest {
   @Test
   void collectionInASingleName_isUsedUnchanged_andLoggedOnce() {
     try (var context = TestApplication.start(STORE, Named.class);
-        Warnings warnings = new Warnings("intercept.LockName")) {
+        LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockName")) {
       Named named = context.getBean(Named.class);
       assertThat(named.object(List.of(1))).isEqualTo("order:[1]");
       assertThat(named.object(List.of(1, 2))).isEqualTo("order:[1, 2]");
       assertThat(named.concatenated(new int[] {7, 8})).isEqualTo("order:7,8");
-      assertThat(warnings.texts())
+      assertThat(warnings.messages())
           .hasSize(2)
           .allSatisfy(text -> assertThat(text).contains("is a collection", "write names ="));
     }
@@ -220,11 +220,11 @@ class LockNameTemplateTest {
   @Test
   void emptyOperandNextToNonEmptyOperand_isUsedUnchanged_andLogged() {
     try (var context = TestApplication.start(STORE, Named.class);
-        Warnings warnings = new Warnings("intercept.LockName")) {
+        LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockName")) {
       Named named = context.getBean(Named.class);
       assertThat(named.qualified("", 7)).isEqualTo(":7");
       assertThat(named.qualified(null, 7)).isEqualTo("null:7");
-      assertThat(warnings.texts()).singleElement().asString().contains("uses #tenant");
+      assertThat(warnings.messages()).singleElement().asString().contains("uses #tenant");
     }
   }
 

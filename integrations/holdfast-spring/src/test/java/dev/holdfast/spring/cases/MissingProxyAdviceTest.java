@@ -9,7 +9,7 @@ import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.Warnings;
+import dev.holdfast.testing.LogCapture;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -130,7 +130,7 @@ class MissingProxyAdviceTest {
   private final JdbcTemplate outside = new JdbcTemplate(pool);
   private final AnnotationConfigApplicationContext context =
       new AnnotationConfigApplicationContext();
-  private final Warnings warnings = new Warnings("fence.Fencing");
+  private final LogCapture warnings = LogCapture.of("dev.holdfast.spring.fence.Fencing");
 
   @AfterEach
   void close() {
@@ -272,8 +272,10 @@ class MissingProxyAdviceTest {
 
   private String advice() {
     insert();
-    assertThat(warnings.texts()).isNotEmpty().allMatch(it -> it.contains("has no fencing proxy"));
-    return String.join("\n", warnings.texts());
+    assertThat(warnings.messages())
+        .isNotEmpty()
+        .allMatch(it -> it.contains("has no fencing proxy"));
+    return String.join("\n", warnings.messages());
   }
 
   private void assertFenced() {
@@ -282,6 +284,6 @@ class MissingProxyAdviceTest {
 
     assertThatThrownBy(this::insert).isInstanceOf(FencedRollbackException.class);
     assertThat(outside.queryForList("SELECT id FROM note")).hasSize(1);
-    assertThat(warnings.texts()).isEmpty();
+    assertThat(warnings.messages()).isEmpty();
   }
 }

@@ -6,7 +6,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.TestApplication;
-import dev.holdfast.spring.Warnings;
+import dev.holdfast.testing.LogCapture;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -273,41 +273,41 @@ class OwnProxyTest {
 
   @Test
   void finalMethod_runsOnTheProxy_unlessTheBeanItselfCanBeCalled() {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context = TestApplication.start(STORE, FinalCaller.class)) {
       assertThat(context.getBean(FinalCaller.class).execute("")).isEqualTo("pay");
-      assertThat(warnings.texts()).isEmpty();
+      assertThat(warnings.messages()).isEmpty();
     }
-    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context =
             TestApplication.start(STORE, FinalCallerOnThis.class, FinalCallerPassedOn.class)) {
       List<FinalCaller> handlers = new ArrayList<>();
       context.getBean(FinalCallerPassedOn.class).register(handlers);
       assertThat(handlers.get(0).execute("")).isEqualTo(NO_LOCK);
       assertThat(context.getBean(FinalCallerOnThis.class).other()).isEqualTo(NO_LOCK);
-      assertThat(warnings.texts()).hasSize(2).allMatch(it -> it.contains("execute calls pay"));
+      assertThat(warnings.messages()).hasSize(2).allMatch(it -> it.contains("execute calls pay"));
     }
   }
 
   @Test
   void callsThroughTheProxy_startInStrictMode_andTakeTheLock() {
     Map<String, Object> strict = Map.of("holdfast.spring.strict", true);
-    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context =
             TestApplication.start(STORE, strict, ThroughProxy.class, Beans.class, Unbound.class)) {
       assertThat(context.getBean(ThroughProxy.class).calls()).hasSize(13).containsOnly("pay");
       assertThat(context.getBean(Unbound.class).call()).isEqualTo("pay");
-      assertThat(warnings.texts()).isEmpty();
+      assertThat(warnings.messages()).isEmpty();
     }
   }
 
   @Test
   void callsOnThis_takeNoLock_andEachIsReportedOnce() {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context = TestApplication.start(STORE, OnThis.class)) {
       assertThat(context.getBean(OnThis.class).calls()).hasSize(16).containsOnly(NO_LOCK);
       List<String> callers = new ArrayList<>();
-      for (String text : warnings.texts()) {
+      for (String text : warnings.messages()) {
         Pattern.compile("(\\w+) calls pay")
             .matcher(text)
             .results()

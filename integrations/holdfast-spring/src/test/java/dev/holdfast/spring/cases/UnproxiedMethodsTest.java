@@ -8,7 +8,7 @@ import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.TestApplication;
-import dev.holdfast.spring.Warnings;
+import dev.holdfast.testing.LogCapture;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -106,12 +106,12 @@ class UnproxiedMethodsTest {
 
   @Test
   void methodsThatBypassTheProxy_causeWarnings() {
-    try (Warnings warnings = new Warnings("intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context =
             TestApplication.start(
                 STORE, BypassesProxy.class, Typed.class, Early.class, Processor.class)) {
       assertThat(context.getBean(Early.class)).isNotNull();
-      assertThat(warnings.texts())
+      assertThat(warnings.messages())
           .anyMatch(it -> it.contains("caller calls callee"))
           .anyMatch(it -> it.contains("reference calls callee"))
           .anyMatch(it -> it.contains("baseCaller calls inherited"))
@@ -135,9 +135,9 @@ class UnproxiedMethodsTest {
   void exemptPlace_isSilent_evenInStrictMode() {
     Map<String, Object> exempt =
         Map.of("holdfast.spring.strict", true, "holdfast.spring.strict-exempt", "Base.baseCaller");
-    try (Warnings warnings = new Warnings("intercept.LockedChecks")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks")) {
       TestApplication.start(STORE, exempt, Base.class).close();
-      assertThat(warnings.texts()).isEmpty();
+      assertThat(warnings.messages()).isEmpty();
     }
   }
 

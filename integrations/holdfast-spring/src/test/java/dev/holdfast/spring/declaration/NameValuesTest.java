@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.Warnings;
 import dev.holdfast.spring.declaration.LockName.Use;
 import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.testing.LogCapture;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -223,7 +223,7 @@ class NameValuesTest {
 
   private static String assertWarns(String expression, Object value) {
     Reporter.forgetAll();
-    try (Warnings warnings = new Warnings("intercept.LockName")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockName")) {
       for (Use use : Use.values()) {
         assertThat(evaluate(expression, value, use, false))
             .containsExactly(plain(expression, value));
@@ -231,10 +231,10 @@ class NameValuesTest {
                 () -> evaluate(expression, value, use, true), "%s of %s", expression, value)
             .isInstanceOf(LockedDeclarationException.class);
       }
-      assertThat(warnings.texts())
+      assertThat(warnings.messages())
           .doesNotHaveDuplicates()
           .allMatch(it -> it.startsWith("Keys.same"));
-      return warnings.texts().get(0);
+      return warnings.messages().get(0);
     }
   }
 

@@ -8,7 +8,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
-import dev.holdfast.spring.Warnings;
+import dev.holdfast.testing.LogCapture;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -43,10 +43,10 @@ abstract class CommitOutcomeContract extends GetLockFixture {
   }
 
   private static Report report(Runnable work) {
-    try (Warnings log = new Warnings("intercept.KeptLocks")) {
+    try (LogCapture log = LogCapture.of("dev.holdfast.spring.intercept.KeptLocks")) {
       LockLostException lost = catchThrowableOfType(LockLostException.class, work::run);
       assertThat(lost).isNotNull();
-      return new Report(lost.getMessage(), log.texts());
+      return new Report(lost.getMessage(), log.messages());
     }
   }
 

@@ -5,47 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.logging.Handler;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
-import java.util.logging.SimpleFormatter;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Startup warnings about sets of nodes that tolerate fewer failures than their size suggests. */
 class StartWarningsTest {
 
-  private static final Logger LOGGER = Logger.getLogger("dev.holdfast.redis.redlock");
-
-  private final List<String> warnings = new CopyOnWriteArrayList<>();
-  private final Handler handler =
-      new Handler() {
-        @Override
-        public void publish(LogRecord entry) {
-          warnings.add(new SimpleFormatter().formatMessage(entry));
-        }
-
-        @Override
-        public void flush() {}
-
-        @Override
-        public void close() {}
-      };
-
-  @BeforeEach
-  void addHandler() {
-    LOGGER.addHandler(handler);
-  }
-
-  @AfterEach
-  void removeHandler() {
-    LOGGER.removeHandler(handler);
-  }
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.redis.redlock");
 
   private static String uri(String... nodes) {
     return "redlock://" + String.join(",", nodes) + "?longestTtl=0s&nodeTimeout=5s";
@@ -85,7 +55,9 @@ class StartWarningsTest {
                     "127.0.0.1:" + one.port(),
                     "localhost:" + one.port(),
                     "127.0.0.1:" + other.port()))) {
-      await().until(() -> warnings.stream().anyMatch(text -> text.contains("the same server as")));
+      await()
+          .until(
+              () -> log.messages().stream().anyMatch(text -> text.contains("the same server as")));
       assertThat(client.lock("n").tryLock()).isTrue();
       client.lock("n").unlock();
       other.kill();
@@ -104,7 +76,7 @@ class StartWarningsTest {
       await()
           .until(
               () ->
-                  warnings.stream()
+                  log.messages().stream()
                       .anyMatch(
                           text ->
                               text.startsWith("127.0.0.1:" + replica.port() + " is unavailable")

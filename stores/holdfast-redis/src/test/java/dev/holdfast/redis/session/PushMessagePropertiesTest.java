@@ -2,7 +2,6 @@ package dev.holdfast.redis.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.redis.WarningCapture;
 import dev.holdfast.redis.layout.ClientDescriptionCodec;
 import dev.holdfast.redis.layout.RevocationCodec;
 import dev.holdfast.redis.layout.ShardKeys;
@@ -14,6 +13,7 @@ import dev.holdfast.spi.Revocation;
 import dev.holdfast.spi.Token;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.fixture.SessionLog.Event;
+import dev.holdfast.testing.LogCapture;
 import java.util.OptionalLong;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -55,14 +55,14 @@ class PushMessagePropertiesTest {
 
   @Property(seed = "3", tries = 50)
   void malformedSequence_isLogged_andGrantsNothing(@ForAll("malformedSequences") String sequence) {
-    try (WarningCapture log = WarningCapture.of(PushMessages.class.getName())) {
+    try (LogCapture log = LogCapture.warningsOf(PushMessages.class.getName())) {
       assertThat(deliver("grant r1 %s alone %s".formatted(sequence, recordKey("a"))).events())
           .isEmpty();
       assertThat(
               deliver("grants 2 alone r1 %016d r2 %s %s".formatted(1, sequence, recordKey("a")))
                   .events())
           .isEmpty();
-      assertThat(log.warnings()).hasSize(2);
+      assertThat(log.messages()).hasSize(2);
     }
   }
 

@@ -6,17 +6,12 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
-import java.text.MessageFormat;
+import dev.holdfast.testing.LogCapture;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.logging.Handler;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A handle (a {@code Lease} from {@code acquire}) is not reentrant, so a thread that requests the
@@ -28,32 +23,14 @@ class OwnHandleWarningTest {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(20);
 
-  private final Logger logger = Logger.getLogger("dev.holdfast.engine.lock.ThreadOwnership");
-  private final List<String> warnings = new CopyOnWriteArrayList<>();
-  private final Handler handler =
-      new Handler() {
-        @Override
-        public void publish(LogRecord entry) {
-          warnings.add(MessageFormat.format(entry.getMessage(), entry.getParameters()));
-        }
+  @RegisterExtension
+  final LogCapture log = LogCapture.inEachTest("dev.holdfast.engine.lock.ThreadOwnership");
 
-        @Override
-        public void flush() {}
-
-        @Override
-        public void close() {}
-      };
   private final LockClient client = LockClient.connect("memory:");
   private final DistributedLock lock = client.lock("x");
 
-  @BeforeEach
-  void captureLog() {
-    logger.addHandler(handler);
-  }
-
   @AfterEach
   void close() {
-    logger.removeHandler(handler);
     client.close();
   }
 
@@ -77,17 +54,17 @@ class OwnHandleWarningTest {
     assertThat(closing).succeedsWithin(LONG);
     assertThat(lock.tryAcquire(Duration.ZERO)).isPresent();
     assertThat(lock.tryAcquire(Duration.ZERO)).isEmpty();
-    assertThat(warnings).isEmpty();
+    assertThat(log.messages()).isEmpty();
   }
 
   @Test
   void timeout_logsAWarning() throws Exception {
     try (Lease ownLease = lock.acquire(LONG)) {
       assertThat(lock.tryAcquire(SHORT)).isEmpty();
-      assertThat(warnings).singleElement().asString().contains("'x'", "its own handle");
+      assertThat(log.messages()).singleElement().asString().contains("'x'", "its own handle");
 
       assertThat(client.multiLock(lock, client.lock("y")).tryLock(SHORT)).isFalse();
-      assertThat(warnings).hasSize(2);
+      assertThat(log.messages()).hasSize(2);
       assertThat(ownLease.isHeld()).isTrue();
     }
   }
@@ -108,7 +85,7 @@ class OwnHandleWarningTest {
               }
             });
     thread.start();
-    await().atMost(LONG).until(() -> warnings.size() == 1);
+    await().atMost(LONG).until(() -> log.messages().size() == 1);
     ownLease.join().close();
     assertThat(entered).succeedsWithin(LONG).isEqualTo(true);
   }

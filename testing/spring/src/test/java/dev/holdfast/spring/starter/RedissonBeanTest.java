@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RedisCluster;
@@ -43,7 +44,8 @@ class RedissonBeanTest {
   private static RedisServer redis;
   private static RedissonClient redisson;
 
-  @RegisterExtension final LogCapture log = new LogCapture("boot.RedissonCheck");
+  @RegisterExtension
+  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot.RedissonCheck");
 
   @BeforeAll
   static void start() throws IOException {

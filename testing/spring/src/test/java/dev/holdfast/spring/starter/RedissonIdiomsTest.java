@@ -18,13 +18,12 @@ import dev.holdfast.NotHeldException;
 import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.locks.Lock;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -207,17 +206,10 @@ class RedissonIdiomsTest {
     theirs.lock(10, MINUTES);
     theirs.unlockAsync().get();
     ours.lock(10, MINUTES);
-    LogCapture log = new LogCapture("unused");
-    Logger logger = Logger.getLogger("dev.holdfast.engine.lock");
-    logger.setLevel(Level.WARNING);
-    logger.addHandler(log);
-    try {
+    try (LogCapture log = LogCapture.warningsOf("dev.holdfast.engine.lock")) {
       assertThat(ours.currentLease().orElseThrow().closeAsync()).isCompletedExceptionally();
-    } finally {
-      logger.removeHandler(log);
-      logger.setLevel(null);
+      assertThat(log.lines()).singleElement().asString().contains("WARNING", name, "unlock()");
     }
-    assertThat(log.lines()).singleElement().asString().contains("WARNING", name, "unlock()");
     ours.unlock();
     assertThat(ourRival.tryLock()).isEqualTo(theirRival.tryLock()).isTrue();
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,8 @@ class ReleasePropertiesTest {
       new ApplicationContextRunner()
           .withConfiguration(AutoConfigurations.of(HoldfastAutoConfiguration.class));
 
-  @RegisterExtension final LogCapture log = new LogCapture("boot.StoreReport");
+  @RegisterExtension
+  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot.StoreReport");
 
   @ParameterizedTest
   @CsvSource({

@@ -13,6 +13,7 @@ import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
+import dev.holdfast.testing.LogCapture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Spring Retry's {@code @Retryable} on {@code @Locked} methods. */
 class SpringRetryTest {
 
-  @RegisterExtension final LogCapture log = new LogCapture("intercept.RetryOrder");
+  @RegisterExtension
+  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.intercept.RetryOrder");
 
   private Runnable betweenAttempts = () -> {};
 

@@ -2,6 +2,7 @@ package dev.holdfast.spring.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastConnectionDetails;
 import dev.holdfast.spring.boot.RedisDetails;
@@ -32,7 +33,7 @@ class StoreReportTest {
 
   private static RedisServer redis;
 
-  @RegisterExtension final LogCapture log = new LogCapture("boot.StoreReport");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot.StoreReport");
 
   @BeforeAll
   static void start() {
@@ -171,7 +172,7 @@ class StoreReportTest {
 
   /** Also checks which database holds the locks. */
   private List<String> warnings(ApplicationContextRunner runner, int database) {
-    log.lines().clear();
+    log.clear();
     runner.run(
         context -> {
           try (LockClient other = LockClient.connect(redis.uri() + "/" + database);

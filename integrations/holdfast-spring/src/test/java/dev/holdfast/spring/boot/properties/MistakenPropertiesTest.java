@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.LockedSettings;
-import dev.holdfast.spring.Warnings;
 import dev.holdfast.spring.boot.TestContexts;
+import dev.holdfast.testing.LogCapture;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -26,8 +26,8 @@ import org.springframework.core.io.ByteArrayResource;
 /** Names and values that would otherwise be ignored or misread in silence. */
 class MistakenPropertiesTest {
 
-  private final Warnings unknown = new Warnings("boot.UnknownProperties");
-  private final Warnings suspect = new Warnings("boot.SuspectValues");
+  private final LogCapture unknown = LogCapture.of("dev.holdfast.spring.boot.UnknownProperties");
+  private final LogCapture suspect = LogCapture.of("dev.holdfast.spring.boot.SuspectValues");
 
   @AfterEach
   void stopCapturing() {
@@ -53,7 +53,7 @@ class MistakenPropertiesTest {
   void unknownProperty_isReportedWithTheNearestName_andItsLine(String name, String nearest)
       throws Exception {
     assertStarts(withProperties("# Locks\n" + name + "=s3cret"));
-    assertThat(unknown.texts())
+    assertThat(unknown.messages())
         .singleElement()
         .asString()
         .contains("property " + name + " (", " - 2:", "nearest valid name is " + nearest + ".")
@@ -64,7 +64,7 @@ class MistakenPropertiesTest {
   @ValueSource(strings = {"holdfast.passwords3cret", "holdfast.password-s3cret"})
   void passwordWithoutSeparator_isNotPrinted(String line) throws Exception {
     assertStarts(withProperties(line));
-    assertThat(unknown.texts())
+    assertThat(unknown.messages())
         .singleElement()
         .asString()
         .contains("holdfast.password***")
@@ -83,7 +83,7 @@ class MistakenPropertiesTest {
               .contains("holdfast.redis.layout=redisson");
         });
     assertStarts(runner.withPropertyValues("holdfast.redis.layout=redisson"));
-    assertThat(unknown.texts()).singleElement().asString().contains(name);
+    assertThat(unknown.messages()).singleElement().asString().contains(name);
   }
 
   @Test
@@ -108,8 +108,8 @@ class MistakenPropertiesTest {
               assertThat(context.getBean(LockedSettings.class).warn()).isFalse();
               assertThat(TestContexts.client(context).sessionTtl()).hasSeconds(5);
             });
-    assertThat(unknown.texts()).isEmpty();
-    assertThat(suspect.texts()).isEmpty();
+    assertThat(unknown.messages()).isEmpty();
+    assertThat(suspect.messages()).isEmpty();
   }
 
   @Test
@@ -147,14 +147,14 @@ class MistakenPropertiesTest {
     with(new SystemEnvironmentPropertySource(
             StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, variables))
         .run(context -> assertThat(TestContexts.client(context).sessionTtl()).hasSeconds(5));
-    assertThat(unknown.texts()).singleElement().asString().contains("holdfast.redis.eviction");
+    assertThat(unknown.messages()).singleElement().asString().contains("holdfast.redis.eviction");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"no", "OFF", "0", "false "})
   void switchThatIsNotExactlyFalse_staysOn_withAWarning(String value) throws Exception {
     assertStarts(withProperties("holdfast.enabled=" + value));
-    assertThat(suspect.texts())
+    assertThat(suspect.messages())
         .singleElement()
         .asString()
         .contains("holdfast.enabled is '" + value + "', which counts as true");
@@ -170,7 +170,7 @@ class MistakenPropertiesTest {
             context ->
                 assertThat(context.getBean(TestContexts.LockedService.class).name())
                     .isEqualTo(prefix + "guarded"));
-    assertThat(suspect.texts()).singleElement().asString().contains("holdfast.key-prefix");
+    assertThat(suspect.messages()).singleElement().asString().contains("holdfast.key-prefix");
   }
 
   private static void assertStarts(ApplicationContextRunner runner) {

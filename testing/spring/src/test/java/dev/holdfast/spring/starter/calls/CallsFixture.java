@@ -8,7 +8,7 @@ import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
 import dev.holdfast.spring.boot.HoldfastDisabledAutoConfiguration;
-import dev.holdfast.spring.starter.LogCapture;
+import dev.holdfast.testing.LogCapture;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -34,7 +34,7 @@ abstract class CallsFixture {
   static final String STRICT = "holdfast.spring.strict=true";
   static final String FENCING = "holdfast.fencing.template=true";
 
-  @RegisterExtension final LogCapture log = new LogCapture("intercept");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.intercept");
 
   final String store = "memory://" + UUID.randomUUID();
   final LockClient other = LockClient.connect(store);

@@ -6,7 +6,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
-import dev.holdfast.spring.starter.LogCapture;
+import dev.holdfast.testing.LogCapture;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 import java.math.BigDecimal;
@@ -35,8 +35,10 @@ class ExemptionsTest extends CallsFixture {
           Finding.LAZY_RESULT,
           StrictModeTest.LazyResult.class);
 
-  @RegisterExtension final LogCapture jpaLog = new LogCapture("jpa");
-  @RegisterExtension final LogCapture reactiveLog = new LogCapture("reactive");
+  @RegisterExtension final LogCapture jpaLog = LogCapture.inEachTest("dev.holdfast.spring.jpa");
+
+  @RegisterExtension
+  final LogCapture reactiveLog = LogCapture.inEachTest("dev.holdfast.spring.reactive");
 
   enum Finding {
     UNLOCK,

@@ -8,8 +8,8 @@ import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.SpyDataSource;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.PartialCommitException;
-import dev.holdfast.spring.starter.LogCapture;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import dev.holdfast.testing.LogCapture;
 import java.sql.Connection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,8 +26,11 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 /** Exceptions and warnings say only what Holdfast has seen. */
 class ReportedOutcomeTest {
 
-  @RegisterExtension final LogCapture calls = new LogCapture("fence.FencedTransaction");
-  @RegisterExtension final LogCapture startup = new LogCapture("fence.Fencing");
+  @RegisterExtension
+  final LogCapture calls = LogCapture.inEachTest("dev.holdfast.spring.fence.FencedTransaction");
+
+  @RegisterExtension
+  final LogCapture startup = LogCapture.inEachTest("dev.holdfast.spring.fence.Fencing");
 
   @Test
   void rollback_namesItsDatabase_andSaysThatOtherEffectsRemain() {

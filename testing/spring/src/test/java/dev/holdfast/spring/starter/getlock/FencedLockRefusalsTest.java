@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.starter.LogCapture;
 import dev.holdfast.spring.starter.getlock.Shop.Access;
 import dev.holdfast.testing.CiCases;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -28,7 +28,7 @@ class FencedLockRefusalsTest {
   private static final String READ_COMMITTED =
       "spring.datasource.hikari.transaction-isolation=TRANSACTION_READ_COMMITTED";
 
-  @RegisterExtension final LogCapture warnings = LogCapture.ofAllWarnings();
+  @RegisterExtension final LogCapture warnings = LogCapture.warningsInEachTest("dev.holdfast");
 
   private final RedisServer redis = RedisServer.start();
   private final String store = "holdfast.url=" + redis.uri();

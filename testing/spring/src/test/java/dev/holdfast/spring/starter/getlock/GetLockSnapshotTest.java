@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.starter.LogCapture;
 import dev.holdfast.spring.starter.getlock.Shop.Access;
 import dev.holdfast.testing.CiCases;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -27,7 +27,7 @@ class GetLockSnapshotTest {
 
   private static final String SNAPSHOT = "keeps its older snapshot";
 
-  @RegisterExtension final LogCapture warnings = LogCapture.ofAllWarnings();
+  @RegisterExtension final LogCapture warnings = LogCapture.warningsInEachTest("dev.holdfast");
 
   private final RedisServer redis = RedisServer.start();
   private final String store = "holdfast.url=" + redis.uri();

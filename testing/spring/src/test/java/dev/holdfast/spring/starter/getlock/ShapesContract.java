@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.TestInstance.Lifecycle.PER_CLASS;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.HoldfastReadWriteLock;
-import dev.holdfast.spring.starter.LogCapture;
 import dev.holdfast.spring.starter.getlock.Shop.Access;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -31,7 +31,7 @@ abstract class ShapesContract {
 
   static final int UPDATES = 80;
 
-  @RegisterExtension final LogCapture warnings = LogCapture.ofAllWarnings();
+  @RegisterExtension final LogCapture warnings = LogCapture.warningsInEachTest("dev.holdfast");
 
   private final Database database;
   private final Access access;

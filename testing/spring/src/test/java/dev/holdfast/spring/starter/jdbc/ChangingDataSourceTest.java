@@ -13,7 +13,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spi.Token;
-import dev.holdfast.spring.starter.LogCapture;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.PgBouncer;
@@ -53,7 +53,7 @@ class ChangingDataSourceTest {
   private static final String LEGACY =
       "com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride=true";
 
-  @RegisterExtension final LogCapture log = new LogCapture("boot");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot");
 
   private final AtomicReference<String> password = new AtomicReference<>(PASSWORD);
 

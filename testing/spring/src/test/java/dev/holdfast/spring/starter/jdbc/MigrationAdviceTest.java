@@ -6,7 +6,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
-import dev.holdfast.spring.starter.LogCapture;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.ManualPage;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.RedisServer;
@@ -46,7 +46,8 @@ class MigrationAdviceTest {
   private static final ManualPage GUIDE = ManualPage.read("docs/migrating.md");
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  @RegisterExtension final LogCapture log = new LogCapture("intercept.LockName");
+  @RegisterExtension
+  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.intercept.LockName");
 
   private final RedisServer redis = RedisServer.start();
   private final List<AnnotationConfigApplicationContext> instances = new ArrayList<>();

@@ -11,7 +11,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.jdbc.JdbcLocks;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
-import dev.holdfast.spring.starter.LogCapture;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -46,7 +46,8 @@ abstract class SqlStoreContract {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  @RegisterExtension final LogCapture log = new LogCapture("boot.StoreReport");
+  @RegisterExtension
+  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot.StoreReport");
 
   private final DatabaseProgram program;
   private UserSchema database;

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.spring.report.Reporter;
-import dev.holdfast.spring.starter.LogCapture;
 import dev.holdfast.spring.starter.jdbc.AdvisedApplication.Point;
 import dev.holdfast.spring.starter.jdbc.AdvisedApplication.Trait;
 import dev.holdfast.testing.CiCases;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.DatabaseProgram;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -190,9 +190,11 @@ class TransactionAdviceTest {
               Loss.NOT_SHOWN,
               new Remedy("Give the lock advice a lower order", "LOWER_LOCK_ORDER")));
 
-  @RegisterExtension final LogCapture interceptLog = new LogCapture("intercept");
-  @RegisterExtension final LogCapture fenceLog = new LogCapture("fence");
-  @RegisterExtension final LogCapture jpaLog = new LogCapture("jpa");
+  @RegisterExtension
+  final LogCapture interceptLog = LogCapture.inEachTest("dev.holdfast.spring.intercept");
+
+  @RegisterExtension final LogCapture fenceLog = LogCapture.inEachTest("dev.holdfast.spring.fence");
+  @RegisterExtension final LogCapture jpaLog = LogCapture.inEachTest("dev.holdfast.spring.jpa");
 
   private final List<LogCapture> logs = List.of(interceptLog, fenceLog, jpaLog);
   private final List<String> failures = new CopyOnWriteArrayList<>();
@@ -294,7 +296,7 @@ class TransactionAdviceTest {
   private void interleave(Set<Trait> traits) throws Exception {
     jdbc.update("UPDATE counter SET amount = 0");
     jdbc.update("DELETE FROM receipt");
-    logs.forEach(it -> it.lines().clear());
+    logs.forEach(it -> it.clear());
     failures.clear();
     Reporter.forgetAll();
     DistributedLock lock = application(traits).lock();

@@ -8,7 +8,7 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
-import dev.holdfast.spring.starter.LogCapture;
+import dev.holdfast.testing.LogCapture;
 import io.github.resilience4j.common.bulkhead.configuration.CommonThreadPoolBulkheadConfigurationProperties;
 import io.github.resilience4j.retry.RetryConfig;
 import io.github.resilience4j.retry.RetryRegistry;
@@ -44,7 +44,8 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 /** An application with a database, and with Resilience4j's aspects on request. */
 abstract class AdviceFixture {
 
-  @RegisterExtension final LogCapture log = new LogCapture("intercept.RetryOrder");
+  @RegisterExtension
+  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.intercept.RetryOrder");
 
   @EnableAspectJAutoProxy(proxyTargetClass = true)
   @EnableTransactionManagement

@@ -8,6 +8,7 @@ import dev.holdfast.spring.EnableLocked;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.integration.HoldfastLockRegistry;
+import dev.holdfast.testing.LogCapture;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultEventExecutorGroup;
@@ -17,19 +18,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.Lock;
-import java.util.logging.Handler;
-import java.util.logging.Level;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
-import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -80,37 +76,20 @@ class EventLoopTest {
   }
 
   private final List<AutoCloseable> resources = new ArrayList<>();
-  private final List<String> warnings = new CopyOnWriteArrayList<>();
-  private final Logger logger = Logger.getLogger("dev.holdfast");
+  @RegisterExtension final LogCapture warnings = LogCapture.warningsInEachTest("dev.holdfast");
+
   private final AnnotationConfigApplicationContext context =
       new AnnotationConfigApplicationContext();
   private final LockClient locks = LockClient.connect("memory:");
 
   private HoldfastTemplate start(String exempt) {
-    Handler handler =
-        new Handler() {
-          @Override
-          public void publish(LogRecord record) {
-            warnings.add(new SimpleFormatter().formatMessage(record));
-          }
-
-          @Override
-          public void flush() {}
-
-          @Override
-          public void close() {}
-        };
     Map<String, Object> properties =
         Map.of("holdfast.spring.strict", true, "holdfast.spring.strict-exempt", exempt);
     context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("p", properties));
     context.register(Application.class, Service.class);
     context.registerBean(LockClient.class, () -> locks);
     context.refresh();
-    // Other tests' applications have raised the root logger's level.
-    logger.setLevel(Level.WARNING);
-    resources.add(() -> logger.setLevel(null));
-    logger.addHandler(handler);
-    resources.add(() -> logger.removeHandler(handler));
+    warnings.clear();
     return context.getBean(HoldfastTemplate.class);
   }
 
@@ -200,7 +179,7 @@ class EventLoopTest {
     for (int i = 0; i < 3; i++) {
       assertThat(on(executor, () -> lockAndUnlock(lock))).isTrue();
     }
-    assertThat(warnings)
+    assertThat(warnings.messages())
         .singleElement()
         .asString()
         .startsWith(getClass().getName() + ".lockAndUnlock takes a lock from getLock on thread");
@@ -214,7 +193,7 @@ class EventLoopTest {
     for (Lock lock : List.of(holdfast.getLock("stock"), locks.lock("stock"))) {
       assertThat(on(executor, () -> lockAndUnlock(lock))).isTrue();
     }
-    assertThat(warnings).isEmpty();
+    assertThat(warnings.messages()).isEmpty();
   }
 
   @Test
@@ -223,14 +202,17 @@ class EventLoopTest {
     Executor loop = executor(Shared.REACTOR);
     assertThat(on(loop, Mono.fromCallable(lock::tryLock)::toFuture).get()).isTrue();
     on(loop, Executors.callable(lock::unlock));
-    assertThat(warnings).singleElement().asString().startsWith(getClass().getName() + " takes");
+    assertThat(warnings.messages())
+        .singleElement()
+        .asString()
+        .startsWith(getClass().getName() + " takes");
   }
 
   @Test
   void exemptMethod_isSilent() throws Exception {
     Lock lock = start("EventLoopTest.lockAndUnlock").getLock("stock");
     assertThat(on(executor(Shared.REACTOR), () -> lockAndUnlock(lock))).isTrue();
-    assertThat(warnings).isEmpty();
+    assertThat(warnings.messages()).isEmpty();
   }
 
   @Test
@@ -243,7 +225,7 @@ class EventLoopTest {
       assertThat(on(loop, this::multi)).isTrue();
       assertThat(on(loop, this::registry)).isTrue();
     }
-    assertThat(warnings)
+    assertThat(warnings.messages())
         .allMatch(it -> it.contains("which many requests share"))
         .map(it -> it.substring(0, it.indexOf(" locks '")).replace(getClass().getName(), ""))
         .containsExactly(".single", ".read", ".multi", ".registry");
@@ -277,6 +259,6 @@ class EventLoopTest {
     assertThat(on(loop, () -> holdfast.lock("stock").call(() -> "done"))).isEqualTo("done");
     assertThat(on(loop, () -> service.reactive().toFuture()).get()).isEqualTo("done");
     on(loop, locks.lock("stock")::acquireAsync).get().close();
-    assertThat(warnings).isEmpty();
+    assertThat(warnings.messages()).isEmpty();
   }
 }

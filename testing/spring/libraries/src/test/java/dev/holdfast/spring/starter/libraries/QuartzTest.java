@@ -8,19 +8,14 @@ import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.starter.libraries.Deployment.Failures;
+import dev.holdfast.testing.LogCapture;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ObjLongConsumer;
-import java.util.logging.Handler;
-import java.util.logging.Level;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -28,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.quartz.Job;
 import org.quartz.JobBuilder;
 import org.quartz.JobDataMap;
@@ -142,23 +138,8 @@ class QuartzTest {
     }
   }
 
-  private final Logger logger = Logger.getLogger("dev.holdfast.spring");
-  private final List<String> warnings = new CopyOnWriteArrayList<>();
-  private final Handler capture =
-      new Handler() {
-        @Override
-        public void publish(LogRecord record) {
-          if (record.getLevel().equals(Level.WARNING)) {
-            warnings.add(record.getMessage());
-          }
-        }
-
-        @Override
-        public void flush() {}
-
-        @Override
-        public void close() {}
-      };
+  @RegisterExtension
+  final LogCapture warnings = LogCapture.warningsInEachTest("dev.holdfast.spring");
 
   private AccountDatabase database;
   private Deployment deployment;
@@ -167,12 +148,10 @@ class QuartzTest {
   void createDatabase(SuiteServers servers) {
     database = new AccountDatabase(servers.primary(POSTGRESQL), "account");
     deployment = new Deployment(servers, database, Store.REDIS).autoConfiguring("quartz");
-    logger.addHandler(capture);
   }
 
   @AfterEach
   void stop() {
-    logger.removeHandler(capture);
     if (deployment != null) {
       deployment.close();
     }
@@ -185,7 +164,7 @@ class QuartzTest {
 
     assertRejectsStaleHolder(PlainJob.class, first, second, Instance::insert);
 
-    assertThat(warnings)
+    assertThat(warnings.messages())
         .filteredOn(it -> it.contains("has no fencing proxy"))
         .isNotEmpty()
         .allSatisfy(it -> assertThat(it).contains(PROXIES, "Quartz").doesNotContain("Declare"));
@@ -200,7 +179,7 @@ class QuartzTest {
     // The final execute runs on the class-based proxy, which therefore sees executeInternal.
     assertRejectsStaleHolder(SpringJob.class, first, second, Instance::insertDirectly);
 
-    assertThat(warnings).noneMatch(it -> it.contains("proxy") || it.contains("no lock"));
+    assertThat(warnings.messages()).noneMatch(it -> it.contains("proxy") || it.contains("no lock"));
   }
 
   @Test
@@ -212,7 +191,7 @@ class QuartzTest {
       assertThat(holdsLock(instance, SelfCallingJob.class)).isFalse();
     }
 
-    assertThat(warnings)
+    assertThat(warnings.messages())
         .satisfiesExactly(
             it -> assertThat(it).contains("AnnotatedSpringJob.execute(", "final", "no lock"),
             it -> assertThat(it).contains("SelfCallingJob, execute calls bill", "no lock"));
@@ -226,7 +205,7 @@ class QuartzTest {
     assertThat(holdsLock(instance, AnnotatedSpringJob.class)).isTrue();
     assertThat(holdsLock(instance, PlainJob.class)).isTrue();
 
-    assertThat(warnings)
+    assertThat(warnings.messages())
         .singleElement()
         .asString()
         .contains("$SpringJob, execute calls executeInternal", "no lock");
