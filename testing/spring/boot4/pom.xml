@@ -187,6 +187,11 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>dev.holdfast</groupId>
+          <artifactId>holdfast-tck</artifactId>
+          <scope>test</scope>
+        </dependency>
       </dependencies>
       <properties>
         <dependenciesToScan>dev.holdfast:holdfast-spring:test-jar</dependenciesToScan>

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.engine.session.ManualTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class ActivityReportTest {
   private static final Duration WAIT = Duration.ofHours(1);
 
-  private final SteppedTime time = new SteppedTime();
+  private final ManualTime time = new ManualTime();
   private final String uri = "memory://" + UUID.randomUUID();
   private final LockClient client = time.configure(LockClient.builder(uri)).connect();
   private final LockClient other = time.configure(LockClient.builder(uri)).connect();

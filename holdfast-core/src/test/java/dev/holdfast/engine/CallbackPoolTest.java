@@ -3,6 +3,7 @@ package dev.holdfast.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.engine.session.ManualTime;
 import dev.holdfast.store.support.ClientThreads;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +19,7 @@ class CallbackPoolTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  private final SteppedTime timer = new SteppedTime();
+  private final ManualTime timer = new ManualTime();
   private final CallbackPool pool =
       new CallbackPool("CallbackPoolTest", timer, new ClientThreads());
   private final CompletableFuture<Boolean> testEnded = new CompletableFuture<>();

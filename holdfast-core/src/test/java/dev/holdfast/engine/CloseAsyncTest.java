@@ -12,6 +12,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
 import dev.holdfast.ReleaseUnknownException;
+import dev.holdfast.engine.session.ManualTime;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -29,7 +30,7 @@ class CloseAsyncTest {
 
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  private final SteppedTime time = new SteppedTime();
+  private final ManualTime time = new ManualTime();
   private final LockClient client =
       time.configure(LockClient.builder("memory://" + UUID.randomUUID())).connect();
   private final DistributedLock lockA = client.lock("a");

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
+import dev.holdfast.engine.session.ManualTime;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +35,7 @@ class InterruptedMultiLockTest {
    * cannot depend on a response.
    */
   private static int holdCountAfterInterrupt(int steps) throws Exception {
-    SteppedTime time = new SteppedTime();
+    ManualTime time = new ManualTime();
     LockClient client =
         time.configure(LockClient.builder("memory://" + UUID.randomUUID())).connect();
     DistributedLock a = client.lock("a");

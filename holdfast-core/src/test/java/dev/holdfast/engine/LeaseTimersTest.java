@@ -9,6 +9,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
 import dev.holdfast.RevokeMode;
+import dev.holdfast.engine.session.ManualTime;
 import dev.holdfast.engine.time.TimerThread;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -23,7 +24,7 @@ class LeaseTimersTest {
 
   private static final Duration HOUR = Duration.ofHours(1);
 
-  private final SteppedTime time = new SteppedTime();
+  private final ManualTime time = new ManualTime();
   private final LockClient client =
       time.configure(LockClient.builder("memory://" + UUID.randomUUID())).connect();
   private final DistributedLock lock = client.lock("a");

@@ -2,6 +2,7 @@ package dev.holdfast.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.engine.session.ManualTime;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -25,7 +26,7 @@ class WaiterScalingTest {
   private static final int FEW_WAITERS = 2_000;
 
   private final String address = "memory://" + UUID.randomUUID();
-  private final SteppedTime time = new SteppedTime();
+  private final ManualTime time = new ManualTime();
   private final LockClient client =
       time.configure(LockClient.builder(address)).maxBacklog(2 * MANY_WAITERS).connect();
   private final LockClient other = time.configure(LockClient.builder(address)).connect();

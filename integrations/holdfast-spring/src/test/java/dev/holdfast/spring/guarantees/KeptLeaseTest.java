@@ -26,7 +26,7 @@ import org.springframework.core.annotation.AliasFor;
 class KeptLeaseTest extends GetLockFixture {
 
   // Static, because the superclass connects before this class has its fields.
-  private static final SteppedTime TIME = new SteppedTime();
+  private static final VirtualTimeThread TIME = new VirtualTimeThread();
 
   private static final Duration LEASE_TIME = ofSeconds(6);
   private static final Runnable NOTHING = steps();
