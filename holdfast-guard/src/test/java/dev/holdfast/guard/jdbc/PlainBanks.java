@@ -32,6 +32,6 @@ public class PlainBanks implements Applications {
 
   @Override
   public List<String> modules() {
-    return List.of("holdfast-core", "holdfast-guard", "stores/holdfast-jdbc");
+    return List.of("holdfast-core", "holdfast-guard", "holdfast-jdbc");
   }
 }

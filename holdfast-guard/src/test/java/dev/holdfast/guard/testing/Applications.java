@@ -15,7 +15,7 @@ public interface Applications {
   /** Whether this module runs the program with that number. */
   boolean runs(Case subject, int program);
 
-  /** The folders of the library's modules that these applications use. */
+  /** The library's modules that these applications use. */
   List<String> modules();
 
   default List<Integer> programs(Case subject) {

@@ -7,7 +7,9 @@ import dev.holdfast.guard.testing.Examiner.Result;
 import dev.holdfast.guard.testing.Oracle.Verdict;
 import dev.holdfast.guard.testing.Traits.Trait;
 import dev.holdfast.testing.Release;
+import dev.holdfast.testing.ReleaseBuild;
 import dev.holdfast.testing.process.ChildJvm;
+import dev.holdfast.testing.process.LineProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -49,7 +51,7 @@ record EarlierRelease(Release release) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(ChildJvm.SHORT_LIVED);
-    command.addAll(List.of("-cp", ReleaseBuild.classPath(release, applications.modules())));
+    command.addAll(List.of("-cp", ReleaseBuild.of(release, applications.modules()).classPath()));
     command.add("-Dseed=" + Case.SEED);
     System.getProperties().stringPropertyNames().stream()
         .filter(name -> name.matches("depth|search|generated\\..*"))
@@ -58,10 +60,14 @@ record EarlierRelease(Release release) {
     command.add(cluster.address());
     command.add(applications.getClass().getName());
     cases.forEach(it -> command.add(it.path()));
-    return ReleaseBuild.run(command, Duration.ofMinutes(5L * cases.size())).stream()
-        .filter(line -> line.startsWith(CORRECT))
-        .map(line -> line.substring(CORRECT.length()))
-        .toList();
+    try (LineProcess process = LineProcess.start(toString(), new ProcessBuilder(command))) {
+      int status = process.awaitExit(Duration.ofMinutes(5L * cases.size()));
+      assertThat(status).as("%s: %s", this, process.errorLines()).isZero();
+      return process.lines().stream()
+          .filter(line -> line.startsWith(CORRECT))
+          .map(line -> line.substring(CORRECT.length()))
+          .toList();
+    }
   }
 
   /** The arguments are a cluster's address, the class of the {@link Applications}, and cases. */

@@ -10,6 +10,7 @@ import dev.holdfast.guard.jdbc.GuardDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.jdbc.PlainBanks;
 import dev.holdfast.guard.jdbc.PrunedTable;
+import dev.holdfast.testing.ReleaseBuild;
 import dev.holdfast.testing.process.ChildJvm;
 import dev.holdfast.testing.process.LineProcess;
 import java.io.BufferedReader;
@@ -71,7 +72,7 @@ class PruneBesideReleasesTest {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(ChildJvm.SHORT_LIVED);
     command.add("-cp");
-    command.add(ReleaseBuild.classPath(earlier.release(), new PlainBanks().modules()));
+    command.add(ReleaseBuild.of(earlier.release(), new PlainBanks().modules()).classPath());
     command.addAll(List.of(Client.class.getName(), url, table));
     return LineProcess.start("client", new ProcessBuilder(command));
   }

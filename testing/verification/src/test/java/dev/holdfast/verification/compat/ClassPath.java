@@ -1,5 +1,6 @@
 package dev.holdfast.verification.compat;
 
+import dev.holdfast.testing.ReleaseBuild;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.FileSystem;
@@ -12,9 +13,6 @@ import java.util.stream.Stream;
 
 /** Splits the test class path into Holdfast's modules and third-party libraries. */
 final class ClassPath {
-
-  /** Libraries that only the Spring modules compile against. This module's POM copies them here. */
-  private static final Path OPTIONAL_LIBRARIES = Path.of("target/compat/lib");
 
   private ClassPath() {}
 
@@ -48,9 +46,7 @@ final class ClassPath {
    * by those on the class path.
    */
   static List<Path> compileLibraries() throws IOException {
-    try (Stream<Path> optional = Files.list(OPTIONAL_LIBRARIES)) {
-      return Stream.concat(optional, libraries().stream()).toList();
-    }
+    return Stream.concat(ReleaseBuild.copiedLibraries().stream(), libraries().stream()).toList();
   }
 
   /** The directory of this module's test classes. */

@@ -185,8 +185,7 @@ class MixedClientsTest implements UsesReleases {
     for (String file :
         List.of("dev/holdfast/LockClient.class", "dev/holdfast/redis/script/take-plain-2.lua")) {
       assertThat(loader.resources(file))
-          .containsExactly(
-              new ReleaseBuild(version.release()).classes().resolve(file).toUri().toURL());
+          .containsExactly(Releases.classes(version.release()).resolve(file).toUri().toURL());
     }
   }
 

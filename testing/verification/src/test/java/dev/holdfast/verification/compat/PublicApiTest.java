@@ -3,6 +3,7 @@ package dev.holdfast.verification.compat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.Release;
+import dev.holdfast.testing.ReleaseBuild;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
@@ -63,8 +64,7 @@ class PublicApiTest implements UsesReleases {
   @MethodSource("dev.holdfast.testing.Release#tested")
   void currentApi_isBinaryAndSourceCompatible(Release release) throws Exception {
     List<JApiClass> api =
-        compare(
-            new ReleaseBuild(release).classes(), ClassPath.modules(), ClassPath.compileLibraries());
+        compare(Releases.classes(release), ClassPath.modules(), ClassPath.compileLibraries());
     assertThat(api)
         .filteredOn(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
         .extracting(PublicApiTest::packageOf)

@@ -15,14 +15,14 @@ interface UsesReleases {
 
   @BeforeAll
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  static void buildReleases() throws IOException, InterruptedException {
+  static void buildReleases() throws IOException {
     for (Release release : Release.tested()) {
-      new ReleaseBuild(release).build();
+      Releases.build(release);
     }
     for (Version compared :
         Stream.concat(Version.baselines(), Stream.of(Version.candidate())).toList()) {
       if (!compared.equals(Version.CURRENT)) {
-        new ReleaseBuild(compared.release()).build();
+        Releases.build(compared.release());
       }
     }
   }

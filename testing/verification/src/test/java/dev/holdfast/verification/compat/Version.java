@@ -172,8 +172,7 @@ record Version(String name) {
 
   private static synchronized ClassLoader loaderOf(Release release) throws IOException {
     if (!LOADERS.containsKey(release)) {
-      List<Path> entries =
-          new ArrayList<>(List.of(new ReleaseBuild(release).classes(), ClassPath.tests()));
+      List<Path> entries = new ArrayList<>(List.of(Releases.classes(release), ClassPath.tests()));
       entries.addAll(ClassPath.libraries());
       List<URL> urls = new ArrayList<>();
       for (Path entry : entries) {

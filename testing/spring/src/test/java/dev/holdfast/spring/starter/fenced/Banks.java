@@ -42,7 +42,6 @@ public final class Banks implements Applications {
 
   @Override
   public List<String> modules() {
-    return List.of(
-        "holdfast-core", "holdfast-guard", "stores/holdfast-jdbc", "integrations/holdfast-spring");
+    return List.of("holdfast-core", "holdfast-guard", "holdfast-jdbc", "holdfast-spring");
   }
 }
