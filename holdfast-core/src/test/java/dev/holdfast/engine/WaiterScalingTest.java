@@ -2,10 +2,10 @@ package dev.holdfast.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.engine.session.ManualTime;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.engine.session.ManualTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that the work per waiter does not depend on the number of waiters, by comparing CPU time
  * and allocated bytes.
  */
+@Tag("slow")
 class WaiterScalingTest {
 
   private static final Duration HOUR = Duration.ofHours(1);

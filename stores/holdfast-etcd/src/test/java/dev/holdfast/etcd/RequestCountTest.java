@@ -9,11 +9,13 @@ import dev.holdfast.LockClient;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the requests and writes per lock with etcd's own metrics, independently of timing. */
+@Tag("slow")
 class RequestCountTest {
 
   private static final int ROUNDS = 50;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.testing.LogCapture;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreRefusedException;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.TestCertificates;
 import java.nio.file.Files;
@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class TlsAndLoginTest {
 
   private static final Duration WAIT = Duration.ofSeconds(5);
@@ -35,7 +36,6 @@ class TlsAndLoginTest {
   }
 
   @Test
-  @Tag("slow")
   void mutualTls_worksWithFileAndInMemoryCertificates() throws Exception {
     TestCertificates certificates = TestCertificates.create(folder);
     try (EtcdServer server = EtcdServer.start(certificates)) {
@@ -61,7 +61,6 @@ class TlsAndLoginTest {
   }
 
   @Test
-  @Tag("slow")
   void certificatesRotate_refusalIsLogged_andTheLeaseSurvives(@TempDir Path clientCerts)
       throws Exception {
     Duration timeout = Duration.ofSeconds(30);

@@ -7,9 +7,11 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.Ports;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every call terminates, even if the server does not respond. */
+@Tag("slow")
 class UnreachableTest {
 
   @Test

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.holdfast.testing.LogCapture;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
@@ -17,6 +16,7 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.tck.fixture.Waits;
 import dev.holdfast.testing.CiCases;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.SharedServers;
@@ -36,6 +36,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 
 /** Connecting as an ordinary user. Errors name their cause, and never contain the password. */
+@Tag("slow")
 class LoginTest {
 
   private static final String PASSWORD = "s3cr3t-Pw";
@@ -158,7 +159,6 @@ class LoginTest {
   }
 
   @OnEachDatabase
-  @Tag("slow")
   @CiCases("MARIADB")
   void fullServer_isNamed_andConnectedClientsKeepTheirLeases(StoreFixture database)
       throws Exception {
@@ -179,7 +179,6 @@ class LoginTest {
   }
 
   @OnEachDatabase
-  @Tag("slow")
   @CiCases("POSTGRESQL")
   void exhaustedPool_doesNotAffectAConnectedClient(StoreFixture database) throws Exception {
     HikariDataSource pool = database.closeLater(new HikariDataSource());

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@link LockClient#diagnose} on every Redis topology. */
+@Tag("slow")
 class DiagnosisTest {
 
   private static List<StoreFinding> diagnose(String uri) {
@@ -160,7 +161,6 @@ class DiagnosisTest {
   }
 
   @Test
-  @Tag("slow")
   void undeliveredMessages_failTheHandoff() throws IOException {
     try (RedisServer server = RedisServer.start();
         RewritingProxy proxy =
@@ -181,7 +181,6 @@ class DiagnosisTest {
   }
 
   @Test
-  @Tag("slow")
   void clockOffsetAndLatency_areWarnings() {
     SteppableClock.assumeAvailable();
     try (RedisServer server = RedisServer.builder().steppableClock().start();
@@ -257,7 +256,6 @@ class DiagnosisTest {
   }
 
   @Test
-  @Tag("slow")
   void longestTtl_underSentinel_needsAPrimaryThatStopsWhenItIsCutOff() throws Exception {
     try (RedisSentinel group = RedisSentinel.builder().start()) {
       String uri = group.uri() + "?longestTtl=10s";
@@ -304,7 +302,6 @@ class DiagnosisTest {
   }
 
   @Test
-  @Tag("slow")
   void longestTtl_beforeRedis627_isUnsafeOnlyWithReplicas() throws Exception {
     String program = System.getenv().getOrDefault("HOLDFAST_TEST_REDIS626", "");
     Prerequisites.assume(!program.isEmpty(), "no Redis 6.2.6: run dev/test --ci");
@@ -356,7 +353,6 @@ class DiagnosisTest {
 
   @ParameterizedTest
   @CsvSource({"EMBEDDED_6_2,native", "DISTRIBUTION,redisson"})
-  @Tag("slow")
   void cluster_checksEveryPrimary(RedisVersion version, String layout) {
     try (RedisCluster cluster =
         RedisCluster.builder()
@@ -375,7 +371,6 @@ class DiagnosisTest {
   }
 
   @Test
-  @Tag("slow")
   void sentinel_checksReplicasAndSentinels() {
     try (RedisSentinel group = RedisSentinel.builder().downAfter(Duration.ofSeconds(30)).start()) {
       RedisServer primary = group.primary();

@@ -111,6 +111,7 @@ class TlsTest {
   }
 
   @Test
+  @Tag("slow")
   void pastedFiles_andOtherKeyFormats_work() throws Exception {
     TestCertificates files = startServer("IP:127.0.0.1", true);
     String uri =
@@ -131,6 +132,7 @@ class TlsTest {
   }
 
   @Test
+  @Tag("slow")
   void halfWrittenFile_isNamed_untilItIsComplete() throws Exception {
     TestCertificates files = startServer("IP:127.0.0.1", true);
     String uri =
@@ -155,6 +157,7 @@ class TlsTest {
   }
 
   @Test
+  @Tag("slow")
   void clientKey_isNotEncryptedForEachConnection() throws Exception {
     TestCertificates files = startServer("IP:127.0.0.1", true);
     // A PKCS12 key store encrypts each key that is added, which is slow. With an unknown algorithm,

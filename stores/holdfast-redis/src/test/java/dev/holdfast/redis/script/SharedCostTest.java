@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.testing.server.RawRedis;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The number of Redis commands that a script runs per lock operation does not grow with the number
  * of shared holders (readers) or waiters.
  */
+@Tag("slow")
 class SharedCostTest extends ScriptTestBase {
 
   private void resetWithReaders(int count) {

@@ -2,14 +2,15 @@ package dev.holdfast.spring.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.LogCapture;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastConnectionDetails;
 import dev.holdfast.spring.boot.RedisDetails;
+import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.util.ClassUtils;
 
 /** Tests what startup logs about the store, with Spring Data Redis on the class path. */
+@Tag("slow")
 class StoreReportTest {
 
   private static final String HOST =
@@ -33,7 +35,8 @@ class StoreReportTest {
 
   private static RedisServer redis;
 
-  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot.StoreReport");
+  @RegisterExtension
+  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot.StoreReport");
 
   @BeforeAll
   static void start() {
