@@ -153,12 +153,16 @@ class RestrictedServerTest {
     String info =
         "redis_version:7.2.0\r\nuptime_in_seconds:99999999\r\nmaxmemory_policy:noeviction";
     String fixedInfoReply = "$" + info.length() + "\r\n" + info + "\r\n";
+    // The refused attempt takes the whole timeout.
+    String options = "?longestTtl=10m&timeout=3s&nodeTimeout=3s&connectTimeout=30s";
     try (RedisServer server = RedisServer.start();
         RewritingProxy proxy =
             new RewritingProxy(
                 server, reply -> reply.contains("redis_version:") ? fixedInfoReply : reply);
         LockClient client =
-            lenientBuilder("redlock://" + proxy.address() + "?longestTtl=10m").connect()) {
+            LockClient.builder("redlock://" + proxy.address() + options)
+                .connectWait(WAIT_TIMEOUT)
+                .connect()) {
       assertCanLock(client);
       command(server, "CLIENT", "KILL", "USER", "default");
       await()
