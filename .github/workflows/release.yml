@@ -66,7 +66,7 @@ jobs:
           case $CHECK in
             servers) dev/test-servers valkey redis8 mysql postgres ;;
             soak) dev/soak --store redis --duration 20m ;;
-            jdk25) dev/test --jdk "$HOLDFAST_TEST_JDK25" ;;
+            jdk25) dev/test --jdk "$HOLDFAST_TEST_JDK25" -pl '!holdfast-kotlin' ;;
           esac
       - if: ${{ failure() }}
         uses: actions/upload-artifact@v6

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the servers of the production page. The Boot starter's tests run its application. */
+/** Checks the servers of the production page. {@code ProductionPageTest} runs its application. */
 @Tag("slow")
 class ProductionDoctorTest {
   private static final ManualPage PAGE = ManualPage.read("docs/production.md");
