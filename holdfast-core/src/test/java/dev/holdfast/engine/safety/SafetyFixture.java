@@ -19,6 +19,7 @@ import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.Token;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,6 +103,10 @@ abstract class SafetyFixture {
     return space.inspect(LOCK).holders();
   }
 
+  final List<LockView.Waiter> queueInStore() {
+    return space.inspect(LOCK).queue();
+  }
+
   final void endSessions() {
     space.sessions().forEach(space::endSession);
   }
@@ -112,6 +117,11 @@ abstract class SafetyFixture {
 
   static Lease acquire(DistributedLock target) {
     return resultOf(target.acquireAsync(WAIT));
+  }
+
+  /** The number of the store's grant, which is equal for leases that share or reuse one. */
+  static long grantOf(Lease lease) {
+    return Token.sequence(lease.fencingToken());
   }
 
   static <T> T resultOf(CompletableFuture<T> future) {
