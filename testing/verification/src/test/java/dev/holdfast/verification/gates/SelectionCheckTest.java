@@ -31,6 +31,8 @@ class SelectionCheckTest {
         "LockTest",
         "LockTest#a+b",
         "#a",
+        "LockTest$Nested#a*",
+        "ShopTest$Nested",
         "Lo?k*, ShopTest",
         "dev.x.LockTest",
         "**/LockTest.java",
@@ -48,7 +50,8 @@ class SelectionCheckTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"LokTest", "ockTest", "Lock", "dev.y.LockTest", "Fair*#a"})
+  @ValueSource(
+      strings = {"LokTest", "ockTest", "Lock", "dev.y.LockTest", "Fair*#a", "LokTest$Nested"})
   void nameThatMatchesNoTest_fails_evenIfOtherTestsRan(String name) throws IOException {
     writeSurefireReport("core", "dev.x.LockTest", PASSED);
     assertFails("-Dtest=LockTest," + name, "no test matches '" + name + "'");
@@ -63,8 +66,8 @@ class SelectionCheckTest {
   }
 
   @Test
-  void reportOfAModuleThreeFoldersDeep_isFound() throws IOException {
-    writeSurefireReport("integrations/lines/3.2", "dev.x.LockTest", PASSED);
+  void reportOfAModuleFourFoldersDeep_isFound() throws IOException {
+    writeSurefireReport("testing/spring/lines/3.2", "dev.x.LockTest", PASSED);
     try (LineProcess check = check("-Dtest=LockTest")) {
       assertThat(check.awaitExit(WAIT)).isZero();
     }
