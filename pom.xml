@@ -6,30 +6,35 @@
   <modelVersion>4.0.0</modelVersion>
 
   <!--
-    The profiles at the end of this file, and what activates each. CONTRIBUTING.md has the commands.
+    The profiles at the end of this file. CONTRIBUTING.md has the commands.
 
-    Which tests run. Without these: the tests that are tagged neither "slow" nor "full".
-      ci               -Ddepth=ci                  dev/test's option "ci"
-      full             -Ddepth=full                its options "full" and "search"
-      search           -Dsearch=true               its option "search"
-      named-test       -Dtest=NAME                 ignores the tags
-      virtual-threads  -Dvirtual-threads.jdk=HOME  dev/test's options "ci" and "full"
-      dependency-only  -Dmodule.selection, in modules without target/selected; dev/test sets both
+    The columns: a profile, what activates it, and the options of dev/test or the other scripts that
+    use it. "Default" is dev/test without options.
+
+    Which tests run. Without these, those that are tagged neither "slow" nor "full".
+      ci               -Ddepth=ci                  ci, docs
+      full             -Ddepth=full                full, search; -Dtest without a depth
+      search           -Dsearch=true               search
+      named-test       -Dtest=NAME                 -Dtest
+      virtual-threads  -Dvirtual-threads.jdk=HOME  ci, full, search; not with -Dtest
+      dependency-only  -Dmodule.selection, unless  default, -pl, changed, docs: they create that
+                       target/selected exists      file in the modules to test
 
     Which modules are built.
-      more-modules     -Pmore-modules, or a depth  the examples, and further lines of Spring Boot
-      quarkus-example  -Pquarkus-example           dev/test's option "full"
+      more-modules     -Pmore-modules, or -Ddepth  all but default; dev/format
+      quarkus-example  -Pquarkus-example           full, search
 
     Which checks run.
-      static-checks    always, unless turned off   dev/test without a selection turns it off
-      recheck          the file target/unchecked   that run of dev/test leaves it
-      no-tests         -Dholdfast.unchecked        ./holdfast, dev/install, dev/dist; no checks either
-      jdk-18-and-up    the JDK's version           compiler warnings are not errors
-      jdk-25-and-up    the JDK's version           no formatter
+      static-checks    always; -P!static-checks    all but default
+                       or no-tests turns it off
+      recheck          the file target/unchecked   default leaves it for the next checked build
+      no-tests         -Dholdfast.unchecked        ./holdfast, dev/install, dev/dist, dev/javadoc
+      jdk-18-and-up    the JDK that runs Maven
+      jdk-25-and-up    the JDK that runs Maven
 
     Other goals.
       publish          -Ppublish                   dev/install, dev/dist
-      dist             -Pdist                      dev/dist
+      dist             -Pdist                      dev/dist, dev/javadoc
       format           -Pformat                    dev/format
       mutate           -Pmutate                    dev/mutate
   -->
