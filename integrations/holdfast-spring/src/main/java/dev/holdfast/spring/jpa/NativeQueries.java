@@ -1,10 +1,8 @@
 package dev.holdfast.spring.jpa;
 
 import jakarta.persistence.Tuple;
-import java.lang.reflect.Field;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -34,34 +32,35 @@ final class NativeQueries {
 
   private NativeQueries() {}
 
-  static void observe(SessionFactoryImplementor factory) {
+  /**
+   * Wraps the interpreter of a factory that is being built. That is the only chance, because the
+   * factory keeps it in a final field. Until the activation, the wrapper only passes calls on.
+   */
+  static void install(SessionFactoryImplementor factory) {
     // Not getService, after which the registry would keep returning the original.
     var binding = factory.getServiceRegistry().locateServiceBinding(NativeQueryInterpreter.class);
-    Object original =
-        Objects.requireNonNullElseGet(
-            binding.getService(),
-            () -> binding.getLifecycleOwner().initiateService(binding.getServiceInitiator()));
-    binding.setService(wrap(original));
+    if (binding.getService() == null) {
+      var registry = binding.getLifecycleOwner();
+      binding.setService(registry.initiateService(binding.getServiceInitiator()));
+      registry.injectDependencies(binding);
+      registry.configureService(binding);
+      registry.startService(binding);
+    }
+    binding.setService(
+        (NativeQueryInterpreter) proxy(binding.getService(), NativeQueries::wrapPlan));
   }
 
-  /** A built factory has copied the service, and has no SPI to replace it. */
-  static void observeBuilt(SessionFactoryImplementor factory) throws ReflectiveOperationException {
-    var engine = factory.getQueryEngine();
-    Field interpreter = engine.getClass().getDeclaredField("nativeQueryInterpreter");
-    interpreter.setAccessible(true);
-    interpreter.set(engine, wrap(engine.getNativeQueryInterpreter()));
-    // This only empties the cache, whose plans are not wrapped.
-    engine.getInterpretationCache().close();
-  }
-
-  private static NativeQueryInterpreter wrap(Object original) {
-    return (NativeQueryInterpreter) proxy(original, NativeQueries::wrapPlan);
+  /** Discards the plans that a factory has cached before the activation: they are not wrapped. */
+  static void discardPlans(SessionFactoryImplementor factory) {
+    // This only empties the cache.
+    factory.getQueryEngine().getInterpretationCache().close();
   }
 
   private static @Nullable Object wrapPlan(MethodInvocation call) throws Throwable {
     Object result = call.proceed();
     try {
-      if (result instanceof NativeSelectQueryPlan<?>
+      if (HibernateIntegrator.isActive()
+          && result instanceof NativeSelectQueryPlan<?>
           && call.getArguments()[0] instanceof NativeSelectQueryDefinition<?> query) {
         String table = copiedTable(query.getSqlString());
         return proxy(result, execution -> runAndMark(execution, table));

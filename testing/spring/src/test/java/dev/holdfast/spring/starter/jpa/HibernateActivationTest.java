@@ -12,6 +12,10 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import java.lang.reflect.Proxy;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,15 +24,17 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.event.spi.EventType;
+import org.hibernate.service.spi.SessionFactoryServiceContributor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
@@ -38,7 +44,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Hibernate is changed only for an application that refreshes entities. */
+/** Hibernate is observed only for an application that refreshes entities. */
 class HibernateActivationTest {
 
   private static final String COMPUTE = "SELECT id, 7 AS amount FROM item";
@@ -68,12 +74,12 @@ class HibernateActivationTest {
   }
 
   @Test
-  void withoutLockedMethods_hibernateIsUntouched() {
+  void withoutLockedMethods_hibernateIsNotObserved() {
     runner.run(context -> assertObserved(context, false));
   }
 
   @Test
-  void disabled_hibernateIsUntouched() {
+  void disabled_hibernateIsNotObserved() {
     runner
         .withBean(Service.class)
         .withPropertyValues("holdfast.enabled=false")
@@ -134,6 +140,37 @@ class HibernateActivationTest {
     }
   }
 
+  @Test
+  void activationAfterTheBuild_keepsTheFactorysInterpreter() {
+    runner.run(
+        context -> {
+          var factory = context.getBean(EntityManagerFactory.class);
+          var engine = factory.unwrap(SessionFactoryImplementor.class).getQueryEngine();
+          Object finalField = engine.getNativeQueryInterpreter();
+          assertObserved(context, false);
+
+          context.getAutowireCapableBeanFactory().createBean(Service.class);
+
+          assertObserved(context, true);
+          assertThat(engine.getNativeQueryInterpreter()).isSameAs(finalField);
+        });
+  }
+
+  @Test
+  void applicationsOwnInterpreter_isStartedAndUsed(@TempDir Path classes) throws Exception {
+    Files.writeString(
+        Files.createDirectories(classes.resolve("META-INF/services"))
+            .resolve(SessionFactoryServiceContributor.class.getName()),
+        OwnInterpreter.Contributor.class.getName());
+    URL[] path = {classes.toUri().toURL()};
+    try (var loader = new URLClassLoader(path, getClass().getClassLoader());
+        var factory = newFactory(loader);
+        var entities = factory.createEntityManager()) {
+      assertThat(entities.createNativeQuery("any query").getSingleResult())
+          .isEqualTo("injected configured started");
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void hibernateThatCannotBeLinked_warns_andEveryCallRereadsEverything(boolean active) {
@@ -180,8 +217,7 @@ class HibernateActivationTest {
   private static void assertObserved(ApplicationContext context, boolean observed) {
     var factory =
         context.getBean(EntityManagerFactory.class).unwrap(SessionFactoryImplementor.class);
-    assertThat(AopUtils.isAopProxy(factory.getQueryEngine().getNativeQueryInterpreter()))
-        .isEqualTo(observed);
+    assertThat(marksComputedEntities(context)).isEqualTo(observed);
     var listeners = factory.getEventEngine().getListenerRegistry();
     for (EventType<?> type :
         List.of(EventType.LOAD, EventType.AUTO_FLUSH, EventType.FLUSH, EventType.POST_LOAD)) {
@@ -189,8 +225,21 @@ class HibernateActivationTest {
     }
   }
 
+  /** A session gets a property of ours when the first entity is marked. */
+  private static boolean marksComputedEntities(ApplicationContext context) {
+    try (var entities = context.getBean(EntityManagerFactory.class).createEntityManager()) {
+      entities.createNativeQuery("SELECT 1 AS id, 7 AS amount", Item.class).getSingleResult();
+      return entities.getProperties().keySet().stream().anyMatch(it -> it.contains("holdfast"));
+    }
+  }
+
   private static EntityManagerFactory newFactory() {
+    return newFactory(HibernateActivationTest.class.getClassLoader());
+  }
+
+  private static EntityManagerFactory newFactory(ClassLoader loader) {
     var bean = new LocalContainerEntityManagerFactoryBean();
+    bean.setResourceLoader(new DefaultResourceLoader(loader));
     bean.setDataSource(new DriverManagerDataSource(Shop.inMemoryUrl()));
     bean.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
     bean.setJpaPropertyMap(Map.of("hibernate.hbm2ddl.auto", "create-only"));
