@@ -104,19 +104,21 @@
     <zookeeper.version>3.9.7</zookeeper.version>
     <picocli.version>4.7.7</picocli.version>
     <embedded-redis.version>1.4.4</embedded-redis.version>
-    <redisson.version>4.7.0</redisson.version>
+    <redisson.version>4.8.0</redisson.version>
     <!-- That of Spring Boot 3.5: it is optional for the guards. -->
     <spring.version>6.2.19</spring.version>
     <!-- The two lines of Spring Boot that we support, each in its own starter. -->
     <spring-boot3.version>3.5.16</spring-boot3.version>
-    <spring-boot4.version>4.1.3</spring-boot4.version>
+    <spring-boot4.version>4.2.0</spring-boot4.version>
     <!-- For modules that use Spring 7 without Spring Boot. -->
-    <spring7.version>7.0.11</spring7.version>
+    <spring7.version>7.1.0</spring7.version>
     <!-- That of Spring Boot 3.5. -->
     <micrometer.version>1.15.12</micrometer.version>
     <!-- The lowest line with generic registries, and the one before; see docs/decisions. -->
     <spring-integration.version>7.0.8</spring-integration.version>
     <spring-integration6.version>6.5.10</spring-integration6.version>
+    <!-- That of Spring Boot 4.2. -->
+    <spring-integration.newest.version>7.2.0</spring-integration.newest.version>
     <!-- The lowest ShedLock we support, and the newest that we have tried. -->
     <shedlock.version>6.6.1</shedlock.version>
     <shedlock.newest.version>7.12.0</shedlock.newest.version>
@@ -950,7 +952,7 @@
       </activation>
       <modules>
         <module>testing/spring/boot3</module>
-        <module>testing/spring/boot3-lines</module>
+        <module>testing/spring/lines</module>
         <module>testing/spring/test-starter</module>
         <module>examples/new-spring-project</module>
         <module>examples/database-only</module>

@@ -14,7 +14,7 @@ updates:
       interval: weekly
     # These name exact old versions, or those of published measurements.
     exclude-paths:
-      - testing/spring/boot3-lines/**
+      - testing/spring/lines/**
       - testing/benchmarks/**
     groups:
       patches:

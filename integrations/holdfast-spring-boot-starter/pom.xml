@@ -18,6 +18,8 @@
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.boot4</automatic.module.name>
+    <!-- Not the newest: Gradle would upgrade an application to the version in the published POM. -->
+    <spring-boot.version>4.1.3</spring-boot.version>
   </properties>
 
   <dependencyManagement>
@@ -25,7 +27,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>${spring-boot4.version}</version>
+        <version>${spring-boot.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

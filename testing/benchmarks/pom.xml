@@ -26,7 +26,7 @@
     <netty.version>4.2.18.Final</netty.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <spring-integration.version>7.1.2</spring-integration.version>
+    <spring-integration.version>${spring-integration.newest.version}</spring-integration.version>
     <shedlock.version>${shedlock.newest.version}</shedlock.version>
   </properties>
 
@@ -34,8 +34,16 @@
     <dependencies>
       <dependency>
         <groupId>org.springframework</groupId>
-        <artifactId>spring-jdbc</artifactId>
+        <artifactId>spring-framework-bom</artifactId>
         <version>${spring7.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <!-- Our starter asks for an older one. -->
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-starter</artifactId>
+        <version>${spring-boot4.version}</version>
       </dependency>
       <dependency>
         <!-- jetcd's parts of gRPC must have the version of ours. -->

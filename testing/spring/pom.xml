@@ -26,6 +26,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <spring-boot.version>${spring-boot4.version}</spring-boot.version>
+    <tests.private>false</tests.private>
     <shared.tests>${maven.multiModuleProjectDirectory}/testing/spring/src/test</shared.tests>
   </properties>
 
@@ -192,6 +193,18 @@
                 <source>${shared.tests}/java</source>
               </sources>
             </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- For the module "lines". -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
           </execution>
         </executions>
       </plugin>

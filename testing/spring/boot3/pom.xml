@@ -19,7 +19,6 @@
     <spring-boot.version>${spring-boot3.version}</spring-boot.version>
     <!-- boot4 has Redisson 4. -->
     <redisson.version>3.27.2</redisson.version>
-    <tests.private>false</tests.private>
   </properties>
 
   <dependencies>
@@ -79,18 +78,6 @@
   <build>
     <plugins>
       <plugin>
-        <!-- For boot3-lines. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
@@ -115,7 +102,7 @@
       <properties>
         <surefire.includes>
           **/boot3/*Test, ActuatorTest, CounterTest, FencedLockProcessesTest,
-          GetLockPostgresqlTest, OpenInViewTest, RedissonBeanTest
+          GetLockPostgresqlTest, LinkageTest, OpenInViewTest, RedissonBeanTest
         </surefire.includes>
       </properties>
     </profile>

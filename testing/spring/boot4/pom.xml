@@ -119,7 +119,7 @@
     <dependency>
       <groupId>io.opentelemetry.instrumentation</groupId>
       <artifactId>opentelemetry-jdbc</artifactId>
-      <version>2.28.1-alpha</version>
+      <version>2.34.0-alpha</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -5,8 +5,8 @@ import static org.springframework.aot.hint.predicate.RuntimeHintsPredicates.refl
 import static org.springframework.aot.hint.predicate.RuntimeHintsPredicates.resource;
 
 import org.junit.jupiter.api.Test;
-import org.springframework.aot.generate.ClassNameGenerator;
 import org.springframework.aot.generate.DefaultGenerationContext;
+import org.springframework.aot.generate.GeneratedFiles;
 import org.springframework.aot.generate.InMemoryGeneratedFiles;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Configuration;
@@ -44,10 +44,7 @@ class RuntimeHintsTest {
   // The replacement API is not available in the oldest supported Spring version.
   @SuppressWarnings({"deprecation", "removal"})
   void hints_coverFallbacksNamePropertiesAndScripts() throws Exception {
-    DefaultGenerationContext generation =
-        new DefaultGenerationContext(
-            new ClassNameGenerator(ClassName.get(RuntimeHintsTest.class)),
-            new InMemoryGeneratedFiles());
+    DefaultGenerationContext generation = newGeneration();
     try (var context = new AnnotationConfigApplicationContext()) {
       context.register(Application.class, Orders.class);
       new ApplicationContextAotGenerator().processAheadOfTime(context, generation);
@@ -59,5 +56,17 @@ class RuntimeHintsTest {
         .matches(reflection().onMethod(Transfer.class, "from").invoke())
         .matches(resource().forResource(SCRIPT));
     assertThat(getClass().getResource("/" + SCRIPT)).isNotNull();
+  }
+
+  /** By reflection, because Spring 7.1 has renamed the class that generates names. */
+  private static DefaultGenerationContext newGeneration() throws ReflectiveOperationException {
+    Class<?> names = DefaultGenerationContext.class.getConstructors()[0].getParameterTypes()[0];
+    return DefaultGenerationContext.class
+        .getConstructor(names, GeneratedFiles.class)
+        .newInstance(
+            names
+                .getConstructor(ClassName.class)
+                .newInstance(ClassName.get(RuntimeHintsTest.class)),
+            new InMemoryGeneratedFiles());
   }
 }

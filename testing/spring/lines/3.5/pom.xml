@@ -6,7 +6,7 @@
 
   <parent>
     <groupId>dev.holdfast</groupId>
-    <artifactId>boot3-lines</artifactId>
+    <artifactId>lines</artifactId>
     <version>0.9.0-SNAPSHOT</version>
   </parent>
 

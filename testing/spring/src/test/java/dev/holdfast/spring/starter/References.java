@@ -1,4 +1,4 @@
-package dev.holdfast.spring.boot3;
+package dev.holdfast.spring.starter;
 
 import java.io.IOException;
 import java.lang.reflect.Modifier;

@@ -1,4 +1,4 @@
-package dev.holdfast.spring.boot3;
+package dev.holdfast.spring.starter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,25 +9,26 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringBootVersion;
 
 /**
- * Holdfast is compiled against Spring Boot 3.5 and its libraries. Run on an older line, this finds
- * what it uses that is missing there, also in code that no other test reaches.
+ * Holdfast is compiled against Spring Boot 3.5 and its libraries, and one starter against 4.1. Run
+ * on another line, this finds what it uses that is missing there, also in code that no other test
+ * reaches.
  */
 class LinkageTest {
 
-  /** A class of each module that a Spring Boot 3 application gets. */
+  /** A class of each module that an application gets, apart from its starter. */
   private static final Set<String> MODULES =
       Set.of(
           "dev.holdfast.guard.jdbc.JdbcGuard",
           "dev.holdfast.jdbc.JdbcLocks",
           "dev.holdfast.micrometer.LockMetrics",
           "dev.holdfast.redis.driver.LettuceDriver",
-          "dev.holdfast.spring.Locked",
-          "dev.holdfast.spring.boot3.BootVersionCheck");
+          "dev.holdfast.spring.Locked");
 
   /** References that are used only after a check of the version. */
   private static final Set<String> GUARDED =
       Set.of(
           "HibernateVersions: CollectionEntry.postInitialize",
+          "HibernateVersions: LoadQueryInfluencers.getFilterParameterValue",
           "HibernateVersions: PersistenceContext.removeEntityHolder",
           // See ReadOnlyEndpointAutoConfiguration.
           "LocksEndpoint: Endpoint.defaultAccess",
@@ -41,7 +42,10 @@ class LinkageTest {
   @Test
   void everyReference_existsOrIsGuarded() throws Exception {
     Set<String> missing = new TreeSet<>();
-    for (String module : MODULES) {
+    Set<String> modules = new TreeSet<>(MODULES);
+    String version = SpringBootVersion.getVersion();
+    modules.add("dev.holdfast.spring.boot" + version.charAt(0) + ".BootVersionCheck");
+    for (String module : modules) {
       Class<?> type = Class.forName(module, false, getClass().getClassLoader());
       missing.addAll(
           References.missingFrom(
@@ -49,7 +53,9 @@ class LinkageTest {
     }
 
     assertThat(missing).isSubsetOf(GUARDED);
-    // Shows that the search finds something where something is missing.
-    assertThat(missing.isEmpty()).isEqualTo(SpringBootVersion.getVersion().startsWith("3.5."));
+    if (version.startsWith("3.")) {
+      // Shows that the search finds something where something is missing.
+      assertThat(missing.isEmpty()).isEqualTo(version.startsWith("3.5."));
+    }
   }
 }

@@ -5,16 +5,17 @@
   <modelVersion>4.0.0</modelVersion>
 
   <!--
-    Runs compiled tests of holdfast-spring, boot3 and the test starter on each line of Spring Boot 3.
-    The oldest line runs those that docs/internals/README.md lists for other libraries' internals.
-    It has no parent, whose library versions would replace those that the line manages.
+    Runs compiled tests of holdfast-spring, boot3 or boot4, and the test starter on older lines of
+    Spring Boot. The oldest line runs those that docs/internals/README.md lists for other
+    libraries' internals. This module has no parent, whose library versions would replace those that
+    the line manages.
   -->
   <groupId>dev.holdfast</groupId>
-  <artifactId>boot3-lines</artifactId>
+  <artifactId>lines</artifactId>
   <version>0.9.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
-  <name>Holdfast on each line of Spring Boot 3</name>
+  <name>Holdfast on older lines of Spring Boot</name>
   <description>Runs tests of the starters with each line's own libraries; not published</description>
 
   <modules>
@@ -28,6 +29,11 @@
     <spring-boot.version>3.5.16</spring-boot.version>
     <line.phase>none</line.phase>
     <line.tests>LinkageTest</line.tests>
+    <!-- The lines of Boot 4 replace these. -->
+    <line.starter>holdfast-spring-boot3-starter</line.starter>
+    <line.module>boot3</line.module>
+    <junit.version>5.12.2</junit.version>
+    <mybatis-spring.version>3.0.5</mybatis-spring.version>
     <test.jdk>${java.home}</test.jdk>
     <test.pages/>
   </properties>
@@ -38,7 +44,7 @@
       <dependency>
         <groupId>org.junit</groupId>
         <artifactId>junit-bom</artifactId>
-        <version>5.12.2</version>
+        <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -65,7 +71,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.holdfast</groupId>
-      <artifactId>holdfast-spring-boot3-starter</artifactId>
+      <artifactId>${line.starter}</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
@@ -75,7 +81,7 @@
     </dependency>
     <dependency>
       <groupId>dev.holdfast</groupId>
-      <artifactId>boot3</artifactId>
+      <artifactId>${line.module}</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
     </dependency>
@@ -158,7 +164,7 @@
     <dependency>
       <groupId>org.mybatis</groupId>
       <artifactId>mybatis-spring</artifactId>
-      <version>3.0.5</version>
+      <version>${mybatis-spring.version}</version>
     </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>
@@ -209,7 +215,7 @@
             <configuration>
               <dependenciesToScan>dev.holdfast:holdfast-spring:test-jar</dependenciesToScan>
               <classpathDependencyExcludes>
-                <exclude>dev.holdfast:boot3</exclude>
+                <exclude>dev.holdfast:${line.module}</exclude>
                 <exclude>dev.holdfast:holdfast-spring-boot-starter-test:test-jar</exclude>
               </classpathDependencyExcludes>
               <test>
@@ -225,7 +231,7 @@
               <goal>test</goal>
             </goals>
             <configuration>
-              <dependenciesToScan>dev.holdfast:boot3:test-jar</dependenciesToScan>
+              <dependenciesToScan>dev.holdfast:${line.module}:test-jar</dependenciesToScan>
               <classpathDependencyExcludes>
                 <exclude>dev.holdfast:holdfast-spring-boot-starter-test</exclude>
                 <exclude>org.springframework.data:spring-data-jpa</exclude>
@@ -247,7 +253,7 @@
             <configuration>
               <dependenciesToScan>dev.holdfast:holdfast-spring-boot-starter-test:test-jar</dependenciesToScan>
               <classpathDependencyExcludes>
-                <exclude>dev.holdfast:boot3</exclude>
+                <exclude>dev.holdfast:${line.module}</exclude>
                 <exclude>org.springframework.data:spring-data-redis</exclude>
                 <exclude>org.springframework.boot:spring-boot-actuator*</exclude>
                 <exclude>org.springframework:spring-web*</exclude>
@@ -288,6 +294,8 @@
       <modules>
         <module>3.4</module>
         <module>3.5</module>
+        <module>4.0</module>
+        <module>4.1</module>
       </modules>
     </profile>
   </profiles>
