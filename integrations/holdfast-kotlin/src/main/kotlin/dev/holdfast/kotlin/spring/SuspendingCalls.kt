@@ -73,7 +73,7 @@ private suspend fun invokeFallback(
     holds: Holds,
 ): Any? {
     val fallback = call.fallback() ?: return null
-    val arguments = call.arguments().toMutableList()
+    val arguments = call.fallbackArguments().toMutableList()
     if (fallback.parameterCount > arguments.size) {
         arguments.add(arguments.lastIndex, busy)
     }

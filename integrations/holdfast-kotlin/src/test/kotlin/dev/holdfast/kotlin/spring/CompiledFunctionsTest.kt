@@ -69,41 +69,6 @@ class CompiledFunctionsTest : ProgramFixture() {
         assertThat(calls.map { outcomeOf(it) }).containsOnly(locked)
     }
 
-    interface Handler<T, R> {
-        fun handle(id: T): R
-    }
-
-    private fun <T, R> dispatch(handler: Handler<T, R>, id: T) = handler.handle(id)
-
-    open class OfLong :
-        Program(),
-        Handler<Long, String> {
-        @Locked("item:#{#id}")
-        override fun handle(id: Long) = held()
-    }
-
-    open class OfValueClass :
-        Program(),
-        Handler<OrderId, String> {
-        @Locked("item:#{#id}")
-        override fun handle(id: OrderId) = held()
-    }
-
-    open class OfResult :
-        Program(),
-        Handler<Long, Result<String>> {
-        @Locked("item:#{#id}")
-        override fun handle(id: Long) = runCatching { held() }
-    }
-
-    @Test
-    fun `an override with a value class warns of calls through its generic supertype`() {
-        val warning = "handle is @Locked, but calls through its generic supertype take no lock"
-        assertWarns(outcomeOf<OfValueClass> { dispatch(this, OrderId("7")) }, warning)
-        assertWarns(outcomeOf<OfResult> { dispatch(this, 7).getOrThrow() }, warning)
-        assertThat(outcomeOf<OfLong> { dispatch(this, 7) }).isEqualTo(locked)
-    }
-
     open class Generic<T> : Program() {
         @Locked("item:#{#id}")
         open fun update(id: T) = held()

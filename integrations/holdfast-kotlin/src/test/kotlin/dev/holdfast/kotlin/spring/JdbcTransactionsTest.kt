@@ -10,6 +10,7 @@ import dev.holdfast.testing.server.DatabaseProgram
 import dev.holdfast.testing.server.DatabaseServer
 import kotlinx.coroutines.runBlocking
 import org.assertj.core.api.Assertions.assertThat
+import org.junit.jupiter.api.Assumptions.assumeTrue
 import org.junit.jupiter.api.Tag
 import org.junit.jupiter.api.Test
 import org.springframework.beans.factory.annotation.Autowired
@@ -20,6 +21,7 @@ import org.springframework.jdbc.core.JdbcTemplate
 import org.springframework.jdbc.datasource.DriverManagerDataSource
 import org.springframework.jdbc.support.JdbcTransactionManager
 import org.springframework.transaction.annotation.Transactional
+import org.springframework.transaction.support.TransactionSynchronizationManager
 import javax.sql.DataSource
 import kotlin.concurrent.thread
 
@@ -75,7 +77,7 @@ class JdbcTransactionsTest : RedisFixture() {
     }
 
     /** Leaves the lock and the transaction to another bean, as the warning advises. */
-    class Forwards(private val stock: Stock) : CompiledFunctionsTest.Handler<OrderId, Unit> {
+    class Forwards(private val stock: Stock) : BridgesTest.Handler<OrderId, Unit> {
         override fun handle(id: OrderId) = stock.buy(id.text.toLong())
     }
 
@@ -83,8 +85,7 @@ class JdbcTransactionsTest : RedisFixture() {
     fun `only the call on this is reported, and the others count every sale`() {
         val warnings = warningsOf(Stock::class.java, Forwards::class.java) {
             val stock = getBean(Stock::class.java)
-            val handler: CompiledFunctionsTest.Handler<OrderId, Unit> =
-                getBean(Forwards::class.java)
+            val handler: BridgesTest.Handler<OrderId, Unit> = getBean(Forwards::class.java)
             List(8) { index ->
                 thread {
                     repeat(25) {
@@ -96,6 +97,35 @@ class JdbcTransactionsTest : RedisFixture() {
         }
         assertThat(warnings).singleElement().asString().contains("buyOne calls buy on this")
     }
+
+    open class Sells(private val jdbc: JdbcTemplate) : BridgesTest.Handler<BridgesTest.Id, Unit> {
+        @Locked(name = "item:#{#id}", fenced = true)
+        @Transactional
+        override fun handle(id: BridgesTest.Id) {
+            check(TransactionSynchronizationManager.isActualTransactionActive())
+            jdbc.update("UPDATE item SET sold = ?", sold() + 1)
+        }
+
+        open fun sold() = jdbc.queryForList("SELECT sold FROM item", Int::class.java).sum()
+    }
+
+    @Test
+    fun `calls of a fenced override and of its bridge count every sale`() {
+        assumeTrue(bridgesHaveAnnotations, "needs Kotlin 2.4")
+        val warnings = warningsOf(Sells::class.java) {
+            val direct = getBean(Sells::class.java)
+            val id = BridgesTest.Id(1)
+            List(4) { index ->
+                thread {
+                    repeat(25) { if (index < 2) direct.handle(id) else dispatch(direct, id) }
+                }
+            }.forEach { it.join() }
+            assertThat(direct.sold()).isEqualTo(100)
+        }
+        assertThat(warnings).isEmpty()
+    }
+
+    private fun <T> dispatch(handler: BridgesTest.Handler<T, Unit>, id: T) = handler.handle(id)
 
     open class Checkout(private val locks: LockClient) {
         @Transactional

@@ -8,6 +8,7 @@ import dev.holdfast.spring.Locked.IfBusy;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.bytecode.KotlinBridge;
 import dev.holdfast.spring.declaration.LockedMethod.Declaration;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.Fencing;
@@ -32,7 +33,11 @@ import org.springframework.scheduling.annotation.Schedules;
 
 /** Parses and validates the annotation of one method. */
 record AnnotationParser(
-    Locked locked, Method method, Class<?> targetClass, ConfigurableBeanFactory beans) {
+    Locked locked,
+    Method method,
+    @Nullable KotlinBridge bridge,
+    Class<?> targetClass,
+    ConfigurableBeanFactory beans) {
 
   private static final Pattern POSITIVE_NUMBER = Pattern.compile("0*[1-9][0-9]{0,8}");
 
@@ -85,7 +90,8 @@ record AnnotationParser(
     return new LockedMethod(
         methodName(),
         options.build(),
-        new Declaration(names, locked.client(), scheduled, fallback, leaseParameter(), result),
+        new Declaration(
+            names, locked.client(), scheduled, fallback, leaseParameter(), result, bridge),
         DeclaredTransactions.suspendsCallersTransaction(method, targetClass),
         /* transactionUnknown= */ false,
         locked.fenced() ? createFencedMethod(fencing.apply(methodName()), result) : null,

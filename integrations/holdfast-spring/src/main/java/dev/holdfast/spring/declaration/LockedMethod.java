@@ -6,6 +6,7 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.bytecode.KotlinBridge;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Reporter.Finding;
@@ -40,6 +41,7 @@ public record LockedMethod(
    *
    * @param client the name of the client bean; empty for the only one
    * @param leaseParameter the index of the parameter that gets the lease; -1 for none
+   * @param bridge converts the arguments and the result of each call; null if that is not needed
    */
   public record Declaration(
       List<LockName> names,
@@ -47,11 +49,17 @@ public record LockedMethod(
       boolean scheduled,
       @Nullable Method fallback,
       int leaseParameter,
-      ResultKind result) {
+      ResultKind result,
+      @Nullable KotlinBridge bridge) {
 
     /** That of a template call. */
     public static final Declaration NONE =
-        new Declaration(List.of(), "", false, null, -1, ResultKind.VALUE);
+        new Declaration(List.of(), "", false, null, -1, ResultKind.VALUE, null);
+
+    /** Converts a call's arguments to those that the names and the fallback expect. */
+    public @Nullable Object[] declaredArguments(@Nullable Object[] arguments) {
+      return bridge == null ? arguments : bridge.unbox(arguments);
+    }
   }
 
   /** Rejects options that contradict each other. */

@@ -2,6 +2,7 @@ package dev.holdfast.spring.declaration;
 
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
+import dev.holdfast.spring.bytecode.KotlinBridge;
 import dev.holdfast.spring.declaration.LockedMethod.Declaration;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.Fencing;
@@ -22,9 +23,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.core.KotlinDetector;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -116,14 +120,45 @@ public final class LockedMethods {
     MethodClassKey key = new MethodClassKey(method, targetClass);
     Optional<LockedMethod> found = cache.get(key);
     if (found == null) {
-      Method mostSpecificMethod = AopUtils.getMostSpecificMethod(method, targetClass);
+      KotlinBridge bridge = followedBridge(method, targetClass);
+      Method called = called(method, bridge, targetClass);
       found =
-          Optional.ofNullable(annotation(mostSpecificMethod, targetClass))
-              .map(locked -> new AnnotationParser(locked, mostSpecificMethod, targetClass, beans))
+          Optional.ofNullable(annotation(called, targetClass))
+              .map(locked -> new AnnotationParser(locked, called, bridge, targetClass, beans))
               .map(it -> it.parse(coroutinesSupported.getAsBoolean(), this::fencing, reporter));
       cache.put(key, found);
     }
     return found;
+  }
+
+  /**
+   * Since 2.4, Kotlin copies annotations to bridge methods, also to those that Spring cannot match
+   * to their function. Such a bridge has no parameter names, gets its value classes boxed, and
+   * knows nothing of a subclass's annotation. So the function decides which lock a call takes.
+   *
+   * @return null unless a call of this method arrives at such a bridge
+   */
+  public static @Nullable KotlinBridge followedBridge(Method method, Class<?> targetClass) {
+    Method specific = AopUtils.getMostSpecificMethod(method, targetClass);
+    KotlinBridge bridge = hasCopiedAnnotation(specific) ? KotlinBridge.of(specific) : null;
+    return bridge == null || annotation(called(method, bridge, targetClass), targetClass) == null
+        ? null
+        : bridge;
+  }
+
+  /** The method whose annotation applies to a call, given its {@link #followedBridge}. */
+  public static Method called(Method method, @Nullable KotlinBridge bridge, Class<?> targetClass) {
+    return AopUtils.getMostSpecificMethod(bridge == null ? method : bridge.function(), targetClass);
+  }
+
+  /** Whether this is a bridge of Kotlin with a copy, or overrides one. */
+  private static boolean hasCopiedAnnotation(Method method) {
+    return method.isBridge()
+        // Those of collections are final. Any other stands for a function of an interface.
+        && (method.isSynthetic() || Modifier.isFinal(method.getModifiers()))
+        && KotlinDetector.isKotlinType(method.getDeclaringClass())
+        && MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY).stream(Locked.class)
+            .anyMatch(it -> it.getSource() instanceof Method source && source.isBridge());
   }
 
   /** The annotation of a method, or of its class; null if there is none. */
@@ -145,7 +180,8 @@ public final class LockedMethods {
     Map<Method, Locked> found = new LinkedHashMap<>();
     if (AnnotationUtils.isCandidateClass(type, Locked.class)) {
       for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
-        Locked locked = method.isSynthetic() ? null : annotation(method, type);
+        Locked locked =
+            method.isSynthetic() || hasCopiedAnnotation(method) ? null : annotation(method, type);
         if (locked != null) {
           found.put(method, locked);
         }

@@ -64,7 +64,7 @@ final class CallResolver {
       return Optional.empty();
     }
     LockClient client = client(method.declaration().client());
-    @Nullable Object[] args = invocation.getArguments();
+    @Nullable Object[] args = method.declaration().declaredArguments(invocation.getArguments());
     List<LockName> templates = method.declaration().names();
     List<String> names =
         templates.stream().flatMap(it -> it.evaluate(target, args, targetClass).stream()).toList();

@@ -133,6 +133,11 @@ public final class CoroutineCall {
     return call.method().declaration().fallback();
   }
 
+  /** Like {@link #arguments}, in the form that the fallback declares. */
+  public @Nullable Object[] fallbackArguments() {
+    return call.method().declaration().declaredArguments(arguments());
+  }
+
   /** Invokes the fallback of a function that does not suspend; null if the call is skipped. */
   public @Nullable Object invokeFallback(LockNotAcquiredException busy) throws Throwable {
     return cycle.onBusy(() -> busy);

@@ -2,6 +2,7 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.spring.bytecode.KotlinBridge;
 import dev.holdfast.spring.declaration.DeferredWork;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
@@ -118,20 +119,22 @@ record LifeCycle(
   @Nullable Object onBusy(Supplier<LockNotAcquiredException> busy) throws Throwable {
     LockedMethod method = call.method();
     Method fallback = method.declaration().fallback();
+    KotlinBridge bridge = method.declaration().bridge();
     if (fallback == null && method.options().skipIfBusy()) {
       LOGGER.log(Level.DEBUG, "{0} is skipped: ''{1}'' is busy", method.methodName(), call.name());
-      Class<?> type = invocation.getMethod().getReturnType();
+      Class<?> type = (bridge == null ? invocation.getMethod() : bridge.function()).getReturnType();
       return type == Optional.class ? Optional.empty() : null;
     }
     if (fallback == null) {
       throw busy.get();
     }
-    @Nullable Object[] args = invocation.getArguments();
+    @Nullable Object[] args = method.declaration().declaredArguments(invocation.getArguments());
     if (fallback.getParameterCount() > args.length) {
       args = Arrays.copyOf(args, args.length + 1);
       args[args.length - 1] = busy.get();
     }
-    return AopUtils.invokeJoinpointUsingReflection(invocation.getThis(), fallback, args);
+    Object result = AopUtils.invokeJoinpointUsingReflection(invocation.getThis(), fallback, args);
+    return bridge == null ? result : bridge.box(result);
   }
 
   /**

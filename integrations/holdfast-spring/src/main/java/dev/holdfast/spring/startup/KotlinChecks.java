@@ -1,7 +1,9 @@
 package dev.holdfast.spring.startup;
 
+import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.bytecode.CallsOnThis;
 import dev.holdfast.spring.bytecode.CallsOnThis.Call;
+import dev.holdfast.spring.bytecode.KotlinBridge;
 import dev.holdfast.spring.bytecode.SelfCalls;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.report.Reporter;
@@ -11,10 +13,15 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.KotlinDetector;
 import org.springframework.util.ReflectionUtils;
@@ -28,17 +35,28 @@ import org.springframework.util.StringUtils;
 final class KotlinChecks {
 
   private final Class<?> type;
+  private final @Nullable Object proxy;
   private final Reporter reporter;
   private final Set<String> reportedSelfCalls;
   private final Function<Executable, List<Call>> search;
   private final Set<String> messages = new HashSet<>();
 
-  /** The signatures for which the proxy takes a lock. */
-  private final Set<String> locked = new HashSet<>();
+  /** The signatures for which the proxy takes a lock, each with the annotation that it uses. */
+  private final Map<String, Locked> locked = new HashMap<>();
 
-  /** Takes what {@link SelfCalls} has reported for this class, to avoid repeating it. */
-  KotlinChecks(Class<?> type, Reporter reporter, Set<String> reportedSelfCalls) {
+  /** The signatures of the bridges that take the lock of their function. */
+  private final Set<String> followed = new HashSet<>();
+
+  /**
+   * Prepares the checks.
+   *
+   * @param proxy the bean as its callers see it; null if it does not exist yet
+   * @param reportedSelfCalls what {@link SelfCalls} has reported, to avoid repeating it
+   */
+  KotlinChecks(
+      Class<?> type, @Nullable Object proxy, Reporter reporter, Set<String> reportedSelfCalls) {
     this.type = type;
+    this.proxy = proxy;
     this.search = CallsOnThis.in(type);
     this.reporter = reporter;
     this.reportedSelfCalls = reportedSelfCalls;
@@ -66,13 +84,20 @@ final class KotlinChecks {
   private void checkFunctions(List<Class<?>> classes) {
     List<Method> methods = List.of(ReflectionUtils.getAllDeclaredMethods(type));
     for (Method method : methods) {
-      if (isAnnotated(AopUtils.getMostSpecificMethod(method, type))) {
-        locked.add(SelfCalls.signature(method));
+      KotlinBridge bridge = LockedMethods.followedBridge(method, type);
+      Method called = LockedMethods.called(method, bridge, type);
+      Locked annotation = LockedMethods.annotation(called, type);
+      if (annotation != null) {
+        locked.put(SelfCalls.signature(method), annotation);
+      }
+      if (bridge != null) {
+        followed.add(SelfCalls.signature(method));
       }
     }
     for (Method method : methods) {
-      // A bridge that is not synthetic stands for a function that an interface implements.
-      if (method.isBridge() && method.isSynthetic()) {
+      // Any other bridge stands for a function that an interface implements.
+      if (method.isBridge()
+          && (method.isSynthetic() || followed.contains(SelfCalls.signature(method)))) {
         checkBridge(method);
       } else if (!Modifier.isStatic(method.getModifiers())) {
         checkSelfCalls(method);
@@ -88,6 +113,24 @@ final class KotlinChecks {
         checkSelfCalls(constructor);
       }
     }
+    checkJavaCallsOfBridges();
+  }
+
+  /** A default method of a Java interface can call a bridge, and is no Kotlin function. */
+  private void checkJavaCallsOfBridges() {
+    if (followed.isEmpty()) {
+      return;
+    }
+    BiConsumer<Warning, String> report =
+        (problem, detail) -> {
+          if (problem == Warning.SELF_INVOCATION && !reportedSelfCalls.contains(detail)) {
+            // The description begins with the caller, and ends with the callee.
+            String caller = detail.substring(0, detail.indexOf(' '));
+            String callee = detail.substring(detail.lastIndexOf(' ') + 1);
+            report(Warning.KOTLIN_SELF_INVOCATION, sourceName(caller), sourceName(callee));
+          }
+        };
+    new SelfCalls(type, followed, report).scan(proxy);
   }
 
   private void checkSelfCalls(Executable function) {
@@ -95,7 +138,7 @@ final class KotlinChecks {
       return;
     }
     for (Call call : search.apply(function)) {
-      if (locked.contains(call.signature())
+      if (locked.containsKey(call.signature())
           && !continuesLockedCall(function, call)
           && !reportedSelfCalls.contains(SelfCalls.describe(call.caller(), call.name()))) {
         report(Warning.KOTLIN_SELF_INVOCATION, function, sourceName(call.name()));
@@ -106,7 +149,7 @@ final class KotlinChecks {
   /** Whether an override calls {@code super}, or a method of {@code @JvmOverloads} forwards. */
   private boolean continuesLockedCall(Executable function, Call call) {
     return function instanceof Method method
-        && locked.contains(SelfCalls.signature(method))
+        && locked.containsKey(SelfCalls.signature(method))
         && sourceName(method.getName()).equals(sourceName(call.name()))
         && (call.isSuper()
             || (isFinal(method) && !SelfCalls.signature(method).equals(call.signature())));
@@ -121,13 +164,26 @@ final class KotlinChecks {
       return;
     }
     for (Call call : directCallsOf(bridge)) {
-      boolean overrideIsLocked = locked.contains(call.signature());
-      if (overrideIsLocked && !locked.contains(SelfCalls.signature(bridge))) {
+      Locked override = locked.get(call.signature());
+      if (override != null && !takesLockOf(bridge, override)) {
         report(Warning.UNLOCKED_BRIDGE, bridge, "");
-      } else if (!overrideIsLocked && isAnnotated(bridge)) {
+      } else if (override == null && isAnnotated(bridge)) {
         report(Warning.UNINHERITED_ANNOTATION, bridge, "");
       }
     }
+  }
+
+  private boolean takesLockOf(Method bridge, Locked override) {
+    String signature = SelfCalls.signature(bridge);
+    if (followed.contains(signature) && KotlinDetector.isSuspendingFunction(bridge)) {
+      // A class proxy invokes this through kotlin-reflect, which knows no bridges.
+      return AopUtils.isJdkDynamicProxy(proxy);
+    }
+    // Spring may match the bridge to the generic function or an overload, with another name.
+    Locked used = locked.get(signature);
+    return used != null
+        && used.name().equals(override.name())
+        && Arrays.equals(used.names(), override.names());
   }
 
   /** This static method takes the bean, computes the omitted arguments, and calls the function. */
@@ -136,7 +192,7 @@ final class KotlinChecks {
       return;
     }
     List<Call> calls = directCallsOf(defaults).stream().filter(it -> !readsSetting(it)).toList();
-    if (calls.size() > 1 && locked.contains(calls.get(calls.size() - 1).signature())) {
+    if (calls.size() > 1 && locked.containsKey(calls.get(calls.size() - 1).signature())) {
       report(Warning.DEFAULT_BEFORE_LOCK, defaults, sourceName(calls.get(0).name()));
     }
   }
@@ -177,6 +233,10 @@ final class KotlinChecks {
 
   private void report(Warning warning, Executable function, String detail) {
     String name = function instanceof Method ? sourceName(function.getName()) : "init";
+    report(warning, name, detail);
+  }
+
+  private void report(Warning warning, String name, String detail) {
     String place = type.getName() + "." + name;
     if (messages.add(warning.format(place, type.getName(), name, detail))) {
       reporter.report(warning, place, type.getName(), name, detail);

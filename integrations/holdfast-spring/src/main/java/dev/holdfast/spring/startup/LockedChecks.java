@@ -76,7 +76,7 @@ record LockedChecks(
     }
     Set<String> selfCalls = new HashSet<>(checkSelfCalls(instance, unfenced, false));
     selfCalls.addAll(checkSelfCalls(instance, fenced.keySet(), true));
-    new KotlinChecks(type, reporter, selfCalls).run();
+    new KotlinChecks(type, instance, reporter, selfCalls).run();
     // Skip lazy beans, which have no instance yet. For them, the first call creates the table of
     // fencing tokens, by which time the database migrations have run.
     if (instance != null
