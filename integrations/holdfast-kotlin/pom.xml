@@ -25,10 +25,18 @@
     <!-- The lowest libraries we support: those of Spring Boot 3.2. -->
     <kotlin.version>1.9.25</kotlin.version>
     <coroutines.version>1.7.3</coroutines.version>
-    <!-- The other versions in the tests: those of Spring Boot 3.2.0 and 4.1. -->
+    <!-- The other versions in the tests: those of Spring Boot 3.2.0, 4.1 and 4.2. -->
     <spring.oldest.version>6.1.1</spring.oldest.version>
-    <kotlin.newest.version>2.3.21</kotlin.newest.version>
-    <coroutines.newest.version>1.10.2</coroutines.newest.version>
+    <spring.boot41.version>7.0.11</spring.boot41.version>
+    <kotlin.boot41.version>2.3.21</kotlin.boot41.version>
+    <coroutines.boot41.version>1.10.2</coroutines.boot41.version>
+    <kotlin.newest.version>2.4.21</kotlin.newest.version>
+    <coroutines.newest.version>1.11.0</coroutines.newest.version>
+    <!-- The profiles "ci" and "full" compile the tests again, with the newest compiler. -->
+    <newest.compile.phase>none</newest.compile.phase>
+    <newest.test.phase>none</newest.test.phase>
+    <newest.tests>**/*Test.java</newest.tests>
+    <newest.classes>${project.build.directory}/test-classes-newest</newest.classes>
     <mutiny.version>2.9.5</mutiny.version>
     <ktlint.version>1.8.0</ktlint.version>
   </properties>
@@ -222,6 +230,45 @@
         </executions>
       </plugin>
       <plugin>
+        <!-- A module can have only one version of Kotlin's plugin, so this starts the compiler. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.2.0</version>
+        <dependencies>
+          <dependency>
+            <groupId>org.jetbrains.kotlin</groupId>
+            <artifactId>kotlin-compiler</artifactId>
+            <version>${kotlin.newest.version}</version>
+          </dependency>
+        </dependencies>
+        <executions>
+          <execution>
+            <id>newest-kotlin</id>
+            <phase>${newest.compile.phase}</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <target>
+                <delete dir="${newest.classes}"/>
+                <java classname="org.jetbrains.kotlin.cli.jvm.K2JVMCompiler"
+                      classpathref="maven.plugin.classpath" fork="true" failonerror="true">
+                  <jvmarg line="${test.jvm}"/>
+                  <arg line="-language-version 2.4 -Werror -java-parameters -no-stdlib"/>
+                  <arg value="-Xjdk-release=${maven.compiler.release}"/>
+                  <arg value="-classpath"/>
+                  <arg pathref="maven.test.classpath"/>
+                  <arg value="-d"/>
+                  <arg file="${newest.classes}"/>
+                  <arg file="${project.build.testSourceDirectory}"/>
+                </java>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
@@ -264,13 +311,68 @@
             </configuration>
           </execution>
           <execution>
-            <!-- With Kotlin 2. -->
-            <id>spring-7</id>
+            <!-- With the libraries of Kotlin 2. -->
+            <id>spring-7.0</id>
             <phase>${matrix.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
+              <classpathDependencyExcludes>
+                <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.jetbrains.kotlin:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.jetbrains.kotlinx:*</classpathDependencyExclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-webmvc</artifactId>
+                  <version>${spring.boot41.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-jdbc</artifactId>
+                  <version>${spring.boot41.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-r2dbc</artifactId>
+                  <version>${spring.boot41.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-webflux</artifactId>
+                  <version>${spring.boot41.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.jetbrains.kotlin</groupId>
+                  <artifactId>kotlin-reflect</artifactId>
+                  <version>${kotlin.boot41.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.jetbrains.kotlinx</groupId>
+                  <artifactId>kotlinx-coroutines-reactor</artifactId>
+                  <version>${coroutines.boot41.version}</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The tests as the newest compiler has compiled them. -->
+            <id>newest-kotlin</id>
+            <phase>${newest.test.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <testClassesDirectory>${newest.classes}</testClassesDirectory>
+              <additionalClasspathElements>
+                <!-- For the resources and the Java classes. -->
+                <element>${project.build.testOutputDirectory}</element>
+              </additionalClasspathElements>
+              <includes>
+                <include>${newest.tests}</include>
+              </includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.jetbrains.kotlin:*</classpathDependencyExclude>
@@ -328,6 +430,34 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Only the tests that depend on how a function is compiled. -->
+      <id>ci</id>
+      <activation>
+        <property>
+          <name>depth</name>
+          <value>ci</value>
+        </property>
+      </activation>
+      <properties>
+        <newest.compile.phase>process-test-classes</newest.compile.phase>
+        <newest.test.phase>test</newest.test.phase>
+        <newest.tests>BridgesTest, CompiledFunctionsTest, SelfCallsTest</newest.tests>
+      </properties>
+    </profile>
+    <profile>
+      <id>full</id>
+      <activation>
+        <property>
+          <name>depth</name>
+          <value>full</value>
+        </property>
+      </activation>
+      <properties>
+        <newest.compile.phase>process-test-classes</newest.compile.phase>
+        <newest.test.phase>test</newest.test.phase>
+      </properties>
+    </profile>
     <profile>
       <!-- dev/dist: the javadoc tool cannot read Kotlin. -->
       <id>dist</id>
