@@ -222,6 +222,29 @@ class BridgesTest : ProgramFixture() {
         assertThat(outcomeOf<OfResult> { handle(7).getOrThrow() }.held).isEqualTo("item:7")
     }
 
+    open class ReadsBox : Handler<OrderId, String> {
+        @Locked("item:#{#p0.text}")
+        override fun handle(id: OrderId) = current()
+    }
+
+    open class PrintsBox : Handler<OrderId, String> {
+        @Locked("#{#root.method.name}:#{#p0}")
+        override fun handle(id: OrderId) = current()
+    }
+
+    @Test
+    fun `a name that released versions evaluate on the bridge stays the same`() {
+        assumeTrue(bridgesHaveAnnotations, "needs Kotlin 2.4")
+        val call: suspend Handler<OrderId, String>.() -> String = { handle(OrderId("7")) }
+        assertThat(
+            throughBoth<Handler<OrderId, String>>(ReadsBox::class.java, call),
+        ).containsOnly(locked)
+
+        val outcome = throughInterface<Handler<OrderId, String>>(PrintsBox::class.java, call)
+        assertThat(outcome.held).isEqualTo("handle:OrderId(text=7)")
+        assertWarns(outcome, "which has two texts")
+    }
+
     open class OfLong : Handler<Long, String> {
         @Locked("item:#{#id}")
         override fun handle(id: Long) = current()

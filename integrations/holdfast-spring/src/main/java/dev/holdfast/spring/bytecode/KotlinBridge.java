@@ -22,6 +22,7 @@ import org.springframework.util.ReflectionUtils;
  */
 public final class KotlinBridge {
 
+  private final Method method;
   private final Method function;
 
   /** The {@code unbox-impl} methods, by the index of their parameter. */
@@ -31,6 +32,7 @@ public final class KotlinBridge {
   private final boolean boxesNull;
 
   private KotlinBridge(Method function, Reader reader) {
+    this.method = reader.bridge;
     this.function = function;
     this.unboxers = Map.copyOf(reader.unboxers);
     this.boxer = reader.boxer;
@@ -60,6 +62,11 @@ public final class KotlinBridge {
         },
         ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
     return reader.function == null ? null : new KotlinBridge(reader.function, reader);
+  }
+
+  /** The bridge itself. */
+  public Method method() {
+    return method;
   }
 
   /** The function that the bridge calls. A subclass may override it. */

@@ -51,6 +51,9 @@ public final class LockName {
   private final Reporter reporter;
   private final ValueClasses valueClasses;
 
+  /** Written only by the constructor. */
+  private boolean namesParameter;
+
   /**
    * Where the template is declared. This determines how collections and ambiguous values are
    * handled. A value is ambiguous if callers get the same lock only when they all pass it in the
@@ -149,6 +152,7 @@ public final class LockName {
       return;
     }
     if (isPositional(name) || parameterNames().contains(name)) {
+      namesParameter |= !isPositional(name);
       if (KotlinFunctions.isShifted(method, parameterNames(), isPositional(name))) {
         reporter.report(Warning.SHIFTED_PARAMETER, methodName, name, template);
       }
@@ -179,6 +183,11 @@ public final class LockName {
     return names == null ? List.of() : List.of(names);
   }
 
+  /** Whether an expression refers to a parameter by its name. */
+  boolean namesParameter() {
+    return namesParameter;
+  }
+
   /**
    * Evaluates the template for one call.
    *
@@ -186,9 +195,15 @@ public final class LockName {
    * @throws IllegalArgumentException if a part is null or empty, or its evaluation fails
    */
   public List<String> evaluate(Object target, @Nullable Object[] args, Class<?> targetClass) {
+    return evaluate(target, method, args, targetClass);
+  }
+
+  /** Evaluates the template with {@code called} as {@code #root.method}. */
+  List<String> evaluate(
+      Object target, Method called, @Nullable Object[] args, Class<?> targetClass) {
     MethodBasedEvaluationContext context =
         new MethodBasedEvaluationContext(
-            new Root(target, method, Arrays.asList(args), targetClass),
+            new Root(target, called, Arrays.asList(args), targetClass),
             method,
             args,
             PARAMETER_NAMES);

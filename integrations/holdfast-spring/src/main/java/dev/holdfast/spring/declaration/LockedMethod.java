@@ -15,6 +15,7 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,26 @@ public record LockedMethod(
     /** That of a template call. */
     public static final Declaration NONE =
         new Declaration(List.of(), "", false, null, -1, ResultKind.VALUE, null);
+
+    /** Evaluates the names for a call. */
+    public List<String> evaluateNames(
+        Object target, @Nullable Object[] args, Class<?> targetClass) {
+      // Released versions evaluate such names on the bridge, whose value classes are boxed. Another
+      // text would split the lock during a rolling deploy.
+      if (bridge != null && names.stream().noneMatch(LockName::namesParameter)) {
+        try {
+          return evaluateAll(it -> it.evaluate(target, bridge.method(), args, targetClass));
+        } catch (IllegalArgumentException needsBareValues) {
+          // They fail here, so there is no name to keep.
+        }
+      }
+      @Nullable Object[] declared = declaredArguments(args);
+      return evaluateAll(it -> it.evaluate(target, declared, targetClass));
+    }
+
+    private List<String> evaluateAll(Function<LockName, List<String>> evaluation) {
+      return names.stream().map(evaluation).flatMap(List::stream).toList();
+    }
 
     /** Converts a call's arguments to those that the names and the fallback expect. */
     public @Nullable Object[] declaredArguments(@Nullable Object[] arguments) {

@@ -5,7 +5,6 @@ import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.ReleaseSettings;
-import dev.holdfast.spring.declaration.LockName;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
@@ -22,7 +21,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
-import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
@@ -64,14 +62,12 @@ final class CallResolver {
       return Optional.empty();
     }
     LockClient client = client(method.declaration().client());
-    @Nullable Object[] args = method.declaration().declaredArguments(invocation.getArguments());
-    List<LockName> templates = method.declaration().names();
     List<String> names =
-        templates.stream().flatMap(it -> it.evaluate(target, args, targetClass).stream()).toList();
+        method.declaration().evaluateNames(target, invocation.getArguments(), targetClass);
     if (names.isEmpty()) {
       throw new IllegalArgumentException(
           "%s: the collections in the names %s are empty, so there is nothing to lock"
-              .formatted(method.methodName(), templates));
+              .formatted(method.methodName(), method.declaration().names()));
     }
     return Optional.of(resolve(method, client, names));
   }
