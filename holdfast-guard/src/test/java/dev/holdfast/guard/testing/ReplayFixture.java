@@ -24,7 +24,6 @@ public abstract class ReplayFixture {
 
   protected String failoverUrl() {
     return url.replaceFirst("jdbc:\\w+:", "jdbc:mariadb:sequential:")
-            .replaceFirst("&sslMode=\\w+", "")
         + "&allowPublicKeyRetrieval=true";
   }
 

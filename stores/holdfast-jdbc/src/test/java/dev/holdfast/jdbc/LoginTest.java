@@ -247,7 +247,8 @@ class LoginTest {
     }
 
     String jdbcUrl() {
-      return "jdbc:%s://%s?user=%s&password=%s".formatted(scheme(), location(), user, password);
+      return "jdbc:%s://%s?user=%s&password=%s".formatted(scheme(), location(), user, password)
+          + (scheme().equals("mariadb") ? "&sslMode=disable" : "");
     }
 
     private String scheme() {

@@ -94,9 +94,10 @@ public enum DatabaseProgram {
 
     @Override
     String jdbcUrl(int port) {
+      // The driver uses TLS by default from 4.0. With this spelling, a test can still add sslMode.
       return "jdbc:mariadb://127.0.0.1:"
           + port
-          + "/holdfast?user=root&createDatabaseIfNotExist=true";
+          + "/holdfast?user=root&useSSL=false&createDatabaseIfNotExist=true";
     }
   },
 
