@@ -90,6 +90,11 @@ final class AddressParser {
       throw new IllegalArgumentException(
           "Only a Sentinel address has a '#' part; in a password or an option write '#' as %23");
     }
+    if (jdbc && scheme.equals("mariadb")) {
+      // The driver's default can be safer than that of mariadb://. An empty mode selects it, and
+      // unlike the prefix, it survives when the address is copied or formatted.
+      options.putIfAbsent("sslMode", "");
+    }
     Optional<String> password = login.length < 2 ? Optional.empty() : Optional.of(decode(login[1]));
     return new StoreAddress(scheme, decode(login[0]), password, hosts, path, options);
   }

@@ -25,6 +25,15 @@ class StoreAddressTest {
   }
 
   @Test
+  void jdbcUrlOfMariadb_getsAnEmptyTlsMode_unlessItHasOne() {
+    assertThat(StoreAddress.parse("jdbc:mariadb://db/shop").withSecrets())
+        .isEqualTo("mariadb://db/shop?sslMode=");
+    assertThat(StoreAddress.parse("jdbc:mariadb://db/shop?sslMode=trust").options())
+        .isEqualTo(Map.of("sslMode", "trust"));
+    assertThat(StoreAddress.parse("mariadb://db/shop").options()).isEmpty();
+  }
+
+  @Test
   void jdbcUrl_losesItsPrefix_andKeepsReservedCharactersInOptions() {
     StoreAddress address =
         StoreAddress.parse("JDBC:postgresql://h1,h2:5433/shop?user=a@b&password=p#1&options=-c x");

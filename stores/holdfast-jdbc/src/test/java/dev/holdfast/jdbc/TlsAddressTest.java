@@ -5,7 +5,9 @@ import static dev.holdfast.testing.server.DatabaseProgram.MYSQL;
 import static dev.holdfast.testing.server.DatabaseProgram.POSTGRESQL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.holdfast.Credentials;
 import dev.holdfast.LockClient;
 import dev.holdfast.jdbc.connection.DriverSource;
 import dev.holdfast.jdbc.connection.JdbcOptions;
@@ -19,6 +21,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -26,6 +32,7 @@ import java.security.cert.CertificateFactory;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -35,6 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.mariadb.jdbc.MariaDbDataSource;
 
 /** Each driver connects as securely as the address says, by the server's own account. */
 @Tag("slow")
@@ -49,7 +57,11 @@ class TlsAddressTest {
           "prefer", "plain tls tls tls",
           "require", "fails tls tls tls",
           "verify-ca", "fails fails tls tls",
-          "verify-full", "fails fails fails tls");
+          "verify-full", "fails fails fails tls",
+          // verify-full with the JDK's issuers
+          "untrusted", "fails fails fails fails");
+
+  private static final ClassLoader LOADER = TlsAddressTest.class.getClassLoader();
 
   private static final SharedServers SERVERS = new SharedServers(TlsAddressTest::startWithTls);
 
@@ -110,6 +122,90 @@ class TlsAddressTest {
     assertMode("mysql", MYSQL.isAvailable() ? MYSQL : MARIADB, options, mysql);
   }
 
+  /** From 4.0, MariaDB's driver uses {@code verify-full} by default. */
+  @ParameterizedTest
+  @CsvSource({
+    // scheme and options, then the mode with the driver 3 and 4
+    "mariadb,      ssl=false,                                disable,     disable",
+    "mariadb,      TLS=off&CA,                               disable,     disable",
+    "mariadb,      requireSSL=false,                         disable,     disable",
+    "mariadb,      serverSslCert=,                           disable,     disable",
+    "mariadb,      sslMode=allow,                            prefer,      prefer",
+    "mariadb,      USESSL=TRUE&CA,                           verify-full, verify-full",
+    "mariadb,      useSsl=1&disableSslHostnameVerification=1&CA, verify-ca, verify-ca",
+    "mariadb,      trustServerCertificate=true&CA,           disable,     verify-full",
+    "mariadb,      VERIFYSERVERCERTIFICATE=false&CA,         disable,     verify-full",
+    "mariadb,      tlsVersions=TLSv1.3,                      disable,     untrusted",
+    "mariadb,      fallbackToSystemTrustStore=true,          disable,     untrusted",
+    "jdbc:mariadb, ttl=10s,                                  disable,     untrusted",
+    "JDBC:MariaDB, CA,                                       verify-ca,   verify-full",
+    "jdbc:mariadb, ssl=true&CA,                              verify-ca,   verify-full",
+    "jdbc:mariadb, ssl=false,                                disable,     disable",
+    "jdbc:mariadb, useSsl=false,                             disable,     disable",
+    "jdbc:mariadb, sslMode=disable,                          disable,     disable",
+    "jdbc:mariadb, ssl-mode=PREFERRED,                       prefer,      prefer",
+    "jdbc:mariadb, sslmode=verify-ca&CA,                     verify-ca,   verify-ca",
+    "jdbc:mariadb, useSSL=true&trustServerCertificate=true,  require,     require"
+  })
+  void defaultOfMariadbsDriver_appliesOnlyToItsOwnUrl_orToTlsOptionsWithoutAMode(
+      String scheme, String options, String before4, String from4) throws Exception {
+    assertMode(scheme, MARIADB, options, isMariadbDriver4() ? from4 : before4);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // the missing driver, scheme and options, then the mode with the other driver
+    "com.mysql,   mysql,        ttl=10s,        prefer",
+    "com.mysql,   jdbc:mysql,   ttl=10s,        prefer",
+    "com.mysql,   mysql,        ssl=false,      prefer",
+    "com.mysql,   mysql,        useSSL=false,   disable",
+    "com.mysql,   mysql,        useSSL=true&CA, verify-full",
+    "org.mariadb, jdbc:mariadb, ttl=10s,        prefer"
+  })
+  void otherDriver_replacesAMissingOne(String missing, String scheme, String options, String mode)
+      throws Exception {
+    List<URL> classPath = new ArrayList<>();
+    for (Class<?> type :
+        List.of(
+            LockClient.class,
+            DriverSource.class,
+            org.mariadb.jdbc.Driver.class,
+            com.mysql.cj.jdbc.Driver.class)) {
+      if (!type.getName().startsWith(missing)) {
+        classPath.add(type.getProtectionDomain().getCodeSource().getLocation());
+      }
+    }
+    try (URLClassLoader loader =
+        new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+      assertMode(loader, scheme, MARIADB, options, mode);
+    }
+  }
+
+  @Test
+  void jdbcUrl_keepsTheDriversDefault_whenTheStarterOrTheCliAddsALogin() throws Exception {
+    int port = StoreFixture.SHARED.get(MARIADB).port();
+    StoreAddress address = StoreAddress.parse("jdbc:mariadb://127.0.0.1:" + port + "/");
+
+    assertThat(connect(LOADER, address.withLogin("root", "").withSecrets()))
+        .isEqualTo(isMariadbDriver4() ? "fails" : "plain");
+  }
+
+  @Test
+  void defaultTlsOfTheDriver_onAServerWithoutTls_namesTheRemedy() throws SQLException {
+    assumeTrue(isMariadbDriver4(), "Only for MariaDB's driver 4, which dev/test --ci also runs");
+    String url = "jdbc:mariadb://127.0.0.1:" + StoreFixture.SHARED.get(MARIADB).port() + "/";
+
+    for (var client :
+        List.of(LockClient.builder(url), JdbcLocks.builder(new MariaDbDataSource(url)))) {
+      assertThatThrownBy(client::connect)
+          .hasMessageContainingAll("sslMode=disable", "enable TLS on the server");
+    }
+  }
+
+  private static boolean isMariadbDriver4() {
+    return new org.mariadb.jdbc.Driver().getMajorVersion() >= 4;
+  }
+
   @ParameterizedTest
   @CsvSource({"postgresql, POSTGRESQL", "mariadb, MARIADB", "mysql, MARIADB"})
   void failures_nameTheRemedy(String scheme, DatabaseProgram program) throws IOException {
@@ -157,29 +253,44 @@ class TlsAddressTest {
   }
 
   private static void assertMode(
-      String scheme, DatabaseProgram program, String options, String mode) throws IOException {
+      String scheme, DatabaseProgram program, String options, String mode) throws Exception {
+    assertMode(LOADER, scheme, program, options, mode);
+  }
+
+  private static void assertMode(
+      ClassLoader loader, String scheme, DatabaseProgram program, String options, String mode)
+      throws Exception {
     // MySQL always offers TLS.
     int plain = StoreFixture.SHARED.get(program == MYSQL ? MARIADB : program).port();
     int tls = SERVERS.get(program).port();
     assertThat(
             String.join(
                 " ",
-                connect(scheme, "localhost:" + plain, options, issuer),
-                connect(scheme, "localhost:" + tls, options, otherIssuer),
-                connect(scheme, "127.0.0.1:" + tls, options, issuer),
-                connect(scheme, "localhost:" + tls, options, issuer)))
+                connect(loader, address(scheme, "localhost:" + plain, options, issuer)),
+                connect(loader, address(scheme, "localhost:" + tls, options, otherIssuer)),
+                connect(loader, address(scheme, "127.0.0.1:" + tls, options, issuer)),
+                connect(loader, address(scheme, "localhost:" + tls, options, issuer))))
         .as("%s on %s is %s", options, scheme, mode)
         .isEqualTo(OUTCOMES.get(mode));
   }
 
-  private static String connect(String scheme, String host, String options, Path trusted) {
-    boolean postgres = scheme.equals("postgresql");
-    String address = address(scheme, host, options, trusted);
-    DriverSource source = new DriverSource(new JdbcOptions(StoreAddress.parse(address)), "test");
+  /** Uses the loader's copy of the store, which sees only that loader's drivers. */
+  private static String connect(ClassLoader loader, String address) throws Exception {
+    boolean postgres = address.startsWith("postgresql");
+    Class<?> addresses = loader.loadClass(StoreAddress.class.getName());
+    Class<?> options = loader.loadClass(JdbcOptions.class.getName());
+    Class<?> sources = loader.loadClass(DriverSource.class.getName());
+    Object parsed = addresses.getMethod("parse", String.class).invoke(null, address);
+    Object source =
+        sources
+            .getConstructor(options, String.class)
+            .newInstance(options.getConstructor(addresses).newInstance(parsed), "test");
+    Method open = sources.getMethod("open", loader.loadClass(Credentials.class.getName()));
     Connection connection;
     try {
-      connection = source.open(null);
-    } catch (SQLException refused) {
+      connection = (Connection) open.invoke(source, new Object[] {null});
+    } catch (InvocationTargetException refused) {
+      assertThat(refused).hasCauseInstanceOf(SQLException.class);
       return "fails";
     }
     String query =
@@ -188,8 +299,6 @@ class TlsAddressTest {
             : "SHOW SESSION STATUS WHERE Variable_name = 'Ssl_cipher' AND Value <> ''";
     try (connection) {
       return new Sql(connection).query(query, row -> row.getString(2)).isEmpty() ? "plain" : "tls";
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
     }
   }
 

@@ -78,9 +78,12 @@ final class DriverOptions {
   DriverOptions(JdbcOptions options, Vendor vendor, Driver driver, String url) {
     this.vendor = vendor;
     this.options = options;
+    boolean verifiesByDefault = false;
     try {
       for (DriverPropertyInfo property : driver.getPropertyInfo(url, new Properties())) {
         listed.put(key(property.name), property.name);
+        verifiesByDefault |=
+            property.name.equals("sslMode") && "VERIFY_FULL".equals(property.value);
       }
     } catch (SQLException rejected) {
       throw new IllegalArgumentException("The JDBC driver rejects " + options.address(), rejected);
@@ -106,7 +109,13 @@ final class DriverOptions {
                 .formatted(options.optionName(name)));
       }
     }
-    tlsMode = TlsMode.of(vendor, tls, properties);
+    tlsMode =
+        TlsMode.of(
+            vendor,
+            tls,
+            properties,
+            verifiesByDefault && !options.isMysql(),
+            options.keepsDriversTlsDefault());
   }
 
   /** Returns a name or a value without the differences in case and punctuation. */

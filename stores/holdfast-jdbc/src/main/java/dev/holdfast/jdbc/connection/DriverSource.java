@@ -76,13 +76,15 @@ public final class DriverSource implements ConnectionSource {
       properties.put("user", options.user());
     }
     options.password().ifPresent(password -> properties.put("password", password));
-    given.tlsMode().ifPresent(mode -> properties.putAll(mode.property(vendor)));
-    prefersTls =
-        vendor == Vendor.MARIADB
-            && given
-                .tlsMode()
-                .map(mode -> mode == TlsMode.PREFER || mode == TlsMode.ALLOW)
-                .orElse(options.isMysql());
+    if (vendor == Vendor.MARIADB) {
+      // This driver always gets a mode, because its default depends on its version.
+      TlsMode mode = given.tlsMode().orElse(options.isMysql() ? TlsMode.PREFER : TlsMode.DISABLE);
+      properties.putAll(mode.property(vendor));
+      prefersTls = mode == TlsMode.PREFER || mode == TlsMode.ALLOW;
+    } else {
+      given.tlsMode().ifPresent(mode -> properties.putAll(mode.property(vendor)));
+      prefersTls = false;
+    }
   }
 
   private void setDefaults(Vendor vendor, JdbcOptions options, String clientName) {

@@ -141,7 +141,15 @@ public final class JdbcOptions extends StoreOptions {
   Map<String, String> driverOptions() {
     Map<String, String> all = new LinkedHashMap<>(address.options());
     all.entrySet().removeIf(option -> !isDriverOption(option));
+    if (keepsDriversTlsDefault()) {
+      all.remove("sslMode");
+    }
     return all;
+  }
+
+  /** Whether this was a URL of MariaDB's driver; see {@link StoreAddress#parse}. */
+  boolean keepsDriversTlsDefault() {
+    return address.scheme().equals("mariadb") && "".equals(address.options().get("sslMode"));
   }
 
   /** Formats an address of the same hosts, without a login. */

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /**
  * How far a connection is protected, from weakest to strongest. The drivers have several options
@@ -45,6 +46,11 @@ enum TlsMode {
       List.of("sslrootcert", "serverSslCert", "trustStore", "trustCertificateKeyStoreUrl");
   private static final List<String> NEED_TLS =
       List.of("sslcert", "sslkey", "keyStore", "clientCertificateKeyStoreUrl", "sslfactory");
+
+  /** Found in the keys of MariaDB's options that say how to use TLS, but not whether. */
+  private static final Pattern DETAIL =
+      Pattern.compile("cert|(key|trust)store|^(enabledssl|disablessl|tlssocket|keypassword)");
+
   private static final Set<String> TRUE = Set.of("true", "yes", "on", "1");
   private static final Set<String> FALSE = Set.of("false", "no", "off", "0");
 
@@ -68,14 +74,21 @@ enum TlsMode {
   }
 
   /**
-   * Returns the mode that an address asks for; empty if it leaves that to the default.
+   * Returns the mode that an address asks for; empty if it leaves that to its scheme's default.
    *
    * @param settings the values of the {@link #OPTIONS}, by key
    * @param others the remaining options, in the driver's spelling
+   * @param driverVerifies whether the scheme's own driver defaults to {@link #VERIFY_FULL}, as
+   *     MariaDB's does from 4.0
+   * @param driversUrl whether the address is that driver's JDBC URL
    * @throws IllegalArgumentException if a value is invalid or cannot take effect
    */
   static Optional<TlsMode> of(
-      Vendor vendor, Map<String, String> settings, Map<String, String> others) {
+      Vendor vendor,
+      Map<String, String> settings,
+      Map<String, String> others,
+      boolean driverVerifies,
+      boolean driversUrl) {
     TreeSet<TlsMode> asked = new TreeSet<>();
     Set<String> on = new HashSet<>();
     Set<String> off = new HashSet<>();
@@ -128,6 +141,14 @@ enum TlsMode {
         asked.add(switchedOn);
       }
     }
+    // The author of the driver's URL, or of TLS options without a mode, may count on its default.
+    if (driverVerifies
+        && !named
+        && !on.contains("usessl")
+        && (driversUrl
+            || (asked.isEmpty() && (configuresTls(settings) || configuresTls(others))))) {
+      asked.add(VERIFY_FULL);
+    }
     if (vendor == Vendor.MARIADB
         && on.contains("usessl")
         && !on.contains("trustservercertificate")
@@ -141,6 +162,11 @@ enum TlsMode {
           asked.last().mariadb);
     }
     return Optional.ofNullable(asked.pollLast());
+  }
+
+  private static boolean configuresTls(Map<String, String> options) {
+    return options.entrySet().stream()
+        .anyMatch(it -> !it.getValue().isEmpty() && DETAIL.matcher(key(it.getKey())).find());
   }
 
   private static boolean hasAny(Map<String, String> options, List<String> names) {
