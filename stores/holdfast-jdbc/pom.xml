@@ -20,6 +20,9 @@
     <doclint.packages>dev.holdfast.jdbc</doclint.packages>
     <automatic.module.name>dev.holdfast.jdbc</automatic.module.name>
     <injected.time.skip>false</injected.time.skip>
+    <!-- The line of MariaDB's driver that uses TLS by default. -->
+    <mariadb4.version>4.0.0</mariadb4.version>
+    <mariadb4.phase>none</mariadb4.phase>
   </properties>
 
   <dependencies>
@@ -89,4 +92,80 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>mariadb-4-addresses</id>
+            <phase>${mariadb4.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <test>DriverOptionsTest, MariadbAddressTest, TlsAddressTest</test>
+              <classpathDependencyExcludes>org.mariadb.jdbc:*</classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.mariadb.jdbc</groupId>
+                  <artifactId>mariadb-java-client</artifactId>
+                  <version>${mariadb4.version}</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+              <reportNameSuffix>mariadb-4</reportNameSuffix>
+            </configuration>
+          </execution>
+          <execution>
+            <id>mariadb-4-contract</id>
+            <phase>${matrix.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <test>MariadbContractTest</test>
+              <classpathDependencyExcludes>org.mariadb.jdbc:*</classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.mariadb.jdbc</groupId>
+                  <artifactId>mariadb-java-client</artifactId>
+                  <version>${mariadb4.version}</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+              <reportNameSuffix>mariadb-4</reportNameSuffix>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
+  <profiles>
+    <profile>
+      <id>deeper</id>
+      <activation>
+        <property>
+          <name>depth</name>
+        </property>
+      </activation>
+      <properties>
+        <mariadb4.phase>test</mariadb4.phase>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Each execution would repeat the named tests. This must follow the profile above. -->
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <mariadb4.phase>none</mariadb4.phase>
+        <matrix.phase>none</matrix.phase>
+      </properties>
+    </profile>
+  </profiles>
 </project>
