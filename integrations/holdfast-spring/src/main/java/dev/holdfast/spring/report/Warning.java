@@ -163,7 +163,8 @@ public enum Warning {
       "{1}.{2} is @Locked, but calls through its generic supertype take no lock: Spring cannot"
           + " match an override that has a value class, such as an id or Result, to the generic"
           + " function. Move the work and its annotations, including any @Transactional, to a"
-          + " function of another bean"),
+          + " function of another bean. For most overrides of an interface, it is enough to compile"
+          + " with Kotlin 2.4 or later"),
   UNINHERITED_ANNOTATION(
       new Rule("intercept.LockedChecks", IF_WARN_ON_UNPROXIED, LOGS_UNLESS_EXEMPT),
       "{1}.{2} overrides a generic @Locked function with a primitive or a value class, so it does"
