@@ -138,8 +138,9 @@ class TlsAddressTest {
     "mariadb,      tlsVersions=TLSv1.3,                      disable,     untrusted",
     "mariadb,      fallbackToSystemTrustStore=true,          disable,     untrusted",
     "jdbc:mariadb, ttl=10s,                                  disable,     untrusted",
-    "JDBC:MariaDB, CA,                                       verify-ca,   verify-full",
-    "jdbc:mariadb, ssl=true&CA,                              verify-ca,   verify-full",
+    "JDBC:MariaDB, CA,                                       verify-ca,   verify-ca",
+    "jdbc:mariadb, ssl=true&CA,                              verify-ca,   verify-ca",
+    "jdbc:mariadb, requireSSL=true,                          require,     require",
     "jdbc:mariadb, ssl=false,                                disable,     disable",
     "jdbc:mariadb, useSsl=false,                             disable,     disable",
     "jdbc:mariadb, sslMode=disable,                          disable,     disable",
@@ -147,7 +148,7 @@ class TlsAddressTest {
     "jdbc:mariadb, sslmode=verify-ca&CA,                     verify-ca,   verify-ca",
     "jdbc:mariadb, useSSL=true&trustServerCertificate=true,  require,     require"
   })
-  void defaultOfMariadbsDriver_appliesOnlyToItsOwnUrl_orToTlsOptionsWithoutAMode(
+  void withoutAMode_defaultOfMariadbsDriver_appliesOnlyToItsOwnUrlOrToTlsOptions(
       String scheme, String options, String before4, String from4) throws Exception {
     assertMode(scheme, MARIADB, options, isMariadbDriver4() ? from4 : before4);
   }

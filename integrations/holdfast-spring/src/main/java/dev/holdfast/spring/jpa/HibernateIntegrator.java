@@ -2,7 +2,8 @@ package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
-import java.util.Map;
+import java.util.Collections;
+import java.util.Set;
 import java.util.WeakHashMap;
 import org.hibernate.Version;
 import org.hibernate.boot.Metadata;
@@ -10,23 +11,19 @@ import org.hibernate.boot.spi.BootstrapContext;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.integrator.spi.Integrator;
 import org.hibernate.service.spi.SessionFactoryServiceRegistry;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the refresh observe the sessions of a factory. Hibernate finds it by ServiceLoader in every
- * application, so it observes nothing and reports nothing before {@link #activate}. The state is
- * static, because a factory need not belong to an application context. Thread-safe.
+ * application, so it changes nothing before {@link #activate}. The state is static, because a
+ * factory need not belong to an application context. Thread-safe.
  */
 public final class HibernateIntegrator implements Integrator {
 
-  /**
-   * The factories that await the activation, each with the failure of its preparation, or null. Its
-   * monitor guards it and the writes of {@link #active}.
-   */
-  private static final Map<SessionFactoryImplementor, @Nullable Throwable> WAITING =
-      new WeakHashMap<>();
+  /** Its monitor guards it and {@link #active}. */
+  private static final Set<SessionFactoryImplementor> WAITING =
+      Collections.newSetFromMap(new WeakHashMap<>());
 
-  private static volatile boolean active;
+  private static boolean active;
   private static volatile boolean failed;
 
   /** Called by Hibernate. */
@@ -41,27 +38,19 @@ public final class HibernateIntegrator implements Integrator {
   static void activate() {
     synchronized (WAITING) {
       active = true;
-      WAITING.entrySet().removeIf(it -> observeIfBuilt(it.getKey(), it.getValue()));
+      WAITING.removeIf(HibernateIntegrator::observeIfBuilt);
     }
-  }
-
-  static boolean isActive() {
-    return active;
   }
 
   /** Returns false if the factory is still being built, and must wait for the next activation. */
-  private static boolean observeIfBuilt(
-      SessionFactoryImplementor factory, @Nullable Throwable failure) {
-    if (failure != null) {
-      reportFailure(failure);
-    }
+  private static boolean observeIfBuilt(SessionFactoryImplementor factory) {
     try {
       if (factory.getQueryEngine() == null) {
         return false;
       }
       SessionRefresh.observe(factory);
-      NativeQueries.discardPlans(factory);
-    } catch (RuntimeException | LinkageError incompatible) {
+      NativeQueries.observeBuilt(factory);
+    } catch (ReflectiveOperationException | RuntimeException | LinkageError incompatible) {
       reportFailure(incompatible);
     }
     return true;
@@ -83,23 +72,15 @@ public final class HibernateIntegrator implements Integrator {
     if (!isSupported(Version.getVersionString())) {
       return;
     }
-    Throwable failure = null;
-    try {
-      NativeQueries.install(factory);
-    } catch (RuntimeException | LinkageError incompatible) {
-      failure = incompatible;
-    }
     synchronized (WAITING) {
       if (!active) {
-        WAITING.put(factory, failure);
+        WAITING.add(factory);
         return;
       }
     }
-    if (failure != null) {
-      reportFailure(failure);
-    }
     try {
       SessionRefresh.observe(factory);
+      NativeQueries.observe(factory);
     } catch (RuntimeException | LinkageError incompatible) {
       reportFailure(incompatible);
     }

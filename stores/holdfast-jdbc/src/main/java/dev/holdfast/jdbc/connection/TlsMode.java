@@ -141,12 +141,10 @@ enum TlsMode {
         asked.add(switchedOn);
       }
     }
-    // The author of the driver's URL, or of TLS options without a mode, may count on its default.
+    // Without a mode, the author of the driver's URL or of TLS options may count on its default.
     if (driverVerifies
-        && !named
-        && !on.contains("usessl")
-        && (driversUrl
-            || (asked.isEmpty() && (configuresTls(settings) || configuresTls(others))))) {
+        && asked.isEmpty()
+        && (driversUrl || configuresTls(settings) || configuresTls(others))) {
       asked.add(VERIFY_FULL);
     }
     if (vendor == Vendor.MARIADB
