@@ -14,16 +14,16 @@ import org.hibernate.service.spi.SessionFactoryServiceRegistry;
 
 /**
  * Lets the refresh observe the sessions of a factory. Hibernate finds it by ServiceLoader in every
- * application, so it changes nothing before {@link #activate}. The state is static, because a
- * factory need not belong to an application context. Thread-safe.
+ * application, so it observes and reports nothing before {@link #activate}. The state is static,
+ * because a factory need not belong to an application context. Thread-safe.
  */
 public final class HibernateIntegrator implements Integrator {
 
-  /** Its monitor guards it and {@link #active}. */
+  /** Its monitor guards it and the writes of {@link #active}. */
   private static final Set<SessionFactoryImplementor> WAITING =
       Collections.newSetFromMap(new WeakHashMap<>());
 
-  private static boolean active;
+  private static volatile boolean active;
   private static volatile boolean failed;
 
   /** Called by Hibernate. */
@@ -40,6 +40,10 @@ public final class HibernateIntegrator implements Integrator {
       active = true;
       WAITING.removeIf(HibernateIntegrator::observeIfBuilt);
     }
+  }
+
+  static boolean isActive() {
+    return active;
   }
 
   /** Returns false if the factory is still being built, and must wait for the next activation. */
@@ -75,14 +79,23 @@ public final class HibernateIntegrator implements Integrator {
     synchronized (WAITING) {
       if (!active) {
         WAITING.add(factory);
+        prepare(factory);
         return;
       }
     }
     try {
       SessionRefresh.observe(factory);
-      NativeQueries.observe(factory);
+      NativeQueries.install(factory, /* active= */ true);
     } catch (RuntimeException | LinkageError incompatible) {
       reportFailure(incompatible);
+    }
+  }
+
+  private static void prepare(SessionFactoryImplementor factory) {
+    try {
+      NativeQueries.install(factory, /* active= */ false);
+    } catch (RuntimeException | LinkageError incompatible) {
+      // The application may never lock. The activation tries another way, and reports its failure.
     }
   }
 

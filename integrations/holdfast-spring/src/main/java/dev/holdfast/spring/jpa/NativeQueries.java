@@ -1,6 +1,7 @@
 package dev.holdfast.spring.jpa;
 
 import jakarta.persistence.Tuple;
+import java.lang.reflect.Field;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -9,6 +10,7 @@ import java.util.regex.Pattern;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hibernate.engine.query.spi.NativeQueryInterpreter;
+import org.hibernate.engine.query.spi.NativeQueryInterpreterInitiator;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -16,6 +18,7 @@ import org.hibernate.query.spi.DomainQueryExecutionContext;
 import org.hibernate.query.sql.spi.NativeSelectQueryDefinition;
 import org.hibernate.query.sql.spi.NativeSelectQueryPlan;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ProxyFactory;
 
 /**
@@ -30,30 +33,51 @@ final class NativeQueries {
           "(?is)\\s*select\\s+(?:distinct\\s+)?(.+?)\\s+from\\s+(?:\\w+\\.)*(\\w+)"
               + "(?:\\s+(?:as\\s+)?(\\w+))?(?!.*\\bunion\\b)");
 
+  private static final MethodInterceptor WRAP_PLAN = NativeQueries::wrapPlan;
+
   private NativeQueries() {}
 
   /**
-   * Wraps the interpreter of a factory that is being built. That is the only chance, because the
-   * factory keeps it in a final field. Until the activation, the wrapper only passes calls on.
+   * Wraps the interpreter of a factory that is being built, before the factory copies it to a final
+   * field. Until the activation, the wrapper only passes calls on.
+   *
+   * @param active if false, an application's own interpreter is left alone, since it may be cast
    */
-  static void install(SessionFactoryImplementor factory) {
+  static void install(SessionFactoryImplementor factory, boolean active) {
     // Not getService, after which the registry would keep returning the original.
     var binding = factory.getServiceRegistry().locateServiceBinding(NativeQueryInterpreter.class);
-    if (binding.getService() == null) {
+    boolean created = binding.getService() != null;
+    if (!active
+        && (created
+            || !(binding.getServiceInitiator() instanceof NativeQueryInterpreterInitiator))) {
+      return;
+    }
+    if (!created) {
       var registry = binding.getLifecycleOwner();
       binding.setService(registry.initiateService(binding.getServiceInitiator()));
       registry.injectDependencies(binding);
       registry.configureService(binding);
       registry.startService(binding);
     }
-    binding.setService(
-        (NativeQueryInterpreter) proxy(binding.getService(), NativeQueries::wrapPlan));
+    binding.setService(wrap(binding.getService()));
   }
 
-  /** Discards the plans that a factory has cached before the activation: they are not wrapped. */
-  static void discardPlans(SessionFactoryImplementor factory) {
-    // This only empties the cache.
-    factory.getQueryEngine().getInterpretationCache().close();
+  /** Starts to observe a factory that was built before the activation. */
+  static void observeBuilt(SessionFactoryImplementor factory) throws ReflectiveOperationException {
+    var engine = factory.getQueryEngine();
+    NativeQueryInterpreter interpreter = engine.getNativeQueryInterpreter();
+    if (!(interpreter instanceof Advised proxy && proxy.indexOf(WRAP_PLAN) >= 0)) {
+      // Other code has replaced or fetched the service, and Hibernate has no SPI to change it now.
+      Field field = engine.getClass().getDeclaredField("nativeQueryInterpreter");
+      field.setAccessible(true);
+      field.set(engine, wrap(interpreter));
+    }
+    // This only empties the cache, whose plans are not wrapped.
+    engine.getInterpretationCache().close();
+  }
+
+  private static NativeQueryInterpreter wrap(Object original) {
+    return (NativeQueryInterpreter) proxy(original, WRAP_PLAN);
   }
 
   private static @Nullable Object wrapPlan(MethodInvocation call) throws Throwable {

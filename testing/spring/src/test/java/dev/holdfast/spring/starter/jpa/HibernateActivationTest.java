@@ -7,6 +7,7 @@ import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
 import dev.holdfast.spring.jpa.HibernateIntegrator;
+import dev.holdfast.spring.jpa.PersistenceContexts;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -156,16 +158,26 @@ class HibernateActivationTest {
         });
   }
 
-  @Test
-  void applicationsOwnInterpreter_isStartedAndUsed(@TempDir Path classes) throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void applicationsOwnInterpreter_isUsed_andWrappedOnlyAfterTheActivation(
+      boolean activeAtTheBuild, @TempDir Path classes) throws Exception {
     Files.writeString(
         Files.createDirectories(classes.resolve("META-INF/services"))
             .resolve(SessionFactoryServiceContributor.class.getName()),
         OwnInterpreter.Contributor.class.getName());
     URL[] path = {classes.toUri().toURL()};
+    PersistenceContexts.observeIf(() -> activeAtTheBuild);
     try (var loader = new URLClassLoader(path, getClass().getClassLoader());
         var factory = newFactory(loader);
         var entities = factory.createEntityManager()) {
+      var engine = factory.unwrap(SessionFactoryImplementor.class).getQueryEngine();
+      assertThat(engine.getNativeQueryInterpreter() instanceof OwnInterpreter)
+          .isNotEqualTo(activeAtTheBuild);
+
+      PersistenceContexts.observeIf(() -> true);
+
+      assertThat(AopUtils.isAopProxy(engine.getNativeQueryInterpreter())).isTrue();
       assertThat(entities.createNativeQuery("any query").getSingleResult())
           .isEqualTo("injected configured started");
     }
