@@ -9,6 +9,7 @@ import kotlinx.coroutines.flow.single
 import kotlinx.coroutines.runBlocking
 import kotlinx.coroutines.yield
 import org.assertj.core.api.Assertions.assertThat
+import org.assertj.core.api.Assertions.assertThatThrownBy
 import org.junit.jupiter.api.Assumptions.assumeTrue
 import org.junit.jupiter.api.Test
 import org.junit.jupiter.params.ParameterizedTest
@@ -232,6 +233,11 @@ class BridgesTest : ProgramFixture() {
         override fun handle(id: OrderId) = current()
     }
 
+    open class LocksBothTexts : Handler<OrderId, String> {
+        @Locked(names = ["item:#{#p0}", "item:#{#id}"])
+        override fun handle(id: OrderId) = current()
+    }
+
     @Test
     fun `a name that released versions evaluate on the bridge stays the same`() {
         assumeTrue(bridgesHaveAnnotations, "needs Kotlin 2.4")
@@ -243,6 +249,48 @@ class BridgesTest : ProgramFixture() {
         val outcome = throughInterface<Handler<OrderId, String>>(PrintsBox::class.java, call)
         assertThat(outcome.held).isEqualTo("handle:OrderId(text=7)")
         assertWarns(outcome, "which has two texts")
+
+        val both = throughInterface<Handler<OrderId, String>>(LocksBothTexts::class.java, call)
+        assertThat(both.held).contains("item:7", "item:OrderId(text=7)")
+
+        assertThatThrownBy {
+            throughInterface<Handler<OrderId, String>>(ReadsBox::class.java) { handle(OrderId("")) }
+        }.hasMessageContaining("is empty")
+    }
+
+    @JvmInline
+    value class Items(val flow: Flow<String>)
+
+    @JvmInline
+    value class Found(val item: Optional<String>)
+
+    open class WrapsFlow : Handler<Id, Items> {
+        @Locked("item:7")
+        override fun handle(id: Id) = Items(flow { emit("ran") })
+    }
+
+    open class WrapsOptional : Handler<Id, Found?> {
+        @Locked(name = "item:7", waitFor = "0", ifBusy = Locked.IfBusy.SKIP)
+        override fun handle(id: Id): Found? = Found(Optional.of("ran"))
+    }
+
+    @Test
+    fun `a value class around a flow is returned as it is, and startup warns`() {
+        throughBoth<Handler<Id, Items>>(WrapsFlow::class.java) { handle(Id(7)).flow.single() }
+            .forEach {
+                assertThat(it.held).isEqualTo("ran")
+                assertWarns(it)
+            }
+    }
+
+    @Test
+    fun `a skipped call returns null for a value class around an Optional`() {
+        assumeTrue(bridgesHaveAnnotations, "needs Kotlin 2.4")
+        other.lock("item:7").acquire().use {
+            val bean = WrapsOptional::class.java
+            val outcome = throughInterface<Handler<Id, Found?>>(bean) { handle(Id(7)) }
+            assertThat(outcome.held).isEqualTo("null")
+        }
     }
 
     open class OfLong : Handler<Long, String> {

@@ -13,6 +13,7 @@ import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
+import org.springframework.core.KotlinDetector;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -84,6 +85,11 @@ public final class KotlinBridge {
           }
         });
     return bare;
+  }
+
+  /** Whether a call returns a value class, and not the type that the function declares. */
+  public boolean boxesResult() {
+    return boxer != null && !KotlinDetector.isSuspendingFunction(function);
   }
 
   /** Converts a result of the function to that of the bridge. */

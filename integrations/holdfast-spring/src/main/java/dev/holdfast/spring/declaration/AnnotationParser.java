@@ -46,8 +46,9 @@ record AnnotationParser(
     boolean scheduled =
         AnnotatedElementUtils.hasAnnotation(method, Scheduled.class)
             || AnnotatedElementUtils.hasAnnotation(method, Schedules.class);
+    Method returning = bridge != null && bridge.boxesResult() ? bridge.method() : method;
     ResultKind result =
-        ResultKind.of(method, targetClass, methodName(), coroutinesSupported, reporter);
+        ResultKind.of(returning, targetClass, methodName(), coroutinesSupported, reporter);
     boolean skip = locked.ifBusy() == IfBusy.SKIP || (locked.ifBusy() == IfBusy.AUTO && scheduled);
     Class<?> type = method.getReturnType();
     if (skip && type.isPrimitive() && type != void.class) {

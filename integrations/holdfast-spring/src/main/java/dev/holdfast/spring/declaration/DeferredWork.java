@@ -90,7 +90,8 @@ public final class DeferredWork {
     return WRAPPERS.contains(raw.getName()) ? unwrap(type.getGeneric(0)) : raw;
   }
 
-  static boolean isAsynchronous(Class<?> type) {
+  /** Whether an object of this type stands for work that may not have run yet. */
+  public static boolean isAsynchronous(Class<?> type) {
     return IS_ASYNCHRONOUS.get(type)
         || type.getName().equals(CALLABLE)
         || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;

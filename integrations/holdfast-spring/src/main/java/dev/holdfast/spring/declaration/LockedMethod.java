@@ -15,7 +15,6 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -60,21 +59,29 @@ public record LockedMethod(
     /** Evaluates the names for a call. */
     public List<String> evaluateNames(
         Object target, @Nullable Object[] args, Class<?> targetClass) {
-      // Released versions evaluate such names on the bridge, whose value classes are boxed. Another
-      // text would split the lock during a rolling deploy.
-      if (bridge != null && names.stream().noneMatch(LockName::namesParameter)) {
-        try {
-          return evaluateAll(it -> it.evaluate(target, bridge.method(), args, targetClass));
-        } catch (IllegalArgumentException needsBareValues) {
-          // They fail here, so there is no name to keep.
-        }
-      }
-      @Nullable Object[] declared = declaredArguments(args);
-      return evaluateAll(it -> it.evaluate(target, declared, targetClass));
+      return names.stream()
+          .flatMap(it -> evaluate(it, target, args, targetClass).stream())
+          .toList();
     }
 
-    private List<String> evaluateAll(Function<LockName, List<String>> evaluation) {
-      return names.stream().map(evaluation).flatMap(List::stream).toList();
+    private List<String> evaluate(
+        LockName name, Object target, @Nullable Object[] args, Class<?> targetClass) {
+      if (bridge == null || name.namesParameter()) {
+        return name.evaluate(target, declaredArguments(args), targetClass);
+      }
+      // Released versions evaluate such a name on the bridge, whose value classes are boxed.
+      // Another
+      // text would split the lock during a rolling deploy. Where they fail, there is none to keep.
+      try {
+        return name.evaluate(target, bridge.method(), args, targetClass);
+      } catch (IllegalArgumentException boxed) {
+        try {
+          return name.evaluate(target, declaredArguments(args), targetClass);
+        } catch (IllegalArgumentException bare) {
+          boxed.addSuppressed(bare);
+          throw boxed;
+        }
+      }
     }
 
     /** Converts a call's arguments to those that the names and the fallback expect. */

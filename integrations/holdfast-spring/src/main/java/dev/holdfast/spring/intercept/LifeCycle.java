@@ -122,8 +122,9 @@ record LifeCycle(
     KotlinBridge bridge = method.declaration().bridge();
     if (fallback == null && method.options().skipIfBusy()) {
       LOGGER.log(Level.DEBUG, "{0} is skipped: ''{1}'' is busy", method.methodName(), call.name());
-      Class<?> type = (bridge == null ? invocation.getMethod() : bridge.function()).getReturnType();
-      return type == Optional.class ? Optional.empty() : null;
+      Method returning =
+          bridge == null || bridge.boxesResult() ? invocation.getMethod() : bridge.function();
+      return returning.getReturnType() == Optional.class ? Optional.empty() : null;
     }
     if (fallback == null) {
       throw busy.get();

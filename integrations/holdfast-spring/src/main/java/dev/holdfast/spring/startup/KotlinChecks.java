@@ -5,6 +5,7 @@ import dev.holdfast.spring.bytecode.CallsOnThis;
 import dev.holdfast.spring.bytecode.CallsOnThis.Call;
 import dev.holdfast.spring.bytecode.KotlinBridge;
 import dev.holdfast.spring.bytecode.SelfCalls;
+import dev.holdfast.spring.declaration.DeferredWork;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
@@ -178,6 +179,13 @@ final class KotlinChecks {
     if (followed.contains(signature) && KotlinDetector.isSuspendingFunction(bridge)) {
       // A class proxy invokes this through kotlin-reflect, which knows no bridges.
       return AopUtils.isJdkDynamicProxy(proxy);
+    }
+    KotlinBridge read = followed.contains(signature) ? KotlinBridge.of(bridge) : null;
+    if (read != null
+        && read.boxesResult()
+        && DeferredWork.isAsynchronous(read.function().getReturnType())) {
+      // The value class hides the flow or future, whose work then runs after the release.
+      return false;
     }
     // Spring may match the bridge to the generic function or an overload, with another name.
     Locked used = locked.get(signature);
