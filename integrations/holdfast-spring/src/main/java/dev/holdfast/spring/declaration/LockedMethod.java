@@ -70,8 +70,8 @@ public record LockedMethod(
         return name.evaluate(target, declaredArguments(args), targetClass);
       }
       // Released versions evaluate such a name on the bridge, whose value classes are boxed.
-      // Another
-      // text would split the lock during a rolling deploy. Where they fail, there is none to keep.
+      // Another text would split the lock during a rolling deploy. Where they fail, there is no
+      // text to keep.
       try {
         return name.evaluate(target, bridge.method(), args, targetClass);
       } catch (IllegalArgumentException boxed) {
