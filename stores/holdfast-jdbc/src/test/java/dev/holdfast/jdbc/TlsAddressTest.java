@@ -35,6 +35,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -59,7 +60,9 @@ class TlsAddressTest {
           "verify-ca", "fails fails tls tls",
           "verify-full", "fails fails fails tls",
           // verify-full with the JDK's issuers
-          "untrusted", "fails fails fails fails");
+          "untrusted", "fails fails fails fails",
+          // the same, unless the server has no TLS
+          "if-offered", "plain fails fails fails");
 
   private static final ClassLoader LOADER = TlsAddressTest.class.getClassLoader();
 
@@ -94,7 +97,6 @@ class TlsAddressTest {
   @ParameterizedTest
   @CsvSource({
     // options, then the mode with the driver of PostgreSQL, MariaDB and MySQL
-    "ttl=10s,                                    prefer,      disable,     prefer",
     "sslmode=verify-full&CA,                     verify-full, verify-full, verify-full",
     "sslMode=verify-full&CA,                     verify-full, verify-full, verify-full",
     "sslmode=VERIFY_IDENTITY&CA,                 verify-full, verify-full, verify-full",
@@ -122,14 +124,34 @@ class TlsAddressTest {
     assertMode("mysql", MYSQL.isAvailable() ? MYSQL : MARIADB, options, mysql);
   }
 
+  @Test
+  void withoutOptions_postgresqlAndMysqlPreferTls() throws Exception {
+    assertMode("postgresql", POSTGRESQL, "ttl=10s", "prefer");
+    assertMode("mysql", MYSQL.isAvailable() ? MYSQL : MARIADB, "ttl=10s", "prefer");
+  }
+
+  @Test
+  void withoutOptions_mariadbsDriver4_keepsTlsWithAServerThatTheJvmTrusts() throws Exception {
+    String address =
+        address("mariadb", "localhost:" + SERVERS.get(MARIADB).port(), "ttl=10s", issuer);
+    Properties before = (Properties) System.getProperties().clone();
+    System.setProperty("javax.net.ssl.trustStore", issuer.resolve("ca.jks").toString());
+    try {
+      assertThat(connect(LOADER, address)).isEqualTo(isMariadbDriver4() ? "tls" : "plain");
+    } finally {
+      System.setProperties(before);
+    }
+  }
+
   /** From 4.0, MariaDB's driver uses {@code verify-full} by default. */
   @ParameterizedTest
   @CsvSource({
     // scheme and options, then the mode with the driver 3 and 4
+    "mariadb,      ttl=10s,                                  disable,     if-offered",
     "mariadb,      ssl=false,                                disable,     disable",
     "mariadb,      TLS=off&CA,                               disable,     disable",
-    "mariadb,      requireSSL=false,                         disable,     disable",
-    "mariadb,      serverSslCert=,                           disable,     disable",
+    "mariadb,      requireSSL=false,                         disable,     if-offered",
+    "mariadb,      serverSslCert=,                           disable,     if-offered",
     "mariadb,      sslMode=allow,                            prefer,      prefer",
     "mariadb,      USESSL=TRUE&CA,                           verify-full, verify-full",
     "mariadb,      useSsl=1&disableSslHostnameVerification=1&CA, verify-ca, verify-ca",
@@ -148,7 +170,7 @@ class TlsAddressTest {
     "jdbc:mariadb, sslmode=verify-ca&CA,                     verify-ca,   verify-ca",
     "jdbc:mariadb, useSSL=true&trustServerCertificate=true,  require,     require"
   })
-  void withoutAMode_defaultOfMariadbsDriver_appliesOnlyToItsOwnUrlOrToTlsOptions(
+  void mariadbAddress_withEachLineOfItsDriver_getsTheDocumentedMode(
       String scheme, String options, String before4, String from4) throws Exception {
     assertMode(scheme, MARIADB, options, isMariadbDriver4() ? from4 : before4);
   }

@@ -68,6 +68,7 @@ final class DriverOptions {
 
   private final Map<String, String> properties = new LinkedHashMap<>();
   private final Optional<TlsMode> tlsMode;
+  private final boolean verifiesIfOffered;
 
   /**
    * Translates the options.
@@ -109,13 +110,11 @@ final class DriverOptions {
                 .formatted(options.optionName(name)));
       }
     }
-    tlsMode =
-        TlsMode.of(
-            vendor,
-            tls,
-            properties,
-            verifiesByDefault && !options.isMysql(),
-            options.keepsDriversTlsDefault());
+    boolean driverVerifies = verifiesByDefault && !options.isMysql();
+    tlsMode = TlsMode.of(vendor, tls, properties, driverVerifies, options.keepsDriversTlsDefault());
+    // Without a mode, these two switches can only be off.
+    verifiesIfOffered =
+        driverVerifies && tlsMode.isEmpty() && !tls.containsKey("ssl") && !tls.containsKey("tls");
   }
 
   /** Returns a name or a value without the differences in case and punctuation. */
@@ -134,6 +133,11 @@ final class DriverOptions {
 
   Optional<TlsMode> tlsMode() {
     return tlsMode;
+  }
+
+  /** Whether the address says nothing of TLS, and its driver uses verified TLS by default. */
+  boolean verifiesIfOffered() {
+    return verifiesIfOffered;
   }
 
   private String translate(String name, boolean hasPlugin) {

@@ -34,8 +34,8 @@ public final class DriverSource implements ConnectionSource {
 
   private final Map<String, String> properties = new LinkedHashMap<>();
 
-  /** Whether to try TLS first and continue without it, as MySQL's own driver does by default. */
-  private final boolean prefersTls;
+  /** The mode to try first, before continuing without TLS if the server has none; or null. */
+  private final @Nullable TlsMode preferredTls;
 
   /**
    * Finds the driver. MariaDB's and MySQL's drivers can replace each other.
@@ -80,10 +80,15 @@ public final class DriverSource implements ConnectionSource {
       // This driver always gets a mode, because its default depends on its version.
       TlsMode mode = given.tlsMode().orElse(options.isMysql() ? TlsMode.PREFER : TlsMode.DISABLE);
       properties.putAll(mode.property(vendor));
-      prefersTls = mode == TlsMode.PREFER || mode == TlsMode.ALLOW;
+      if (given.verifiesIfOffered()) {
+        // Released versions leave this to the driver, and their connections must stay verified.
+        preferredTls = TlsMode.VERIFY_FULL;
+      } else {
+        preferredTls = mode == TlsMode.PREFER || mode == TlsMode.ALLOW ? TlsMode.REQUIRE : null;
+      }
     } else {
       given.tlsMode().ifPresent(mode -> properties.putAll(mode.property(vendor)));
-      prefersTls = false;
+      preferredTls = null;
     }
   }
 
@@ -145,10 +150,10 @@ public final class DriverSource implements ConnectionSource {
   }
 
   private Connection connectPreferringTls(String url, Properties all) throws SQLException {
-    if (prefersTls) {
+    if (preferredTls != null) {
       Properties withTls = new Properties();
       withTls.putAll(all);
-      withTls.putAll(TlsMode.REQUIRE.property(Vendor.MARIADB));
+      withTls.putAll(preferredTls.property(Vendor.MARIADB));
       try {
         return connect(url, withTls);
       } catch (SQLException error) {
