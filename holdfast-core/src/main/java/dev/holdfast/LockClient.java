@@ -148,6 +148,20 @@ public interface LockClient extends AutoCloseable {
   LeaderElection election(String name, String candidate);
 
   /**
+   * Describes work that is split into partitions, each with one worker among all clients. Does not
+   * contact the store.
+   *
+   * @param name the group: a name as for {@link #lock}, of at most 1,016 bytes
+   * @param count the number of partitions, from 1 to 1,024. All members must have the same
+   * @return the group, not yet joined
+   * @throws IllegalArgumentException as for {@link #lock}, and if the count is out of range
+   * @throws UnsupportedOperationException if the store has no read locks
+   */
+  default PartitionGroup partitions(String name, int count) {
+    throw new UnsupportedOperationException("This client has no partitions");
+  }
+
+  /**
    * Returns the read-write lock with this name, whose write lock is the same as {@link #lock}. Does
    * not contact the store.
    *
@@ -312,6 +326,15 @@ public interface LockClient extends AutoCloseable {
   ClientStatus status();
 
   /**
+   * Returns the status of this client's {@link Partitions}. Never blocks or contacts the store.
+   *
+   * @return one entry for each member that has started and not left, in no particular order
+   */
+  default List<PartitionStatus> partitionStatus() {
+    return List.of();
+  }
+
+  /**
    * Settings of the store that can break mutual exclusion, such as a Redis eviction policy, as last
    * observed. Never blocks.
    *
@@ -388,10 +411,11 @@ public interface LockClient extends AutoCloseable {
    * Closes the client once its holders have finished. The JVM shutdown hook does this with {@link
    * LockClientBuilder#shutdownGrace}.
    *
-   * <p>Leases stay held and renewed until their holders release them. Acquisitions fail with {@link
-   * ClientClosedException}, unless they may be nested in a current holder's work. A lease that is
-   * still in use after {@code grace} is not released: it is reported lost with {@link
-   * LossReason#EXPIRED}, and expires in the store within the session TTL.
+   * <p>The workers of {@link #partitions} are asked to stop. Leases stay held and renewed until
+   * their holders release them. Acquisitions fail with {@link ClientClosedException}, unless they
+   * may be nested in a current holder's work. A lease that is still in use after {@code grace} is
+   * not released: it is reported lost with {@link LossReason#EXPIRED}, and expires in the store
+   * within the session TTL.
    *
    * <p>Returns at once if nothing is held, unless Redis with {@code longestTtl} is failing over: it
    * then uses up to 15 s of {@code grace} to reach the new primary. Blocks for a few seconds beyond

@@ -77,6 +77,14 @@ public interface LockListener {
   default void onGrantsPaused(Duration interval) {}
 
   /**
+   * This client has started a member of a group, which {@link LockClient#partitionStatus} now
+   * lists.
+   *
+   * @param name the group's name
+   */
+  default void onPartitionsStarted(String name) {}
+
+  /**
    * An attempt to renew a session ended.
    *
    * @param success whether the store confirmed it

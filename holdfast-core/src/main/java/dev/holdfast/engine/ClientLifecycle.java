@@ -1,6 +1,7 @@
 package dev.holdfast.engine;
 
 import dev.holdfast.engine.latch.LatchRegistry;
+import dev.holdfast.engine.partition.Members;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.ClosingReleases;
 import dev.holdfast.engine.queue.EngineLease;
@@ -65,6 +66,7 @@ final class ClientLifecycle {
   private final ClosingTasks closingTasks;
   private final AsyncReleases asyncReleases;
   private final GrantCache grantCache;
+  private final Members groupMembers;
   private final AtomicReference<@Nullable Drain> draining = new AtomicReference<>();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
@@ -78,7 +80,8 @@ final class ClientLifecycle {
       List<SessionManager> sessionManagers,
       ClosingTasks closingTasks,
       AsyncReleases asyncReleases,
-      GrantCache grantCache) {
+      GrantCache grantCache,
+      Members groupMembers) {
     this.components = components;
     this.queues = queues;
     this.latches = latches;
@@ -86,6 +89,7 @@ final class ClientLifecycle {
     this.closingTasks = closingTasks;
     this.asyncReleases = asyncReleases;
     this.grantCache = grantCache;
+    this.groupMembers = groupMembers;
     if (components.options().shutdownHook()) {
       ShutdownHook hook =
           ShutdownHook.install(() -> shutdown(components.options().shutdownTimeout()));
@@ -171,6 +175,7 @@ final class ClientLifecycle {
 
   private Drain startDrain() {
     grantCache.disable();
+    groupMembers.drain();
     return Objects.requireNonNull(
         draining.updateAndGet(existing -> existing == null ? new Drain(queues) : existing));
   }

@@ -12,6 +12,8 @@ import dev.holdfast.LockCycle;
 import dev.holdfast.LockListener;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
+import dev.holdfast.PartitionGroup;
+import dev.holdfast.PartitionStatus;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.StoreFinding;
@@ -31,6 +33,8 @@ import dev.holdfast.engine.lock.EngineLock;
 import dev.holdfast.engine.lock.EngineReadWriteLock;
 import dev.holdfast.engine.lock.Revocations;
 import dev.holdfast.engine.multilock.MultiLock;
+import dev.holdfast.engine.partition.EngineGroup;
+import dev.holdfast.engine.partition.Members;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.engine.queue.LeakDetector;
@@ -55,6 +59,7 @@ import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
+import dev.holdfast.store.codec.MemberNote;
 import dev.holdfast.store.support.CallerObserver;
 import dev.holdfast.store.support.PausesGrants;
 import java.time.Duration;
@@ -93,6 +98,7 @@ final class HoldfastClient
   private final LatchRegistry latches;
   private final LostHolds lostHolds = new LostHolds();
   private final ClosingTasks closingTasks = new ClosingTasks();
+  private final Members groupMembers = new Members(closingTasks);
   private final MinimumHoldWriter minimumHoldWriter = new MinimumHoldWriter(this);
   private final RetryLoops retryLoops;
   private final AsyncReleases asyncReleases;
@@ -140,7 +146,8 @@ final class HoldfastClient
             sessionManagers,
             closingTasks,
             asyncReleases,
-            grantCache);
+            grantCache,
+            groupMembers);
     closingTasks.add(
         new ActivityMonitor(
                 context, sessionManagers, queues.values(), retryLoops, name(), HostName.local())
@@ -205,6 +212,15 @@ final class HoldfastClient
       throw new IllegalArgumentException("A candidate's name must not be empty");
     }
     return newCandidate(name, LockOptions.NONE.withNote(candidate));
+  }
+
+  @Override
+  public PartitionGroup partitions(String name, int count) {
+    checkName(name);
+    checkName(MemberNote.memberLock(name));
+    requireSharedLocks("partitions");
+    return new EngineGroup(
+        this, components.threads(), groupMembers, name, count, EngineGroup.DEFAULT_STOP_TIMEOUT);
   }
 
   private void checkName(String name) {
@@ -283,6 +299,11 @@ final class HoldfastClient
         sessionManagers.stream()
             .flatMap(sessionManager -> sessionManager.status(nowNanos).stream())
             .toList());
+  }
+
+  @Override
+  public List<PartitionStatus> partitionStatus() {
+    return groupMembers.status();
   }
 
   @Override

@@ -110,7 +110,8 @@ public final class StoreQueries {
                     : inspectAsync(client, resource));
   }
 
-  private static CompletableFuture<LockView> inspectAsync(
+  /** Like {@link #inspect}; completes on a store or timer thread. */
+  public static CompletableFuture<LockView> inspectAsync(
       SessionServices client, ResourceId resource) {
     return RetryingQuery.read(client, resource, () -> client.context().store().inspect(resource));
   }

@@ -12,6 +12,8 @@ import java.util.concurrent.Executor;
  *
  * @param overrun for lease times that ran out, which some programs intend
  * @param reclaimed has a limit only to bound its memory, because no reclaim should be silent
+ * @param member for the problems of a partition group's member
+ * @param worker for the exceptions of a partition's worker
  */
 public record LeaseLogs(
     LimitedLog lost,
@@ -19,22 +21,26 @@ public record LeaseLogs(
     LimitedLog overrun,
     LimitedLog leak,
     LimitedLog cycle,
-    LimitedLog reclaimed) {
+    LimitedLog reclaimed,
+    LimitedLog member,
+    LimitedLog worker) {
 
   /** Creates the logs; {@code writer} calls the logging framework, and may block. */
   public static LeaseLogs of(TimeSource time, Scheduler timer, Executor writer) {
     Duration minute = Duration.ofMinutes(1);
     return new LeaseLogs(
-        new LimitedLog(logger("lost"), 10, minute, time, timer, writer),
-        new LimitedLog(logger("revoked"), 100, minute, time, timer, writer),
-        new LimitedLog(logger("overrun"), 3, Duration.ofMinutes(10), time, timer, writer),
-        new LimitedLog(logger("leak"), 10, minute, time, timer, writer),
-        new LimitedLog(logger("cycle"), 20, minute, time, timer, writer),
-        new LimitedLog(logger("reclaimed"), 100_000, minute, time, timer, writer));
+        new LimitedLog(logger("lease.lost"), 10, minute, time, timer, writer),
+        new LimitedLog(logger("lease.revoked"), 100, minute, time, timer, writer),
+        new LimitedLog(logger("lease.overrun"), 3, Duration.ofMinutes(10), time, timer, writer),
+        new LimitedLog(logger("lease.leak"), 10, minute, time, timer, writer),
+        new LimitedLog(logger("lease.cycle"), 20, minute, time, timer, writer),
+        new LimitedLog(logger("lease.reclaimed"), 100_000, minute, time, timer, writer),
+        new LimitedLog(logger("partitions.member"), 10, minute, time, timer, writer),
+        new LimitedLog(logger("partitions.worker"), 10, minute, time, timer, writer));
   }
 
   private static System.Logger logger(String kind) {
-    return System.getLogger("dev.holdfast.lease." + kind);
+    return System.getLogger("dev.holdfast." + kind);
   }
 
   /** Logs what was suppressed. Completes when everything is written. */
@@ -45,6 +51,8 @@ public record LeaseLogs(
         overrun.close(),
         leak.close(),
         cycle.close(),
-        reclaimed.close());
+        reclaimed.close(),
+        member.close(),
+        worker.close());
   }
 }

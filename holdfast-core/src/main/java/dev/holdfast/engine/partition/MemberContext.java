@@ -1,0 +1,59 @@
+package dev.holdfast.engine.partition;
+
+import dev.holdfast.PartitionWorker;
+import dev.holdfast.engine.lease.LeaseServices;
+import dev.holdfast.engine.time.TimerSlot;
+import dev.holdfast.store.codec.MemberNote;
+import dev.holdfast.store.support.ClientThreads;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the parts of one member share. Immutable.
+ *
+ * @param classLoader the context class loader of the thread that started the member
+ */
+record MemberContext(
+    LeaseServices client,
+    ClientThreads threads,
+    String group,
+    MemberNote note,
+    Duration stopTimeout,
+    PartitionWorker worker,
+    @Nullable ClassLoader classLoader) {
+
+  int count() {
+    return note.count();
+  }
+
+  long nanos() {
+    return client.nanos();
+  }
+
+  /** Runs tasks one after another, and drops them once the client is closed. */
+  Executor loop() {
+    return task -> {
+      var unused = client.context().waitTimer().schedule(task, 0);
+    };
+  }
+
+  /** A timer whose tasks run on the loop. */
+  TimerSlot newTimer() {
+    return new TimerSlot(client.context().waitTimer());
+  }
+
+  /** Reports a problem of this member. Never blocks. */
+  void warn(String text, @Nullable Throwable trace) {
+    client.context().logs().member().warn(() -> prefix() + text, trace);
+  }
+
+  /** Reports an exception of a worker. Never blocks. */
+  void warnOfFailure(String text, Throwable failure) {
+    client.context().logs().worker().warn(() -> prefix() + text, failure);
+  }
+
+  private String prefix() {
+    return "Partitions '" + group + "': ";
+  }
+}

@@ -1,0 +1,181 @@
+package dev.holdfast.engine.partition;
+
+import dev.holdfast.HoldfastException;
+import dev.holdfast.Lease;
+import dev.holdfast.LossReason;
+import dev.holdfast.Partition;
+import dev.holdfast.engine.lease.LeaseHandle;
+import dev.holdfast.engine.lease.UncloseableLease;
+import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.LocalRevocation;
+import dev.holdfast.engine.time.Waits;
+import dev.holdfast.spi.Scheduler;
+import dev.holdfast.store.support.Blocking;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+
+/** The worker's time under one lease of a partition. Thread-safe. */
+final class WorkerRun implements Partition {
+
+  private static final Duration REPEAT_DELAY = Duration.ofSeconds(1);
+
+  private final MemberContext context;
+  private final int index;
+  private final EngineLease granted;
+  private final LeaseHandle lease;
+  private final Lease exposedLease;
+  private final LeaseHandle memberEntry;
+  private final Thread thread;
+
+  private final CompletableFuture<Boolean> stopRequested = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> returned = new CompletableFuture<>();
+  private final Set<CountDownLatch> sleepers = ConcurrentHashMap.newKeySet();
+
+  WorkerRun(
+      MemberContext context,
+      int index,
+      EngineLease granted,
+      LeaseHandle memberEntry,
+      Thread thread) {
+    this.context = context;
+    this.index = index;
+    this.granted = granted;
+    this.lease = new LeaseHandle(context.client(), granted);
+    this.exposedLease =
+        new UncloseableLease(lease, "belongs to a partition: it is released when the worker ends");
+    this.memberEntry = memberEntry;
+    this.thread = thread;
+    lease.markThreadOwned();
+    lease.onLost(this::onLost);
+  }
+
+  /** Runs on the callback executor. A revoked lock is handed off when this returns. */
+  private void onLost() {
+    stop();
+    if (lease.lossReason().orElse(null) == LossReason.REVOKED) {
+      long limitNanos = context.client().sessionTtl().toNanos() / 2;
+      Blocking.await(returned, limitNanos, context.client().context().time());
+    }
+  }
+
+  /** Runs on the worker's thread, and releases the lease. Returns the worker's failure, if any. */
+  @Nullable Throwable work() {
+    try {
+      while (isActive()) {
+        context.worker().run(this);
+        // A worker may restore an interrupt that it has handled.
+        Thread.interrupted();
+        sleep(REPEAT_DELAY);
+      }
+      return null;
+    } catch (Throwable failure) {
+      return isOwnFailure(failure) ? failure : null;
+    } finally {
+      end();
+    }
+  }
+
+  /** A lost lease and our interrupt are reported already, and are no fault of the worker. */
+  private boolean isOwnFailure(Throwable failure) {
+    return lease.isHeld() && !(failure instanceof InterruptedException && stopRequested.isDone());
+  }
+
+  private void end() {
+    returned.complete(true);
+    stop();
+    try {
+      lease.close();
+    } catch (HoldfastException lostOrUnconfirmed) {
+      // The client has logged a loss, and retries an unconfirmed release.
+    }
+  }
+
+  /** Ends a run whose thread could not be started. Never blocks. */
+  void discard() {
+    returned.complete(true);
+    stop();
+    lease.discard();
+  }
+
+  void stop() {
+    if (stopRequested.complete(true)) {
+      sleepers.forEach(CountDownLatch::countDown);
+    }
+  }
+
+  /** Stops the worker, and makes guards reject its lease. The release still waits for it. */
+  void revoke() {
+    stop();
+    if (!lease.hasEnded()) {
+      var unused = LocalRevocation.revoke(granted, /* force= */ false);
+    }
+  }
+
+  /** Never blocks. */
+  void interrupt() {
+    if (!hasReturned()) {
+      context.client().context().callbacks().interrupts().request(thread).run();
+    }
+  }
+
+  /** Completes on any thread, when the partition ceases to be active. */
+  CompletableFuture<?> stopRequested() {
+    return stopRequested;
+  }
+
+  boolean hasReturned() {
+    return returned.isDone();
+  }
+
+  Thread thread() {
+    return thread;
+  }
+
+  @Override
+  public int index() {
+    return index;
+  }
+
+  @Override
+  public int count() {
+    return context.count();
+  }
+
+  @Override
+  public Lease lease() {
+    return exposedLease;
+  }
+
+  @Override
+  public boolean isActive() {
+    if (!lease.isHeld() || !memberEntry.isHeld() || context.client().closed()) {
+      stop();
+    }
+    return !stopRequested.isDone();
+  }
+
+  @Override
+  public void sleep(Duration time) throws InterruptedException {
+    long nanos = Waits.checkedNanos(time);
+    CountDownLatch over = new CountDownLatch(1);
+    sleepers.add(over);
+    Scheduler.Timer timer = context.client().context().waitTimer().schedule(over::countDown, nanos);
+    try {
+      if (isActive()) {
+        over.await();
+      }
+    } finally {
+      timer.cancel();
+      sleepers.remove(over);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "Partition[" + index + " of '" + context.group() + "']";
+  }
+}
