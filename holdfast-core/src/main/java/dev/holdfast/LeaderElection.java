@@ -12,6 +12,9 @@ import java.util.concurrent.CompletableFuture;
  * so in a store with queues the longest-waiting candidate leads next. A term is a {@link Lease},
  * renewed until it is closed or lost, whose fencing token increases from term to term.
  *
+ * <p>To keep one worker running somewhere, {@link LockClient#partitions} with one partition needs
+ * no loop like this:
+ *
  * <pre>{@code
  * try (LeaderElection election = locks.election("scheduler", "http://10.0.0.7:8080")) {
  *   while (true) {

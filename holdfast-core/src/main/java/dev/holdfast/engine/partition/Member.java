@@ -72,7 +72,8 @@ final class Member implements Partitions, Membership.Listener {
     if (leavingEntry != null) {
       return;
     }
-    List<Long> settled = settling.settled(roster.sharing(context.count()), context.nanos());
+    List<Long> settled =
+        roster.withoutFailing(settling.settled(roster.staying(context.count()), context.nanos()));
     if (settled.equals(sharing)) {
       return;
     }

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Membership {
 
-  static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** After a failover, an entry can be missing until the client has reclaimed it. */
-  static final int MISSING_READINGS_MAX = 10;
+  private static final int MISSING_READINGS_MAX = 10;
 
   /** Called on the loop. */
   interface Listener {
@@ -168,7 +168,7 @@ final class Membership {
     listener.onLost();
     var unused = removeEntry();
     failures = failures.plusFailure(context.nanos());
-    timer.schedule(this::join, failures.backoffNanos());
+    timer.schedule(this::join, failures.backoffNanos(context.note().id()));
   }
 
   /** Keeps the present entry, but adds no other. */

@@ -41,23 +41,26 @@ final class Roster {
     return members.stream().allMatch(member -> member.note().count() == count);
   }
 
+  /** The members with this count that are not leaving, oldest first. */
+  List<MemberNote> staying(int count) {
+    return members.stream()
+        .map(Entry::note)
+        .filter(member -> member.count() == count && !contains(member.as(Kind.LEAVING)))
+        .distinct()
+        .sorted(MemberNote.SENIORITY)
+        .toList();
+  }
+
   /**
-   * The ids of the members that share the partitions, oldest first. At most half of the members are
-   * omitted as failing, because a fault that all have would otherwise overload the last one.
+   * The ids of those candidates that are not failing. At most half are omitted, because a fault
+   * that all have would otherwise overload the last one.
    */
-  List<Long> sharing(int count) {
-    List<MemberNote> staying =
-        members.stream()
-            .map(Entry::note)
-            .filter(member -> member.count() == count && !contains(member.as(Kind.LEAVING)))
-            .distinct()
-            .sorted(MemberNote.SENIORITY)
-            .toList();
+  List<Long> withoutFailing(List<MemberNote> candidates) {
     Set<MemberNote> omitted =
-        staying.stream()
+        candidates.stream()
             .filter(member -> contains(member.as(Kind.FAILING)))
-            .limit(staying.size() / 2)
+            .limit(candidates.size() / 2)
             .collect(Collectors.toSet());
-    return staying.stream().filter(it -> !omitted.contains(it)).map(MemberNote::id).toList();
+    return candidates.stream().filter(it -> !omitted.contains(it)).map(MemberNote::id).toList();
   }
 }

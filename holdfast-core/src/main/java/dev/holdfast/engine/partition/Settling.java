@@ -1,5 +1,6 @@
 package dev.holdfast.engine.partition;
 
+import dev.holdfast.store.codec.MemberNote;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -10,16 +11,16 @@ import java.util.concurrent.TimeUnit;
  */
 final class Settling {
 
-  static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(1);
-  static final long DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
 
-  private Set<Long> listed = Set.of();
-  private Set<Long> settled = Set.of();
+  private Set<MemberNote> listed = Set.of();
+  private Set<MemberNote> settled = Set.of();
   private long firstArrivalNanos;
   private long lastArrivalNanos;
 
   /** Returns those of the listed members that have settled, in the same order. */
-  List<Long> settled(List<Long> members, long nowNanos) {
+  List<MemberNote> settled(List<MemberNote> members, long nowNanos) {
     if (!listed.containsAll(members)) {
       firstArrivalNanos = settled.containsAll(listed) ? nowNanos : firstArrivalNanos;
       lastArrivalNanos = nowNanos;
@@ -28,7 +29,7 @@ final class Settling {
     boolean due =
         nowNanos - lastArrivalNanos >= QUIET_NANOS
             || nowNanos - firstArrivalNanos >= DELAY_NANOS_MAX;
-    List<Long> result = due ? members : members.stream().filter(settled::contains).toList();
+    List<MemberNote> result = due ? members : members.stream().filter(settled::contains).toList();
     settled = Set.copyOf(result);
     return result;
   }

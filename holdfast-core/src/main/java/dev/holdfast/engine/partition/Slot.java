@@ -99,7 +99,7 @@ final class Slot {
       return;
     }
     // The request names the thread, which can be started only once it has a lease.
-    Thread thread = newThread(() -> work(Objects.requireNonNull(run)));
+    Thread thread = newThread(this::work);
     request =
         new LockRequest(
             context,
@@ -137,28 +137,21 @@ final class Slot {
     try {
       started.thread().start();
     } catch (OutOfMemoryError noThread) {
-      started.discard();
-      report(noThread);
-      onEnded(/* failed= */ true);
+      end(started, noThread);
     }
   }
 
-  /** Runs on the worker's thread. */
-  private void work(WorkerRun started) {
-    Throwable failure = null;
-    try {
-      failure = started.work();
-    } finally {
-      boolean failed = failure != null;
-      if (failure != null) {
-        report(failure);
-      }
-      context.loop().execute(() -> onEnded(failed));
+  /** Runs on the worker's thread, if it has one. */
+  private void end(WorkerRun ended, @Nullable Throwable failure) {
+    if (failure != null) {
+      context.warnOfFailure("the worker of partition " + index + " has failed", failure);
     }
+    var unused = ended.release().thenRunAsync(() -> onEnded(failure != null), context.loop());
   }
 
-  private void report(Throwable failure) {
-    context.warnOfFailure("the worker of partition " + index + " has failed", failure);
+  private void work() {
+    WorkerRun started = Objects.requireNonNull(run);
+    end(started, started.work());
   }
 
   private void limitStop(WorkerRun stopping) {
@@ -195,6 +188,6 @@ final class Slot {
 
   private void backOff() {
     restarts = restarts.plusFailure(context.nanos());
-    timer.schedule(this::acquire, restarts.backoffNanos());
+    timer.schedule(this::acquire, restarts.backoffNanos(context.note().id() + index));
   }
 }

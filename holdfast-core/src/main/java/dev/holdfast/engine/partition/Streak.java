@@ -1,6 +1,6 @@
 package dev.holdfast.engine.partition;
 
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -36,9 +36,9 @@ record Streak(int count, long firstNanos, long lastNanos) {
         && lastNanos - firstNanos >= PERSISTENT_NANOS;
   }
 
-  /** The delay before the next attempt, with jitter. */
-  long backoffNanos() {
+  /** The delay before the next attempt, with jitter that is reproducible under a virtual clock. */
+  long backoffNanos(long seed) {
     long limit = Math.min(BACKOFF_NANOS_MAX, BACKOFF_NANOS_MIN << count);
-    return ThreadLocalRandom.current().nextLong(limit / 2, limit + 1);
+    return new SplittableRandom(seed ^ lastNanos).nextLong(limit / 2, limit + 1);
   }
 }

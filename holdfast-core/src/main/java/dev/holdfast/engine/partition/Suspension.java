@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Suspension {
 
-  static final long NANOS_MIN = TimeUnit.SECONDS.toNanos(30);
-  static final long NANOS_MAX = TimeUnit.MINUTES.toNanos(4);
+  private static final long NANOS_MIN = TimeUnit.SECONDS.toNanos(30);
+  private static final long NANOS_MAX = TimeUnit.MINUTES.toNanos(4);
 
   private final MemberContext context;
   private final TimerSlot timer;

@@ -1,6 +1,5 @@
 package dev.holdfast.engine.partition;
 
-import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.Partition;
@@ -62,7 +61,7 @@ final class WorkerRun implements Partition {
     }
   }
 
-  /** Runs on the worker's thread, and releases the lease. Returns the worker's failure, if any. */
+  /** Runs on the worker's thread. Returns the worker's failure, if any. */
   @Nullable Throwable work() {
     try {
       while (isActive()) {
@@ -74,8 +73,6 @@ final class WorkerRun implements Partition {
       return null;
     } catch (Throwable failure) {
       return isOwnFailure(failure) ? failure : null;
-    } finally {
-      end();
     }
   }
 
@@ -84,21 +81,14 @@ final class WorkerRun implements Partition {
     return lease.isHeld() && !(failure instanceof InterruptedException && stopRequested.isDone());
   }
 
-  private void end() {
+  /**
+   * Releases the lease, once the worker has returned. Completes normally on any thread: the client
+   * logs a loss, and retries an unconfirmed release.
+   */
+  CompletableFuture<?> release() {
     returned.complete(true);
     stop();
-    try {
-      lease.close();
-    } catch (HoldfastException lostOrUnconfirmed) {
-      // The client has logged a loss, and retries an unconfirmed release.
-    }
-  }
-
-  /** Ends a run whose thread could not be started. Never blocks. */
-  void discard() {
-    returned.complete(true);
-    stop();
-    lease.discard();
+    return lease.startAsyncClose().handle((done, failure) -> true);
   }
 
   void stop() {

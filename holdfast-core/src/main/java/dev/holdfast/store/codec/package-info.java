@@ -1,6 +1,6 @@
 /**
- * The text format ({@code v=1}) of stored values, used mainly by the etcd and ZooKeeper stores.
- * Internal to Holdfast.
+ * The text format ({@code v=1}) of stored values, used mainly by the etcd and ZooKeeper stores, and
+ * the notes of partition groups. Internal to Holdfast.
  */
 @NullMarked
 package dev.holdfast.store.codec;
