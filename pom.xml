@@ -959,6 +959,7 @@
         <module>examples/shop</module>
         <module>examples/coupons</module>
         <module>examples/plain-java</module>
+        <module>examples/outbox</module>
       </modules>
     </profile>
     <profile>
