@@ -78,3 +78,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has had many lock waiters for 10 minutes"
           description: "{{ $value }} waiting. Find the lock with: holdfast ls --watch"
+
+      - alert: HoldfastPartitionUnowned
+        # After a crash, the handover takes about one TTL. The labels after "by" must be equal for
+        # all members of a group, and must separate groups that only have the same name.
+        expr: |
+          max by (job, namespace, store, partition_group) (holdfast_partitions_configured)
+            - sum by (job, namespace, store, partition_group) (holdfast_partitions_owned) > 0
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The group {{ $labels.partition_group }} of {{ $labels.job }} has partitions without an owner"
+          description: "{{ $value }} without an owner. Find them with: holdfast partitions NAME"
+
+      - alert: HoldfastWorkersFail
+        # One exception counts for a minute, so it stays in the range for less than the 10m of "for".
+        # The range spans the four minutes for which a failing member can give up its share.
+        expr: max_over_time(holdfast_partitions_failing[5m]) > 0 and holdfast_partitions_configured > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Workers of the group {{ $labels.partition_group }} keep failing on {{ $labels.instance }}"
+          description: "Its log names the partitions, and has the exceptions."

@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -32,7 +33,8 @@ import java.util.function.ToDoubleFunction;
  * #LockMetrics(MeterRegistry, String, Function)}. No meter contacts the store.
  *
  * <p>Meters are registered at zero, so that the first event shows as an increase. Those of a group
- * of names appear on first use.
+ * of names appear on first use. Each partition group has gauges from its start, for up to 100
+ * groups at a time.
  */
 public final class LockMetrics {
 
@@ -94,14 +96,18 @@ public final class LockMetrics {
   }
 
   /**
-   * Starts recording a client's events, and registers gauges that read {@link LockClient#status()}.
-   * The registry keeps a strong reference to the client; a closed client reads zero.
+   * Starts recording a client's events, and registers gauges that read {@link LockClient#status()}
+   * and {@link LockClient#partitionStatus()}. The registry keeps a strong reference to the client;
+   * a closed client reads zero.
    *
    * @param client the client, which must not already have meters with this {@code store} tag
    */
   public void watch(LockClient client) {
-    client.addListener(new MeterListener());
     StatusCache statusCache = new StatusCache(client, registry.config().clock());
+    PartitionGauges partitionGauges = new PartitionGauges(registry, storeTags, client, statusCache);
+    client.addListener(new MeterListener(partitionGauges));
+    // After the listener, so that no group starts unnoticed in between.
+    partitionGauges.register();
     for (LockKind kind : KINDS) {
       Tags tags = storeTags.and("kind", tagValue(kind));
       gauge(
@@ -123,19 +129,20 @@ public final class LockMetrics {
     }
     timeGauge(
         "holdfast.lock.held.oldest",
-        "How long the oldest lease of this process has been held",
-        statusCache,
-        status ->
-            longestOrShortestMillis(status.held().stream().map(ClientStatus.Held::since), true));
+        "How long the oldest lease of this process has been held, excluding partition groups",
+        () ->
+            longestOrShortestMillis(
+                statusCache.heldOutsidePartitions().map(ClientStatus.Held::since), true));
     timeGauge(
         "holdfast.session.validity",
         "Shortest remaining session validity without renewal; NaN if there is no session",
-        statusCache,
-        status ->
-            status.sessions().isEmpty()
-                ? Double.NaN
-                : longestOrShortestMillis(
-                    status.sessions().stream().map(ClientStatus.Session::remaining), false));
+        () -> {
+          List<ClientStatus.Session> sessions = statusCache.get().sessions();
+          return sessions.isEmpty()
+              ? Double.NaN
+              : longestOrShortestMillis(
+                  sessions.stream().map(ClientStatus.Session::remaining), false);
+        });
   }
 
   private static double longestOrShortestMillis(
@@ -156,12 +163,8 @@ public final class LockMetrics {
         .register(registry);
   }
 
-  private void timeGauge(
-      String name,
-      String description,
-      StatusCache statusCache,
-      ToDoubleFunction<ClientStatus> millis) {
-    TimeGauge.builder(name, () -> millis.applyAsDouble(statusCache.get()), TimeUnit.MILLISECONDS)
+  private void timeGauge(String name, String description, Supplier<Number> millis) {
+    TimeGauge.builder(name, millis, TimeUnit.MILLISECONDS)
         .description(description)
         .tags(storeTags)
         .register(registry);
@@ -265,6 +268,17 @@ public final class LockMetrics {
   }
 
   private final class MeterListener implements LockListener {
+
+    private final PartitionGauges partitionGauges;
+
+    MeterListener(PartitionGauges partitionGauges) {
+      this.partitionGauges = partitionGauges;
+    }
+
+    @Override
+    public void onPartitionsStarted(String name) {
+      partitionGauges.register();
+    }
 
     @Override
     public void onAcquire(LockKind kind, String name, AcquireOutcome outcome, Duration waited) {

@@ -39,7 +39,7 @@ class MonitoringFilesTest {
   private static final Pattern SAMPLE = Pattern.compile("(?m)^(holdfast_\\w+)\\{(.*)} ");
   private static final Pattern LABEL_NAME = Pattern.compile("(\\w+)!?=~?\"");
   private static final Pattern METRIC_NAME = Pattern.compile("holdfast_\\w+");
-  private static final Pattern GROUP_BY_LABEL = Pattern.compile("by \\((\\w+)\\)");
+  private static final Pattern GROUP_BY_LABEL = Pattern.compile("(?:by \\(|\\G, )(\\w+)");
 
   /** Includes the following lines that are indented further. */
   private static final Pattern RULE_EXPRESSION = Pattern.compile("( +)expr: (.*(?:\\n\\1 .*)*)");
@@ -51,12 +51,13 @@ class MonitoringFilesTest {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     Map<String, Set<String>> series = new HashMap<>();
     try (LockClient client = LockClient.connect("memory:")) {
+      client.partitions("outbox", 1).start(partition -> {});
       new LockMetrics(registry, "memory").watch(client);
       Matcher samples = SAMPLE.matcher(registry.scrape());
       while (samples.find()) {
         Set<String> keys = findAll(LABEL_NAME, samples.group(2));
-        // Prometheus adds this label to every scraped series.
-        keys.add("instance");
+        // Prometheus adds these labels to every scraped series; the last one in Kubernetes.
+        keys.addAll(List.of("instance", "job", "namespace"));
         series.put(samples.group(1), keys);
       }
     }
@@ -122,7 +123,8 @@ class MonitoringFilesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"alerts-test.yml", "failing-acquisitions-test.yml"})
+  @ValueSource(
+      strings = {"alerts-test.yml", "failing-acquisitions-test.yml", "partitions-test.yml"})
   void alerts_fireAsExpected(String name) throws Exception {
     Files.copy(RULES, folder.resolve("alerts.yml"));
     Path tests = Files.copy(Path.of("src/test/resources", name), folder.resolve(name));

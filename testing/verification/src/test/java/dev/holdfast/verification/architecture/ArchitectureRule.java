@@ -53,6 +53,7 @@ import dev.holdfast.spring.fixture.SpringDependingOnEngine;
 import dev.holdfast.spring.fixture.SpringUsingInternals;
 import dev.holdfast.spring.fixture.nested.SpringCycleB;
 import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.store.codec.MemberNote;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.KeepableLease;
@@ -203,7 +204,8 @@ enum ArchitectureRule {
           .and(not(Exemptions.of(Exemptions.MAY_USE_STORE_INTERNALS)))
           .should()
           .dependOnClassesThat(
-              internalClasses().and(not(belongToAnyOf(TokenClock.class, PauseWait.class)))),
+              internalClasses()
+                  .and(not(belongToAnyOf(TokenClock.class, PauseWait.class, MemberNote.class)))),
       CliDependingOnEngine.class),
 
   DEMOS_USE_THE_API(
@@ -294,7 +296,8 @@ enum ArchitectureRule {
           .that()
           .resideInAnyPackage(Layer.ADAPTERS)
           .should()
-          .dependOnClassesThat(internalClasses()),
+          // The meters recognize the leases of partition groups.
+          .dependOnClassesThat(internalClasses().and(not(type(MemberNote.class)))),
       AdapterDependingOnEngine.class),
 
   TCK_USES_NO_STORE(
