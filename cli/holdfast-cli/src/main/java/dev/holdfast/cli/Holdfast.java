@@ -79,6 +79,7 @@ public final class Holdfast implements Runnable {
         .addSubcommand(new ListCommand(environment))
         .addSubcommand(new ShowCommand(environment))
         .addSubcommand(new ReleaseCommand(environment))
+        .addSubcommand(new PartitionsCommand(environment))
         .addSubcommand(new DoctorCommand(environment))
         .addSubcommand(
             new CommandLine(new TokensCommand()).addSubcommand(new RaiseCommand(environment)))

@@ -53,7 +53,7 @@ class ExitCodeTest {
     assertThat(run("rum", "x").expect(64).err())
         .isEqualTo(
             """
-            holdfast: there is no command 'rum'; there are: run, ls, show, release, doctor, tokens, demo, completion
+            holdfast: there is no command 'rum'; there are: run, ls, show, release, partitions, doctor, tokens, demo, completion
             See 'holdfast --help'.
             """);
   }
@@ -135,7 +135,7 @@ class ExitCodeTest {
   @Tag("slow")
   void helpAndVersion() throws IOException {
     assertThat(run("--help").expect(0).out()).contains("run", "completion");
-    for (String command : List.of("ls", "show", "release")) {
+    for (String command : List.of("ls", "show", "release", "partitions")) {
       assertThat(run(command, "--help").expect(0).out()).contains("--url", "--json", "Examples:");
     }
     assertThat(run("run", "--help").expect(0).out()).contains("--wait", "Examples:", "79");
@@ -146,7 +146,7 @@ class ExitCodeTest {
   @Test
   void completion_isValidBashSyntax() throws Exception {
     String script = run("completion", "bash").expect(0).out();
-    assertThat(script).contains("--busy-exit-code", "complete -F");
+    assertThat(script).contains("--busy-exit-code", "partitions", "complete -F");
     Path file = java.nio.file.Files.writeString(folder.resolve("completion"), script);
     assertThat(new ProcessBuilder("bash", "-n", file.toString()).start().waitFor()).isZero();
   }
