@@ -16,7 +16,7 @@ public final class CallOutcome {
   private boolean fencedStatement;
 
   /** How often writes have passed their check, or have left Holdfast's sight. */
-  private int possibleCommits;
+  private long possibleCommits;
 
   /** The databases whose servers have shown that a rollback ended the transaction. */
   private final Set<String> rolledBack = new LinkedHashSet<>();
@@ -38,7 +38,7 @@ public final class CallOutcome {
     possibleCommits--;
   }
 
-  int possibleCommits() {
+  long possibleCommits() {
     return possibleCommits;
   }
 

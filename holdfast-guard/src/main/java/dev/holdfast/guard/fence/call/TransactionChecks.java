@@ -278,7 +278,7 @@ public final class TransactionChecks {
 
   void commit(boolean endsWork, FencedCall.SqlAction commit) throws SQLException {
     FencedCall call = transaction.owner();
-    int earlierCommits = call == null ? 0 : call.outcome.possibleCommits();
+    long earlierCommits = call == null ? 0 : call.outcome.possibleCommits();
     allowCommit(endsWork, CheckTiming.COMMIT);
     boolean mayWrite = transaction.kind().mayWrite();
     if (connection.isBorrowed() && mayWrite && opener.fenceIs(TransactionFence::wasFoundFailed)) {
