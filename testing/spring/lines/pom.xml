@@ -220,7 +220,7 @@
               </classpathDependencyExcludes>
               <test>
                 CachedRowsTest, CircularReferenceTest, ReferenceTrackerTest, RetriedCallsTest,
-                StaleSnapshotTest, UnproxiedMethodsTest
+                StaleSnapshotTest, UnproxiedMethodsTest, PartitionsLifecycleTest#member_*
               </test>
             </configuration>
           </execution>

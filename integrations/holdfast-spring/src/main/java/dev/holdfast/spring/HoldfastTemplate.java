@@ -4,8 +4,10 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spring.intercept.LockedInterceptor;
 import dev.holdfast.spring.intercept.Locking;
 import dev.holdfast.spring.intercept.NoLocking;
+import dev.holdfast.spring.intercept.PartitionMembers;
 import dev.holdfast.spring.intercept.TemplateCall;
 import dev.holdfast.spring.intercept.TemplateLock;
+import dev.holdfast.spring.intercept.TemplatePartitions;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import java.time.Duration;
 import java.util.Arrays;
@@ -38,17 +40,21 @@ import org.springframework.transaction.support.TransactionTemplate;
 @Lazy // Hibernate is observed only in applications that use this bean.
 public class HoldfastTemplate {
   private final Locking locking;
+  private final @Nullable PartitionMembers members;
 
   /** There is no interceptor if Holdfast is disabled. */
   @Autowired
-  HoldfastTemplate(Optional<LockedInterceptor> interceptor) {
-    this(interceptor.map(LockedInterceptor::templateLocking).orElseGet(NoLocking::disabled));
+  HoldfastTemplate(Optional<LockedInterceptor> interceptor, Optional<PartitionMembers> members) {
+    this.locking =
+        interceptor.map(LockedInterceptor::templateLocking).orElseGet(NoLocking::disabled);
+    this.members = members.orElse(null);
     PersistenceContexts.observeIf(interceptor::isPresent);
   }
 
   /** The test starter calls this by reflection, which keeps it out of the public API. */
   HoldfastTemplate(Locking locking) {
     this.locking = locking;
+    this.members = null;
   }
 
   /**
@@ -97,6 +103,24 @@ public class HoldfastTemplate {
   private HoldfastLock newLock(String name, Locked.Mode mode, boolean fair) {
     return new TemplateLock(
         locking, checked(Collections.singleton(name)), mode, fair, /* isFenced= */ false);
+  }
+
+  /**
+   * Describes work that is split into partitions, each with one worker among all instances. It is
+   * {@link LockClient#partitions} with the prefix, and starts and stops with the application.
+   *
+   * <p>If Holdfast is disabled, each instance runs all partitions, without leases.
+   *
+   * @param name the group, as plain text; not blank
+   * @param count the number of partitions, from 1 to 1,024. All members must have the same
+   * @return the group, not yet joined
+   */
+  public HoldfastPartitionGroup partitions(String name, int count) {
+    if (name == null || name.isBlank()) {
+      throw new IllegalArgumentException("A group needs a name that is not blank");
+    }
+    return new TemplatePartitions(
+        locking, members, name, count, /* timeout= */ null, /* isFenced= */ false);
   }
 
   /**

@@ -13,6 +13,7 @@ import dev.holdfast.spring.intercept.GuardedCalls;
 import dev.holdfast.spring.intercept.LockAcquirer;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.intercept.LockedInterceptor;
+import dev.holdfast.spring.intercept.PartitionMembers;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.startup.LockedBeans;
@@ -77,6 +78,13 @@ public class LockedConfiguration {
   static GuardedCalls holdfastGuardedCalls(ObjectProvider<LockedSettings> settings) {
     return new GuardedCalls(
         () -> settings.getIfAvailable(LockedSettings::defaults).shutdownTimeout());
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static PartitionMembers holdfastPartitionMembers(
+      ConfigurableApplicationContext context, GuardedCalls calls) {
+    return new PartitionMembers(context, calls);
   }
 
   @Bean

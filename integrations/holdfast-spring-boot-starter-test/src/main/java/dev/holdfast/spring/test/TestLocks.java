@@ -35,7 +35,8 @@ public final class TestLocks {
    * <p>It takes no real lock: threads do not exclude each other, nothing is fenced, and {@code
    * Locks.currentLease()} is empty. A lock from {@code getLock} counts its holds, so an unlock
    * without a hold fails. It may be {@code fenced()}, its lease is never lost, and its {@code
-   * forceUnlock()} frees a busy name.
+   * forceUnlock()} frees a busy name. A member from {@code partitions} runs no worker, because no
+   * application becomes ready.
    *
    * @param busyNames the locks that are busy, without any key prefix. A call for one of them ends
    *     as if its wait had elapsed, and {@code lock()} throws {@code LockNotAcquiredException}

@@ -3,8 +3,12 @@ package dev.holdfast.spring.test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
 import dev.holdfast.spring.boot.HoldfastConnectionDetails;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -37,6 +41,23 @@ class MemoryLocksTest {
         .run(
             context ->
                 assertThat(context.getBean(LockClient.class).store()).startsWith("memory://test-"));
+  }
+
+  @Test
+  void partitions_allRunInTheContext() {
+    runner.run(
+        context -> {
+          CountDownLatch workers = new CountDownLatch(3);
+          context
+              .getBean(HoldfastTemplate.class)
+              .partitions("outbox", 3)
+              .start(
+                  partition -> {
+                    workers.countDown();
+                    partition.sleep(Duration.ofDays(1));
+                  });
+          assertThat(workers.await(30, TimeUnit.SECONDS)).isTrue();
+        });
   }
 
   @Test

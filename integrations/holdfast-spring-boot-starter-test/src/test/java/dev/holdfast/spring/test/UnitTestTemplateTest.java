@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.PartitionStatus;
+import dev.holdfast.Partitions;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.HoldfastTemplate;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +27,15 @@ class UnitTestTemplateTest {
     assertThat(call.call(() -> "done")).isEqualTo("done");
     assertThat(call.<String>callOrElse(() -> null, () -> "busy")).isNull();
     assertThat(holdfast.lock("a").permits(2).tryRun(() -> {})).isTrue();
+  }
+
+  @Test
+  void partitions_areAccepted_butNeverJoined() {
+    try (Partitions member = holdfast.partitions("outbox", 4).fenced().start(partition -> {})) {
+      assertThat(member.status())
+          .isEqualTo(new PartitionStatus("outbox", 4, 0, List.of(), List.of()));
+      assertThat(member.closeAsync()).isCompleted();
+    }
   }
 
   @Test

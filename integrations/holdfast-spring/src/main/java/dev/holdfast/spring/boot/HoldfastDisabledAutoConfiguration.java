@@ -1,15 +1,24 @@
 package dev.holdfast.spring.boot;
 
 import dev.holdfast.spring.HoldfastTemplate;
+import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.boot.store.StoreReport;
+import dev.holdfast.spring.intercept.GuardedCalls;
+import dev.holdfast.spring.intercept.PartitionMembers;
 import dev.holdfast.spring.startup.LockedBeans;
 import dev.holdfast.spring.startup.LockedStartup;
+import java.time.Duration;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
 
 /**
  * Fails startup if {@code holdfast.enabled=false} would let a {@code @Locked(fenced = true)} method
@@ -22,6 +31,24 @@ public class HoldfastDisabledAutoConfiguration {
 
   /** Called by Spring. */
   public HoldfastDisabledAutoConfiguration() {}
+
+  /** Waits for the workers of partitions, which also run without Holdfast. */
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static GuardedCalls holdfastGuardedCalls(Environment environment) {
+    return new GuardedCalls(
+        () ->
+            Binder.get(environment)
+                .bind("holdfast.shutdown-timeout", Duration.class)
+                .orElse(LockedSettings.defaults().shutdownTimeout()));
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static PartitionMembers holdfastPartitionMembers(
+      ConfigurableApplicationContext context, GuardedCalls calls) {
+    return new PartitionMembers(context, calls);
+  }
 
   @Bean
   SmartInitializingSingleton holdfastDisabledCheck(ConfigurableListableBeanFactory beans) {

@@ -17,6 +17,13 @@ import org.jspecify.annotations.Nullable;
  * holder's thread.
  */
 public final class FencedLease {
+
+  /** What {@link #enclose} runs. */
+  @FunctionalInterface
+  public interface Work {
+    void run() throws Exception;
+  }
+
   private final FencedMethod method;
   private final Lease lease;
   private final String store;
@@ -52,6 +59,15 @@ public final class FencedLease {
       if (canJoin()) {
         JoinedTransaction.requireJoinable(method.setup(), method.methodName);
       }
+    }
+  }
+
+  /** Prepares work that other threads will {@link #enclose}, or throws if it cannot be fenced. */
+  public static void prepare(FencedMethod method) {
+    requireProxies(method);
+    // The probe could be given the caller's connection. The first call then does its work.
+    if (!ThreadTransaction.isActive()) {
+      method.prepare();
     }
   }
 
@@ -129,6 +145,28 @@ public final class FencedLease {
     }
     call.isUnlocked |= ownsCall;
     this.afterEnd = afterEnd;
+  }
+
+  /** Fences work on a thread that has no other fence. Throws a rejection that it has swallowed. */
+  @SuppressWarnings("try") // An exception of the work must suppress one of the unlock.
+  public void enclose(Work work) throws Exception {
+    try (AutoCloseable unlocking = this::unlockNow) {
+      begin();
+      // No unlock of the application ends this call, so no message may ask for one.
+      call().isHold = false;
+      work.run();
+      call().throwIfCallChainRejected();
+    }
+  }
+
+  private void unlockNow() {
+    unlock(() -> {});
+    HoldFence.update();
+  }
+
+  /** Whether every further statement fails, until the unlock. */
+  public boolean isRejected() {
+    return call != null && call.isRejected();
   }
 
   /** Whether a write may have been committed under this fence. */

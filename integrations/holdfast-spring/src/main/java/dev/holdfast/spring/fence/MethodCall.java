@@ -164,6 +164,10 @@ final class MethodCall extends FencedCall {
             subject, lockName, store, cause, whole.describeRollback());
   }
 
+  boolean isRejected() {
+    return rejection() != null;
+  }
+
   /** Whether a call in the chain was rejected because its lock is lost. */
   boolean hasReportedLoss() {
     RuntimeException rejected = firstRejection();

@@ -97,6 +97,13 @@ final class CallResolver {
     return resolve(methods.templateCall(caller, options.build(), null), client(""), lock.names());
   }
 
+  /** The method is the application's, which is starting a member of a partition group. */
+  LockedMethod ofWorker(boolean fenced) {
+    LockOptions.Builder options = new LockOptions.Builder();
+    options.fenced(fenced);
+    return methods.templateCall(Caller.ofTemplate().orElse(UNKNOWN_CALLER), options.build(), null);
+  }
+
   /** For an unlock or a query, which are not calls. */
   LockNames namesOf(TemplateLock lock) {
     return new LockNames(client(""), fullNames(lock.names()), lock.mode() != Mode.READ);
@@ -120,11 +127,14 @@ final class CallResolver {
   }
 
   private List<String> fullNames(List<String> names) {
-    String prefix = settings.get().keyPrefix();
-    return names.stream().map(it -> prefix + it).distinct().sorted().toList();
+    return names.stream().map(this::fullName).distinct().sorted().toList();
   }
 
-  private LockClient client(String name) {
+  String fullName(String name) {
+    return settings.get().keyPrefix() + name;
+  }
+
+  LockClient client(String name) {
     LockClient client = clients.get(name);
     if (client == null) {
       client =

@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Tracks the {@code @Locked} calls in flight, and waits for them before Spring closes connections.
- * New calls are still accepted: they may come from work that Spring waits for only later, such as
- * an executor's last tasks or a destroy method. {@link ClientShutdown} ends that.
+ * Tracks the {@code @Locked} calls and partition workers in flight, and waits for them before
+ * Spring closes connections. New calls are still accepted: they may come from work that Spring
+ * waits for only later, such as an executor's last tasks or a destroy method. {@link
+ * ClientShutdown} ends that.
  */
 public final class GuardedCalls implements SmartLifecycle {
 

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
+import dev.holdfast.PartitionWorker;
 import dev.holdfast.spring.declaration.LockOptions;
 import java.time.Duration;
 import java.util.Optional;
@@ -39,4 +40,7 @@ public interface Locking {
   boolean forceUnlock(TemplateLock lock);
 
   Optional<Lease> currentLease(TemplateLock lock);
+
+  /** Says how to run a group's worker later, or throws if it cannot be fenced. */
+  TemplatePartitions.Plan plan(TemplatePartitions group, PartitionWorker worker);
 }

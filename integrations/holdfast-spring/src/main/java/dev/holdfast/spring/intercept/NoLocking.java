@@ -3,10 +3,12 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.NotHeldException;
+import dev.holdfast.PartitionWorker;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.held.CombinedLease;
+import dev.holdfast.spring.intercept.TemplatePartitions.Plan;
 import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
 import java.util.Comparator;
@@ -146,6 +148,18 @@ public final class NoLocking implements Locking {
     return unitTest && !leases.isEmpty()
         ? Optional.of(CombinedLease.of(MemberNames.join(lock.names()), leases))
         : Optional.empty();
+  }
+
+  /** In a store of its own, this member gets all partitions, and excludes no other instance. */
+  @Override
+  public Plan plan(TemplatePartitions group, PartitionWorker worker) {
+    requireFenceable(group.isFenced());
+    String name = group.name();
+    return new Plan(
+        name,
+        () ->
+            Objects.requireNonNull(group.members()).privateClient().partitions(name, group.count()),
+        partition -> worker.run(WorkerPartition.withoutLease(partition)));
   }
 
   /** Empty unless the thread holds each of the locks. */

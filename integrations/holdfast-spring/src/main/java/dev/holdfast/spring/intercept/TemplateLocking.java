@@ -1,9 +1,15 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.PartitionGroup;
+import dev.holdfast.PartitionWorker;
 import dev.holdfast.spring.declaration.LockOptions;
+import dev.holdfast.spring.declaration.LockedMethod;
+import dev.holdfast.spring.fence.FencedLease;
+import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.FencedHolds;
@@ -11,6 +17,7 @@ import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
+import dev.holdfast.spring.intercept.TemplatePartitions.Plan;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.SharedThreads;
@@ -20,7 +27,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Gives the template's calls and locks the steps of a {@code @Locked} method. Acquiring a lock is a
@@ -171,6 +180,22 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   @Override
   public Optional<Lease> currentLease(TemplateLock lock) {
     return holdsOf(lock).currentLease();
+  }
+
+  @Override
+  public Plan plan(TemplatePartitions group, PartitionWorker worker) {
+    LockedMethod method = resolver.ofWorker(group.isFenced());
+    String name = resolver.fullName(group.name());
+    Supplier<LockClient> client = SingletonSupplier.of(() -> resolver.client(""));
+    Supplier<PartitionGroup> prepared =
+        () -> {
+          FencedMethod fenced = method.fenced();
+          if (fenced != null) {
+            FencedLease.prepare(fenced);
+          }
+          return client.get().partitions(name, group.count());
+        };
+    return new Plan(name, prepared, new LockedWorker(method, client, worker));
   }
 
   private OwnHolds holdsOf(TemplateLock lock) {

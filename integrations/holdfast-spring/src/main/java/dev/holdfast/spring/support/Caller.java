@@ -37,7 +37,8 @@ public record Caller(Class<?> type, String method) {
           "dev.holdfast.spring.intercept.CallResolver",
           "dev.holdfast.spring.intercept.TemplateLocking",
           "dev.holdfast.spring.intercept.TemplateCall",
-          "dev.holdfast.spring.intercept.TemplateLock");
+          "dev.holdfast.spring.intercept.TemplateLock",
+          "dev.holdfast.spring.intercept.TemplatePartitions");
 
   private static final String TRANSACTION_TEMPLATE =
       "org.springframework.transaction.support.TransactionTemplate";
