@@ -4,8 +4,11 @@ import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.deposit.Database;
 import dev.holdfast.benchmarks.deposit.DepositResult;
 import dev.holdfast.benchmarks.deposit.DepositRun;
+import dev.holdfast.benchmarks.partitions.PartitionsResult;
+import dev.holdfast.benchmarks.partitions.PartitionsRun;
 import dev.holdfast.benchmarks.report.DepositReport;
 import dev.holdfast.benchmarks.report.Environment;
+import dev.holdfast.benchmarks.report.PartitionsReport;
 import dev.holdfast.benchmarks.run.Build;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.testing.server.RedisVersion;
@@ -36,8 +39,8 @@ import picocli.CommandLine.Option;
     usageHelpWidth = 100,
     description = {
       "Compares Holdfast with other lock libraries (contestants), on servers that it starts.",
-      "Without options, measures every figure in docs/performance.md except the deposit's, in about"
-          + " 30 minutes."
+      "Without options, measures every figure in docs/performance.md except those of the deposit and"
+          + " of partitions, in about 30 minutes."
     },
     footer = {
       "",
@@ -193,6 +196,18 @@ public final class Bench implements Callable<Integer> {
   private List<Database> deposit = List.of();
 
   @Option(
+      names = "--partitions",
+      arity = "0..1",
+      split = ",",
+      fallbackValue = "redis,postgresql,mariadb,etcd,zookeeper",
+      paramLabel = "STORE",
+      description =
+          "Instead of the cases, measure partition groups on redis, postgresql, mariadb, etcd,"
+              + " zookeeper or, by default, all: handovers, store calls, 50 members and throughput."
+              + " Takes about 2 minutes per store. Writes one file, and no chart.")
+  private List<BenchStore> partitions = List.of();
+
+  @Option(
       names = "--out",
       paramLabel = "FILE",
       description =
@@ -233,6 +248,7 @@ public final class Bench implements Callable<Integer> {
         .registerConverter(BenchCase.class, converter(BenchCase::of))
         .registerConverter(ContestantKind.class, converter(ContestantKind::of))
         .registerConverter(Database.class, converter(Database::of))
+        .registerConverter(BenchStore.class, converter(BenchStore::of))
         .setParameterExceptionHandler(Bench::usageError)
         .execute(arguments);
   }
@@ -256,6 +272,9 @@ public final class Bench implements Callable<Integer> {
     if (!deposit.isEmpty()) {
       return runDeposit(settings, command);
     }
+    if (!partitions.isEmpty()) {
+      return runPartitions(settings, command);
+    }
     if (!settings.comparesBuilds()
         && settings.cases().stream()
             .allMatch(benchCase -> settings.contestantsOf(benchCase).isEmpty())) {
@@ -276,6 +295,23 @@ public final class Bench implements Callable<Integer> {
       report.addAll(DepositReport.lines(results));
       valid &= results.stream().allMatch(DepositResult::isValid);
     }
+    publish(report);
+    return valid ? 0 : 1;
+  }
+
+  private int runPartitions(Settings settings, String command)
+      throws IOException, InterruptedException {
+    List<String> report = new ArrayList<>(Environment.partitionsLines(command, settings));
+    List<PartitionsResult> results = new ArrayList<>();
+    for (BenchStore store : partitions) {
+      results.add(PartitionsRun.run(store, settings));
+    }
+    report.addAll(PartitionsReport.lines(results));
+    publish(report);
+    return results.stream().allMatch(result -> result.crowd().lostLeases() == 0) ? 0 : 1;
+  }
+
+  private void publish(List<String> report) throws IOException {
     report.forEach(System.out::println);
     Path file = reportFile();
     if (file != null) {
@@ -286,7 +322,6 @@ public final class Bench implements Callable<Integer> {
       Files.write(file, report);
       System.err.println("Written to " + file);
     }
-    return valid ? 0 : 1;
   }
 
   /** Checks the other options first, because compiling a commit takes a minute. */
@@ -303,6 +338,11 @@ public final class Bench implements Callable<Integer> {
       throw new IllegalArgumentException(
           "--against compares only rates of cycles. It does not work with --deposit, --details,"
               + " --micro, or the cases for recovery and many locks");
+    }
+    if (!partitions.isEmpty()
+        && (partitions.contains(BenchStore.REDLOCK) || !against.isEmpty() || !deposit.isEmpty())) {
+      throw new IllegalArgumentException(
+          "--partitions does not work with redlock, --against or --deposit");
     }
     List<Build> builds = new ArrayList<>();
     for (String commitOrFolder : against) {

@@ -1,5 +1,7 @@
 package dev.holdfast.benchmarks;
 
+import java.util.Locale;
+
 /** The lock store that a case runs on. */
 public enum BenchStore {
 
@@ -25,6 +27,16 @@ public enum BenchStore {
 
   BenchStore(String title) {
     this.title = title;
+  }
+
+  /** Returns the store with this name on the command line. */
+  static BenchStore of(String name) {
+    for (BenchStore store : values()) {
+      if (store.name().toLowerCase(Locale.ROOT).equals(name)) {
+        return store;
+      }
+    }
+    throw new IllegalArgumentException("'" + name + "' is not a store");
   }
 
   public String title() {

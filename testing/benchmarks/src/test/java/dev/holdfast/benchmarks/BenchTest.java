@@ -110,6 +110,13 @@ class BenchTest {
 
   @Test
   @Tag("full")
+  @Timeout(300)
+  void partitions_settleWithFiftyMembers_andLoseNoLease() throws IOException {
+    assertThat(quickRun("--partitions=redis")).anyMatch(line -> line.matches("leases lost +0"));
+  }
+
+  @Test
+  @Tag("full")
   void handoffsBetweenProcesses_areFound() throws IOException {
     List<String> report = quickRun("--case", "handoff", "--contestant", "spring,holdfast");
 
@@ -192,6 +199,9 @@ class BenchTest {
         "--against=HEAD --case=recovery",
         "--case=none",
         "--deposit=mariadb",
+        "--partitions=none",
+        "--partitions=redlock",
+        "--partitions=redis --deposit",
         "--contestant=none",
         "--slice=12",
         "--slice=0s",

@@ -128,6 +128,16 @@ public final class Environment {
     return lines;
   }
 
+  /** Returns the header's lines for the benchmark of partitions. */
+  public static List<String> partitionsLines(String command, Settings settings) {
+    List<String> lines = machineLines(command);
+    lines.add("clients   Holdfast " + holdfastVersion());
+    lines.add(
+        "rounds    %d, with a TTL of %d s"
+            .formatted(settings.rounds(), settings.recoveryTtl().toSeconds()));
+    return lines;
+  }
+
   private static List<String> machineLines(String command) {
     List<String> lines = new ArrayList<>();
     lines.add("command   " + command);

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 /**
  * The lock store that all contestants of a case share, with its usage statistics. Not thread-safe.
  */
-interface BenchServer extends AutoCloseable {
+public interface BenchServer extends AutoCloseable {
 
   /** Starts a server for the given store. */
   static BenchServer start(BenchStore store, Settings settings) {
