@@ -106,10 +106,10 @@ final class Member implements Partitions, Membership.Listener {
     slots.forEach(Slot::giveUp);
   }
 
-  private void onRunEnded() {
+  private void onRunEnded(boolean failed) {
     if (leavingEntry != null) {
       leaveIfDrained(leavingEntry);
-    } else if (sharing.size() > 1 && allWorkersKeepFailing()) {
+    } else if (failed && sharing.size() > 1 && allWorkersKeepFailing()) {
       suspension.begin();
     }
   }

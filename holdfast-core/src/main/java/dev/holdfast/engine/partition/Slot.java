@@ -26,24 +26,32 @@ import org.jspecify.annotations.Nullable;
  */
 final class Slot {
 
+  /** Called on the loop. */
+  interface Listener {
+    void onRunEnded(boolean failed);
+  }
+
   private final MemberContext context;
   private final int index;
-  private final Runnable onRunEnded;
+  private final Listener listener;
   // Ends the backoff, or limits the time of a stopping worker.
   private final TimerSlot timer;
 
   // The entry that admits this member; null while the partition is not wanted.
   private @Nullable LeaseHandle memberEntry;
   private @Nullable LockRequest request;
+  // Both count since the partition became wanted.
   private Streak restarts = Streak.NONE;
+  private Streak failures = Streak.NONE;
   private volatile @Nullable WorkerRun run;
-  private volatile Streak failures = Streak.NONE;
+  // Outlasts the ownership, or a member that has given up its share would look healthy.
+  private volatile Streak reportedFailures = Streak.NONE;
   private volatile boolean overdue;
 
-  Slot(MemberContext context, int index, Runnable onRunEnded) {
+  Slot(MemberContext context, int index, Listener listener) {
     this.context = context;
     this.index = index;
-    this.onRunEnded = onRunEnded;
+    this.listener = listener;
     this.timer = context.newTimer();
   }
 
@@ -66,7 +74,7 @@ final class Slot {
   }
 
   boolean isFailing(long nowNanos) {
-    return overdue || failures.isRecent(nowNanos);
+    return overdue || reportedFailures.isRecent(nowNanos);
   }
 
   boolean keepsFailing(long nowNanos) {
@@ -179,11 +187,14 @@ final class Slot {
   private void onEnded(boolean failed) {
     run = null;
     overdue = false;
+    if (failed) {
+      reportedFailures = reportedFailures.plusFailure(context.nanos());
+    }
     if (isWanted()) {
       failures = failed ? failures.plusFailure(context.nanos()) : failures;
       backOff();
     }
-    onRunEnded.run();
+    listener.onRunEnded(failed);
   }
 
   private void backOff() {

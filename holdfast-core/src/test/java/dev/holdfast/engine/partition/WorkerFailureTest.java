@@ -103,6 +103,7 @@ class WorkerFailureTest {
 
     for (int seconds : List.of(30, 60)) {
       group.advanceUntil(() -> healthy.owned().size() == 4, ofSeconds(25));
+      assertThat(failing.member.status().failing()).hasSize(2);
       assertThat(group.advanceUntil(() -> healthy.owned().size() == 2, ofMinutes(2)))
           .isBetween(ofSeconds(seconds - 1), ofSeconds(seconds + 3));
     }
@@ -110,6 +111,20 @@ class WorkerFailureTest {
 
     broken.set(false);
     group.awaitBalanced(List.of(healthy, failing), 4);
+  }
+
+  @Test
+  void memberThatHasJustRecovered_keepsItsShare_whenAnotherJoins() {
+    Node recovered = group.join(4, failingAt(index -> true));
+    group.advance(ofSeconds(20));
+    broken.set(false);
+    group.advance(ofSeconds(6));
+
+    Node other = group.join(4);
+    group.advance(ofSeconds(10));
+
+    assertThat(group.isBalanced(List.of(recovered, other), 4)).isTrue();
+    assertThat(group.warnings("member")).isEmpty();
   }
 
   @Test

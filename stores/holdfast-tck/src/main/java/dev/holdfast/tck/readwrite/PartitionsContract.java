@@ -72,7 +72,8 @@ final class PartitionsContract {
 
   @Test
   void storeWithoutReadLocks_refusesAtOnce() {
-    assumeFalse(fixture.store().capabilities().contains(Capability.UNITS));
+    assumeFalse(
+        fixture.store().capabilities().contains(Capability.UNITS), "The store has read locks");
 
     assertThatThrownBy(() -> fixture.client().partitions(fixture.name(), COUNT))
         .isInstanceOf(UnsupportedOperationException.class)
