@@ -24,6 +24,7 @@ public record MemberNote(Kind kind, long id, long sinceMillis, int count) {
   private static final Pattern FORMAT =
       Pattern.compile(
           "(member|leaving|failing) id=([0-9a-f]{16}) since=(\\d{1,18}) partitions=(\\d{1,9})( .*)?");
+  private static final Pattern OWNER_FORMAT = Pattern.compile("member id=[0-9a-f]{16}( .*)?");
 
   /** A member has one entry of the first kind. It adds a second entry to announce a state. */
   public enum Kind {
@@ -58,6 +59,11 @@ public record MemberNote(Kind kind, long id, long sinceMillis, int count) {
   /** The note of a partition's lock, which names the member that holds or awaits it. */
   public String ownerNote() {
     return String.format(Locale.ROOT, "member id=%016x", id);
+  }
+
+  /** Whether the text is the {@link #ownerNote} of any member. */
+  public static boolean isOwnerNote(String note) {
+    return OWNER_FORMAT.matcher(note).matches();
   }
 
   /** The same member's note of another kind. */

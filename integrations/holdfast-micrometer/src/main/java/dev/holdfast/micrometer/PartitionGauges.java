@@ -10,6 +10,7 @@ import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
@@ -42,8 +43,9 @@ final class PartitionGauges {
 
   /** Registers the gauges of the running groups that have none yet. */
   synchronized void register() {
-    Set<String> running =
-        client.partitionStatus().stream().map(PartitionStatus::name).collect(Collectors.toSet());
+    // An application's test may have a mocked client, which returns null.
+    List<PartitionStatus> members = Objects.requireNonNullElse(client.partitionStatus(), List.of());
+    Set<String> running = members.stream().map(PartitionStatus::name).collect(Collectors.toSet());
     for (String group : running) {
       if (!gaugesByGroup.containsKey(group) && makeRoom(running)) {
         gaugesByGroup.put(group, gaugesOf(group));

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -19,9 +18,6 @@ import org.jspecify.annotations.Nullable;
 final class StatusCache {
 
   private static final long MAX_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
-  /** Matches {@link MemberNote#ownerNote}. */
-  private static final Pattern OWNER_NOTE = Pattern.compile("member id=[0-9a-f]{16}");
 
   private record Sample(
       Map<String, List<PartitionStatus>> membersByGroup, ClientStatus status, long atNanos) {}
@@ -61,7 +57,7 @@ final class StatusCache {
     return groups.contains(group)
         && (lease.name().equals(MemberNote.memberLock(group))
             ? MemberNote.parse(lease.note()).isPresent()
-            : OWNER_NOTE.matcher(lease.note()).matches());
+            : MemberNote.isOwnerNote(lease.note()));
   }
 
   private Sample sample() {
