@@ -294,6 +294,25 @@ class RecipesTest {
     assertThat(balances()).containsExactly(BALANCE - 101, BALANCE);
   }
 
+  @Test
+  void outboxOnPartitions_sendsEachMessageOnce() {
+    jdbc.execute("CREATE TABLE outbox (part INT, id BIGINT, PRIMARY KEY (part, id))");
+    jdbc.execute("CREATE TABLE sent (id BIGINT)");
+    blue.bean(OutboxWorkers.class);
+    green.bean(OutboxWorkers.class);
+    await().atMost(Duration.ofMinutes(1)).until(() -> ownedPartitions(green) == 8);
+    for (int id = 0; id < CALLS; id++) {
+      jdbc.update("INSERT INTO outbox VALUES (?, ?)", id % 16, id);
+    }
+    await().atMost(Duration.ofMinutes(1)).until(() -> column("SELECT id FROM outbox").isEmpty());
+
+    assertThat(column("SELECT id FROM sent")).hasSize(CALLS).doesNotHaveDuplicates();
+  }
+
+  private static int ownedPartitions(Instance app) {
+    return app.bean(LockClient.class).partitionStatus().get(0).owned().size();
+  }
+
   /** Revokes the lock, and completes the next holder's work on another thread. */
   private void takeOver(String name, Runnable work) {
     assertThat(green.bean(LockClient.class).lock(name).forceUnlock()).isTrue();
