@@ -101,6 +101,12 @@ final class Member implements Partitions, Membership.Listener {
     runs().forEach(WorkerRun::revoke);
   }
 
+  @Override
+  public CompletableFuture<?> workersReturned() {
+    return CompletableFuture.allOf(
+        runs().map(WorkerRun::returned).toArray(CompletableFuture<?>[]::new));
+  }
+
   private void giveUpAll() {
     sharing = List.of();
     slots.forEach(Slot::giveUp);

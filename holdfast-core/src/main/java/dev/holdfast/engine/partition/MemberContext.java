@@ -1,11 +1,15 @@
 package dev.holdfast.engine.partition;
 
+import dev.holdfast.Lease;
+import dev.holdfast.LossReason;
 import dev.holdfast.PartitionWorker;
 import dev.holdfast.engine.lease.LeaseServices;
 import dev.holdfast.engine.time.TimerSlot;
 import dev.holdfast.store.codec.MemberNote;
+import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.ClientThreads;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +45,17 @@ record MemberContext(
   /** A timer whose tasks run on the loop. */
   TimerSlot newTimer() {
     return new TimerSlot(client.context().waitTimer());
+  }
+
+  /** For a loss callback: the client releases a revoked lease when its callbacks have returned. */
+  void delayRevocation(Lease lease, CompletableFuture<?> workEnded) {
+    if (isRevoked(lease)) {
+      Blocking.await(workEnded, client.sessionTtl().toNanos() / 2, client.context().time());
+    }
+  }
+
+  static boolean isRevoked(Lease lease) {
+    return lease.lossReason().orElse(null) == LossReason.REVOKED;
   }
 
   /** Reports a problem of this member. Never blocks. */

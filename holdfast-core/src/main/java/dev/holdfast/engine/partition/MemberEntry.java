@@ -40,6 +40,10 @@ final class MemberEntry {
         onFailure);
   }
 
+  boolean isRevoked() {
+    return lease != null && MemberContext.isRevoked(lease);
+  }
+
   /** Completes normally, on any thread, once the store has answered or is overdue. */
   CompletableFuture<?> remove() {
     return lease == null ? request.cancel() : lease.startAsyncClose().handle((done, lost) -> true);

@@ -34,13 +34,15 @@ final class Membership {
   /** After a failover, an entry can be missing until the client has reclaimed it. */
   private static final int MISSING_READINGS_MAX = 10;
 
-  /** Called on the loop. */
   interface Listener {
-    /** Called for each reading while this member is admitted. */
+    /** Called on the loop, for each reading while this member is admitted. */
     void onRoster(Roster roster, LeaseHandle entry);
 
-    /** The member has no valid entry any more, so it must not work. */
+    /** Called on the loop. The member has no valid entry any more, so it must not work. */
     void onLost();
+
+    /** Called on any thread. Completes when the workers that are running now have returned. */
+    CompletableFuture<?> workersReturned();
   }
 
   private final MemberContext context;
@@ -52,6 +54,8 @@ final class Membership {
   private @Nullable MemberEntry entry;
   private boolean admitted;
   private int missingReadings;
+  // From the last reading that had this member.
+  private long newestToken;
   private Streak failures = Streak.NONE;
   private boolean rejoins = true;
 
@@ -75,7 +79,11 @@ final class Membership {
     entry = added;
     added.add(
         lease -> {
-          lease.onLost(() -> context.loop().execute(() -> onEntryLost(added)));
+          lease.onLost(
+              () -> {
+                context.loop().execute(() -> onEntryLost(added));
+                context.delayRevocation(lease, listener.workersReturned());
+              });
           poll(added, lease);
         },
         this::onJoinFailed);
@@ -127,13 +135,16 @@ final class Membership {
     }
     firstAttempt.complete(Optional.empty());
     if (!roster.contains(context.note())) {
-      if (++missingReadings >= MISSING_READINGS_MAX) {
+      // A member that has joined since then is about to take this one's partitions.
+      boolean replaced = admitted && roster.newestToken() > newestToken;
+      if (replaced || ++missingReadings >= MISSING_READINGS_MAX) {
         context.warn("the store no longer lists this member, which joins again", null);
         rejoin();
       }
       return;
     }
     missingReadings = 0;
+    newestToken = roster.newestToken();
     // A later member with another count withdraws, but may not have read the lock yet.
     admitted |= roster.hasOnly(context.count());
     if (admitted) {
@@ -188,6 +199,12 @@ final class Membership {
     entry = null;
     admitted = false;
     missingReadings = 0;
-    return removed == null ? CompletableFuture.completedFuture(true) : removed.remove();
+    if (removed == null) {
+      return CompletableFuture.completedFuture(true);
+    }
+    // The store still has a revoked entry, which excludes other counts while the workers stop.
+    return removed.isRevoked()
+        ? listener.workersReturned().thenComposeAsync(done -> removed.remove(), context.loop())
+        : removed.remove();
   }
 }

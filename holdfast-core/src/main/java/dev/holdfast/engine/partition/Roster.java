@@ -32,6 +32,11 @@ final class Roster {
     return notes.contains(member);
   }
 
+  /** The token of the member that was granted the lock last, or 0 if there is none. */
+  long newestToken() {
+    return members.isEmpty() ? 0 : members.get(members.size() - 1).holder().fencingToken();
+  }
+
   /** The member that was granted the lock first, if it has another count. */
   Optional<Entry> conflictWith(int count) {
     return members.stream().findFirst().filter(first -> first.note().count() != count);

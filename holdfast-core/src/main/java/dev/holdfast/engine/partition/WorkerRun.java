@@ -1,7 +1,6 @@
 package dev.holdfast.engine.partition;
 
 import dev.holdfast.Lease;
-import dev.holdfast.LossReason;
 import dev.holdfast.Partition;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.lease.UncloseableLease;
@@ -9,7 +8,6 @@ import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalRevocation;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.Scheduler;
-import dev.holdfast.store.support.Blocking;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -52,13 +50,10 @@ final class WorkerRun implements Partition {
     lease.onLost(this::onLost);
   }
 
-  /** Runs on the callback executor. A revoked lock is handed off when this returns. */
+  /** Runs on the callback executor. */
   private void onLost() {
     stop();
-    if (lease.lossReason().orElse(null) == LossReason.REVOKED) {
-      long limitNanos = context.client().sessionTtl().toNanos() / 2;
-      Blocking.await(returned, limitNanos, context.client().context().time());
-    }
+    context.delayRevocation(lease, returned);
   }
 
   /** Runs on the worker's thread. Returns the worker's failure, if any. */
@@ -115,6 +110,11 @@ final class WorkerRun implements Partition {
   /** Completes on any thread, when the partition ceases to be active. */
   CompletableFuture<?> stopRequested() {
     return stopRequested;
+  }
+
+  /** Completes on the worker's thread. */
+  CompletableFuture<?> returned() {
+    return returned;
   }
 
   boolean hasReturned() {

@@ -127,6 +127,36 @@ class PartitionCountTest {
   }
 
   @Test
+  void revokedEntry_staysUntilTheWorkersHaveReturned() {
+    Node node = group.join(2, partition -> stepEnd.await());
+    group.awaitBalanced(List.of(node), 2);
+    long token = group.store.inspect(members).holders().get(0).fencingToken();
+
+    group.revoke(members.name(), token, RevokeMode.HOLDER);
+    group.advance(ofSeconds(2));
+    assertThat(group.store.inspect(members).holders()).anyMatch(it -> it.fencingToken() == token);
+
+    stepEnd.countDown();
+    group.advance(GroupFixture.STEP);
+    assertThat(group.store.inspect(members).holders()).noneMatch(it -> it.fencingToken() == token);
+  }
+
+  @Test
+  void unlistedMember_continuesForAWhile_butStopsBeforeANewcomerBegins() {
+    group.settled(1, 4);
+    List<Run> runs = List.copyOf(group.runs);
+
+    group.store.forget(members);
+    group.advance(ofSeconds(2));
+    assertThat(runs).allMatch(run -> run.partition().isActive());
+
+    group.join(8);
+    group.advance(Duration.ofMillis(700));
+    assertThat(runs).noneMatch(run -> run.partition().lease().isHeld());
+    assertThat(group.runs).isEqualTo(runs);
+  }
+
+  @Test
   void deletedMemberLock_isWrittenAgain() {
     List<Node> nodes = group.settled(2, 4);
 
