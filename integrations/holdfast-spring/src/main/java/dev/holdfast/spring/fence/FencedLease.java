@@ -1,6 +1,7 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.Lease;
+import dev.holdfast.guard.fence.call.FencedCall;
 import dev.holdfast.guard.fence.call.ThreadCalls;
 import dev.holdfast.guard.fence.call.TrackedConnection;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
@@ -147,26 +148,37 @@ public final class FencedLease {
     this.afterEnd = afterEnd;
   }
 
-  /** Fences work on a thread that has no other fence. Throws a rejection that it has swallowed. */
+  /** Fences a partition's worker on its own thread. Throws a rejection that it has swallowed. */
   @SuppressWarnings("try") // An exception of the work must suppress one of the unlock.
   public void enclose(Work work) throws Exception {
-    try (AutoCloseable unlocking = this::unlockNow) {
+    try (AutoCloseable unlocking = this::endWorker) {
       begin();
       // No unlock of the application ends this call, so no message may ask for one.
       call().isHold = false;
+      call().isWorker = true;
       work.run();
-      call().throwIfCallChainRejected();
+      // The worker's next call would join that transaction, and never commit.
+      if (!call().openTransactions.isEmpty()) {
+        throw call().rejectAsUnfenceable(FencedCall.OPEN_TRANSACTION_MESSAGE, null);
+      }
+      Objects.requireNonNull(MethodCall.current()).throwIfCallChainRejected();
     }
   }
 
-  private void unlockNow() {
-    unlock(() -> {});
-    HoldFence.update();
+  private void endWorker() {
+    ExitSteps steps = new ExitSteps();
+    steps.always(HoldFence::update);
+    steps.always(() -> unlock(() -> {}));
+    if (call != null) {
+      call.openTransactions.descendingIterator().forEachRemaining(it -> steps.always(it::rollback));
+    }
+    steps.run();
   }
 
-  /** Whether every further statement fails, until the unlock. */
-  public boolean isRejected() {
-    return call != null && call.isRejected();
+  /** Whether the thread's statements fail, because this or a nested lock was rejected. */
+  public static boolean isThreadRejected() {
+    MethodCall current = MethodCall.current();
+    return current != null && current.isRejected();
   }
 
   /** Whether a write may have been committed under this fence. */

@@ -53,6 +53,9 @@ final class MethodCall extends FencedCall {
   /** Whether that unlock has happened, and only a transaction or a method still needs the call. */
   boolean isUnlocked;
 
+  /** Whether it is a partition's worker, which the method has only started. */
+  boolean isWorker;
+
   MethodCall(
       String methodName,
       Lease lease,
@@ -153,19 +156,26 @@ final class MethodCall extends FencedCall {
    */
   private RuntimeException lossException(String lockName, Throwable cause) {
     CallOutcome whole = wholeOutcome();
-    // The thread may be running a later task, if this code has never unlocked.
-    String subject =
-        isHold && !isUnlocked
-            ? methodName + ", whose thread commits nothing until it unlocks,"
-            : methodName;
+    String subject = subjectOfLoss();
     return whole.mayHaveCommitted()
         ? new PartialCommitException(subject, lockName, store, cause)
         : FencedRollbackException.withOutcome(
             subject, lockName, store, cause, whole.describeRollback());
   }
 
+  private String subjectOfLoss() {
+    if (isWorker) {
+      return "A partition's worker, started by " + methodName + ",";
+    }
+    // The thread may be running a later task, if this code has never unlocked.
+    return isHold && !isUnlocked
+        ? methodName + ", whose thread commits nothing until it unlocks,"
+        : methodName;
+  }
+
+  /** Whether any call in the chain was rejected, so that every further statement fails. */
   boolean isRejected() {
-    return rejection() != null;
+    return firstRejection() != null;
   }
 
   /** Whether a call in the chain was rejected because its lock is lost. */

@@ -37,7 +37,8 @@ record LockedWorker(LockedMethod method, Supplier<LockClient> client, PartitionW
         worker.run(partition);
       } else {
         var fence = new FencedLease(fenced, lease, call.client().store(), true, WAIT);
-        fence.enclose(() -> worker.run(WorkerPartition.fenced(partition, fence::isRejected)));
+        fence.enclose(
+            () -> worker.run(WorkerPartition.fenced(partition, FencedLease::isThreadRejected)));
       }
     }
   }

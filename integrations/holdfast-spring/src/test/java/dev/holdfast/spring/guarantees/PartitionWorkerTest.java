@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** What the worker of {@code HoldfastTemplate.partitions} holds, and what its fence rejects. */
@@ -93,6 +95,7 @@ class PartitionWorkerTest extends FencedLockFixture {
         it -> {
           assertRejected(transaction(this::deposit, () -> lose(it.lease())));
           assertRejected(this::depositWithSql);
+          assertThatThrownBy(this::depositWithSql).hasMessageStartingWith("A partition's worker");
         });
     fencedWorker.run(it -> assertStores(2, transaction(this::deposit), this::depositWithSql));
   }
@@ -154,6 +157,47 @@ class PartitionWorkerTest extends FencedLockFixture {
               assertStores(1, transaction(this::deposit));
               assertThat(it.isActive()).isTrue();
             });
+  }
+
+  @Test
+  void lostNestedLock_thatIsStillHeld_endsAWorkerThatCatchesTheException() throws Exception {
+    fencedWorker.run(
+        it -> {
+          HoldfastLock nested = fenced("a");
+          nested.lock();
+          assertRejected(transaction(this::deposit, losing("a")));
+          assertThat(it.isActive()).isFalse();
+        });
+    fencedWorker.run(it -> assertStores(1, transaction(this::deposit)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void transactionThatIsLeftOpen_isRolledBack_andTheWorkerRestarted(boolean thrown)
+      throws Exception {
+    AtomicBoolean first = new AtomicBoolean(true);
+    CompletableFuture<Boolean> joinedIt = new CompletableFuture<>();
+    PartitionWorker careless =
+        partition -> {
+          if (first.getAndSet(false)) {
+            context.getBean(PlatformTransactionManager.class).getTransaction(null);
+            depositWithSql();
+            if (thrown) {
+              throw new IllegalStateException("planned");
+            }
+          } else {
+            joinedIt.complete(TransactionSynchronizationManager.isActualTransactionActive());
+          }
+        };
+    assertStores(
+        0,
+        () -> {
+          try (Partitions member = holdfast.partitions("open", 1).fenced().start(careless)) {
+            assertThat(joinedIt).succeedsWithin(TIMEOUT).isEqualTo(false);
+            assertThat(member.status().failing()).containsExactly(0);
+            assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isZero();
+          }
+        });
   }
 
   @Test
