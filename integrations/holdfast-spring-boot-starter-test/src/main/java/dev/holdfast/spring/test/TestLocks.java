@@ -24,6 +24,7 @@ import org.springframework.beans.BeanUtils;
 public final class TestLocks {
 
   private static final Duration RELEASE_WAIT = Duration.ofSeconds(30);
+  private static final Duration NOTICE_WAIT = Duration.ofMillis(100);
   private static final int LISTED_NAMES_MAX = 20;
 
   private TestLocks() {}
@@ -62,6 +63,9 @@ public final class TestLocks {
    *
    * <p>For a method that locks several names, revoke any one of them.
    *
+   * <p>The lock of a partition is released only when its worker has returned. If the worker belongs
+   * to the given client, this method therefore returns as soon as the lease is lost.
+   *
    * @param client the holder's client, or another client of the same store
    * @param name the full name, including any {@code holdfast.key-prefix}
    * @throws AssertionError if nobody holds the lock, or a holder does not release it within 30
@@ -75,8 +79,12 @@ public final class TestLocks {
       throw new AssertionError(
           "Cannot revoke '%s': nobody holds it. In use: %s".formatted(name, namesInUse(client)));
     }
+    if (ownsPartition(client, name)) {
+      revokeWithoutRelease(client, name, holders.get(0).fencingToken());
+      return;
+    }
     for (LockView.Holder holder : holders) {
-      RevokeOutcome outcome = revokeFromOutside(client, name, holder.fencingToken());
+      RevokeOutcome outcome = revokeFromOutside(client, name, holder.fencingToken(), RELEASE_WAIT);
       // NOT_HELD means that an earlier iteration revoked a reader that shared the grant.
       if (outcome != RevokeOutcome.RELEASED && outcome != RevokeOutcome.NOT_HELD) {
         throw new AssertionError("'%s' was not released: %s".formatted(name, outcome));
@@ -96,18 +104,38 @@ public final class TestLocks {
         client.inspect(name).stream()
             .flatMap(view -> view.holders().stream())
             .filter(LockView.Holder::minimumHoldOnly)
-            .forEach(holder -> revokeFromOutside(client, name, holder.fencingToken()));
+            .forEach(
+                holder -> revokeFromOutside(client, name, holder.fencingToken(), RELEASE_WAIT));
       }
     }
   }
 
+  private static boolean ownsPartition(LockClient client, String name) {
+    return client.partitionStatus().stream()
+        .flatMap(member -> member.owned().stream().map(index -> member.name() + "/" + index))
+        .anyMatch(name::equals);
+  }
+
+  /** The worker may be the caller, or be waiting for it. */
+  private static void revokeWithoutRelease(LockClient client, String name, long token) {
+    for (long attempt = 0; attempt < RELEASE_WAIT.dividedBy(NOTICE_WAIT); attempt++) {
+      revokeFromOutside(client, name, token, NOTICE_WAIT);
+      if (client.status().held().stream()
+          .noneMatch(lease -> lease.name().equals(name) && lease.fencingToken() == token)) {
+        return;
+      }
+    }
+    throw new AssertionError("The lease of '%s' was not lost".formatted(name));
+  }
+
   /** Uses another thread, because a thread that revokes its own hold has observed the loss. */
-  private static RevokeOutcome revokeFromOutside(LockClient client, String name, long token) {
+  private static RevokeOutcome revokeFromOutside(
+      LockClient client, String name, long token, Duration wait) {
     CompletableFuture<RevokeOutcome> outcome = new CompletableFuture<>();
     Runnable revoke =
         () -> {
           try {
-            outcome.complete(client.revoke(name, token, RevokeMode.HOLDER, RELEASE_WAIT));
+            outcome.complete(client.revoke(name, token, RevokeMode.HOLDER, wait));
           } catch (Throwable failure) {
             outcome.completeExceptionally(failure);
           }

@@ -12,6 +12,7 @@ import dev.holdfast.Permits;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -45,6 +46,23 @@ class TestLocksTest {
     TestLocks.revoke(locks, "a");
 
     assertThatThrownBy(() -> locks.lock("a").tryLock()).isInstanceOf(LockLostException.class);
+  }
+
+  @Test
+  void revoke_inAPartitionsWorker_returnsBeforeTheRelease() {
+    CompletableFuture<List<Boolean>> activeAndLocked = new CompletableFuture<>();
+    locks
+        .partitions("outbox", 1)
+        .start(
+            partition -> {
+              TestLocks.revoke(locks, "outbox/0");
+              activeAndLocked.complete(
+                  List.of(partition.isActive(), locks.lock("outbox/0").isLocked()));
+            });
+
+    assertThat(activeAndLocked)
+        .succeedsWithin(Duration.ofMinutes(1))
+        .isEqualTo(List.of(false, true));
   }
 
   @Test
