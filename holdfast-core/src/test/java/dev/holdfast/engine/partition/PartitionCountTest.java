@@ -150,7 +150,7 @@ class PartitionCountTest {
     group.advance(ofSeconds(2));
     assertThat(runs).allMatch(run -> run.partition().isActive());
 
-    group.join(8);
+    group.join(4);
     group.advance(Duration.ofMillis(700));
     assertThat(runs).noneMatch(run -> run.partition().lease().isHeld());
     assertThat(group.runs).isEqualTo(runs);
