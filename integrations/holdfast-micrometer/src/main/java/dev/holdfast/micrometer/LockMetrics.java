@@ -104,7 +104,7 @@ public final class LockMetrics {
    */
   public void watch(LockClient client) {
     StatusCache statusCache = new StatusCache(client, registry.config().clock());
-    PartitionGauges partitionGauges = new PartitionGauges(registry, storeTags, client, statusCache);
+    PartitionGauges partitionGauges = new PartitionGauges(registry, storeTags, statusCache);
     client.addListener(new MeterListener(partitionGauges));
     // After the listener, so that no group starts unnoticed in between.
     partitionGauges.register();

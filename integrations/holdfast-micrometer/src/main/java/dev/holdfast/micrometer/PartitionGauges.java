@@ -1,6 +1,5 @@
 package dev.holdfast.micrometer;
 
-import dev.holdfast.LockClient;
 import dev.holdfast.PartitionStatus;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -10,10 +9,8 @@ import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.ToIntFunction;
-import java.util.stream.Collectors;
 
 /**
  * The gauges of one client's partition groups, which read zero while it runs no member. The
@@ -27,25 +24,20 @@ final class PartitionGauges {
 
   private final MeterRegistry registry;
   private final Tags storeTags;
-  private final LockClient client;
   private final StatusCache statusCache;
 
   private final Map<String, List<Gauge>> gaugesByGroup = new HashMap<>();
   private boolean warned;
 
-  PartitionGauges(
-      MeterRegistry registry, Tags storeTags, LockClient client, StatusCache statusCache) {
+  PartitionGauges(MeterRegistry registry, Tags storeTags, StatusCache statusCache) {
     this.registry = registry;
     this.storeTags = storeTags;
-    this.client = client;
     this.statusCache = statusCache;
   }
 
   /** Registers the gauges of the running groups that have none yet. */
   synchronized void register() {
-    // An application's test may have a mocked client, which returns null.
-    List<PartitionStatus> members = Objects.requireNonNullElse(client.partitionStatus(), List.of());
-    Set<String> running = members.stream().map(PartitionStatus::name).collect(Collectors.toSet());
+    Set<String> running = statusCache.readMembers().keySet();
     for (String group : running) {
       if (!gaugesByGroup.containsKey(group) && makeRoom(running)) {
         gaugesByGroup.put(group, gaugesOf(group));

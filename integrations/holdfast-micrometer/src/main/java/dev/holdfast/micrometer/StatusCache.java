@@ -8,6 +8,7 @@ import dev.holdfast.store.codec.MemberNote;
 import io.micrometer.core.instrument.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -60,14 +61,19 @@ final class StatusCache {
             : MemberNote.isOwnerNote(lease.note()));
   }
 
+  /** The running members by group, without the cache. */
+  Map<String, List<PartitionStatus>> readMembers() {
+    // An application's test may have a mocked client, which returns null.
+    List<PartitionStatus> members = Objects.requireNonNullElse(client.partitionStatus(), List.of());
+    return members.stream().collect(Collectors.groupingBy(PartitionStatus::name));
+  }
+
   private Sample sample() {
     long nowNanos = clock.monotonicTime();
     Sample sample = last;
     if (sample == null || nowNanos - sample.atNanos() > MAX_AGE_NANOS) {
       // The members first, or the old leases of one that is just leaving would not be recognized.
-      Map<String, List<PartitionStatus>> members =
-          client.partitionStatus().stream().collect(Collectors.groupingBy(PartitionStatus::name));
-      sample = new Sample(members, client.status(), nowNanos);
+      sample = new Sample(readMembers(), client.status(), nowNanos);
       last = sample;
     }
     return sample;

@@ -11,8 +11,10 @@ import dev.holdfast.PartitionWorker;
 import dev.holdfast.Partitions;
 import dev.holdfast.testing.LogCapture;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,6 +71,22 @@ class PartitionGaugesTest {
   private void awaitHeldLocks(int count) {
     Gauge held = registry.get("holdfast.lock.held").tag("kind", "lock").gauge();
     await().atMost(TIMEOUT).until(() -> held.value() == count);
+  }
+
+  @Test
+  void stubThatKnowsNoPartitions_keepsTheOtherGauges() {
+    ClientStatus status = new ClientStatus(List.of(), List.of(), List.of());
+    LockClient stub =
+        (LockClient)
+            Proxy.newProxyInstance(
+                LockClient.class.getClassLoader(),
+                new Class<?>[] {LockClient.class},
+                (proxy, method, arguments) -> method.getName().equals("status") ? status : null);
+    SimpleMeterRegistry meters = new SimpleMeterRegistry();
+
+    new LockMetrics(meters, "stub").watch(stub);
+
+    assertThat(meters.get("holdfast.lock.held").gauge().value()).isZero();
   }
 
   @Test
