@@ -1,13 +1,13 @@
 package dev.holdfast.benchmarks.contestant;
 
-/** The two calls that are timed. Both must be made by the same thread. */
+/** A lock whose acquisition and release are timed. Used by one thread at a time. */
 public interface BenchLock {
 
-  /** Acquires without a timeout, with renewal enabled if the library supports it. */
-  void acquire() throws Exception;
-
-  /** Releases, and returns when the library reports completion. */
-  void release() throws Exception;
+  /**
+   * Acquires without a timeout, with renewal enabled if the library supports it. Then runs the work
+   * and releases, and returns when the library reports completion.
+   */
+  void hold(Runnable work) throws Exception;
 
   /**
    * Waits until the store has applied the last release, for libraries that release asynchronously.

@@ -21,7 +21,7 @@ final class CuratorContestant implements Contestant {
   @Override
   public BenchLock lock(String name) {
     InterProcessMutex mutex = new InterProcessMutex(client, "/curator/" + name);
-    return new BenchLock() {
+    return new TwoCallLock() {
       @Override
       public void acquire() throws Exception {
         mutex.acquire();

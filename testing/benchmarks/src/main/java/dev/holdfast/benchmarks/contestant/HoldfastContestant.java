@@ -106,7 +106,7 @@ public final class HoldfastContestant implements Contestant {
   }
 
   /** A lock whose {@code unlock()} returns before the store has responded. */
-  private record AsyncReleaseLock(DistributedLock lock) implements BenchLock {
+  private record AsyncReleaseLock(DistributedLock lock) implements TwoCallLock {
 
     @Override
     @SuppressWarnings("LockNotBeforeTry") // release() unlocks.
@@ -127,7 +127,7 @@ public final class HoldfastContestant implements Contestant {
   }
 
   /** A lock that is released by closing the handle returned by the acquire call. */
-  private static final class HandleLock implements BenchLock {
+  private static final class HandleLock implements TwoCallLock {
 
     private final Callable<AutoCloseable> acquisition;
     private @Nullable AutoCloseable handle;

@@ -3,7 +3,7 @@ package dev.holdfast.benchmarks.contestant;
 import java.util.concurrent.locks.Lock;
 
 /** Adapts any library's {@link Lock} to {@link BenchLock}. */
-record JdkLockAdapter(Lock lock) implements BenchLock {
+record JdkLockAdapter(Lock lock) implements TwoCallLock {
 
   @Override
   @SuppressWarnings("LockNotBeforeTry") // release() unlocks.

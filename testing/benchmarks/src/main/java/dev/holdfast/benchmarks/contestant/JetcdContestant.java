@@ -55,7 +55,7 @@ final class JetcdContestant implements Contestant {
     client.close();
   }
 
-  private final class ServerLock implements BenchLock {
+  private final class ServerLock implements TwoCallLock {
 
     private final ByteSequence name;
     private final long lease;

@@ -43,7 +43,7 @@ final class RawContestant implements Contestant {
    * Stores a unique value per acquisition, as the recipe requires. A counter avoids the cost of a
    * random number each time.
    */
-  private final class RawLock implements BenchLock {
+  private final class RawLock implements TwoCallLock {
 
     private final String[] keys;
     private final String owner = UUID.randomUUID().toString();

@@ -49,7 +49,7 @@ final class RedissonContestant implements Contestant {
   public BenchLock semaphore(String name, int permits) {
     RSemaphore semaphore = client.getSemaphore(name);
     semaphore.trySetPermits(permits);
-    return new BenchLock() {
+    return new TwoCallLock() {
       @Override
       public void acquire() throws InterruptedException {
         semaphore.acquire();

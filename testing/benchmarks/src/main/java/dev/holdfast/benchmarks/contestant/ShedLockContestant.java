@@ -36,7 +36,7 @@ final class ShedLockContestant implements Contestant {
 
   @Override
   public BenchLock lock(String name) {
-    return new BenchLock() {
+    return new TwoCallLock() {
       private @Nullable SimpleLock held;
 
       @Override

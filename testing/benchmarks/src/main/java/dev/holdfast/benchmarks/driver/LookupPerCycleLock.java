@@ -19,14 +19,9 @@ final class LookupPerCycleLock implements BenchLock {
   }
 
   @Override
-  public void acquire() throws Exception {
+  public void hold(Runnable work) throws Exception {
     current = next.get();
-    current.acquire();
-  }
-
-  @Override
-  public void release() throws Exception {
-    current().release();
+    current.hold(work);
   }
 
   /**
@@ -35,10 +30,6 @@ final class LookupPerCycleLock implements BenchLock {
    */
   @Override
   public boolean awaitRelease() {
-    return current().awaitRelease();
-  }
-
-  private BenchLock current() {
-    return Objects.requireNonNull(current, "not acquired");
+    return Objects.requireNonNull(current, "not acquired").awaitRelease();
   }
 }

@@ -19,6 +19,10 @@ final class Worker implements Runnable {
   private final long end;
   private final @Nullable HoldLog holds;
 
+  // The times of the current cycle.
+  private long acquired;
+  private long releaseBegin;
+
   final Histogram acquireLatencies = Histograms.create();
   final Histogram releaseLatencies = Histograms.create();
   final Histogram cycleDurations = Histograms.create();
@@ -59,16 +63,10 @@ final class Worker implements Runnable {
    * Runs at least one cycle, even if a busy machine starts the thread after the slice has ended.
    */
   private void runCycles() throws Exception {
+    Runnable work = this::whileHeld;
     long begin = System.nanoTime();
     do {
-      lock.acquire();
-      long acquired = System.nanoTime();
-      long releaseBegin = acquired;
-      if (workload.holdNanos() > 0) {
-        pauseUntil(acquired + workload.holdNanos());
-        releaseBegin = System.nanoTime();
-      }
-      lock.release();
+      lock.hold(work);
       long releaseEnd = System.nanoTime();
       acquireLatencies.recordValue(acquired - begin);
       releaseLatencies.recordValue(releaseEnd - releaseBegin);
@@ -83,6 +81,15 @@ final class Worker implements Runnable {
         begin = System.nanoTime();
       }
     } while (begin - end < 0);
+  }
+
+  private void whileHeld() {
+    acquired = System.nanoTime();
+    releaseBegin = acquired;
+    if (workload.holdNanos() > 0) {
+      pauseUntil(acquired + workload.holdNanos());
+      releaseBegin = System.nanoTime();
+    }
   }
 
   /**
