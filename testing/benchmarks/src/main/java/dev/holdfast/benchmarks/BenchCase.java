@@ -15,17 +15,21 @@ import static dev.holdfast.benchmarks.Scenario.Cycles.keyPerThread;
 import static dev.holdfast.benchmarks.Scenario.Cycles.randomSharedKeys;
 import static dev.holdfast.benchmarks.Scenario.Cycles.sharedKey;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.CURATOR;
+import static dev.holdfast.benchmarks.contestant.ContestantKind.FENCED_LOCK;
+import static dev.holdfast.benchmarks.contestant.ContestantKind.GET_LOCK;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST_ASYNC;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST_CACHED;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.HOLDFAST_FAIR;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.JETCD;
+import static dev.holdfast.benchmarks.contestant.ContestantKind.LOCKED;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.RAW;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.REDISSON;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.REDISSON_FAIR;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.SHEDLOCK;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.SPRING;
 import static dev.holdfast.benchmarks.contestant.ContestantKind.SPRING_JDBC;
+import static dev.holdfast.benchmarks.contestant.ContestantKind.TEMPLATE;
 import static dev.holdfast.benchmarks.contestant.Primitive.MULTI_LOCK;
 import static dev.holdfast.benchmarks.contestant.Primitive.READ_LOCK;
 import static dev.holdfast.benchmarks.contestant.Primitive.SEMAPHORE;
@@ -48,6 +52,7 @@ import java.util.stream.Stream;
  *   <li>{@code ONE_*}: all threads share one lock.
  *   <li>{@code *_CALM}: the load is low.
  *   <li>{@code *_HELD_n}: the lock is held for n ms.
+ *   <li>{@code GET_LOCK_1} and the like: one thread uses this form of the Spring starter.
  *   <li>{@code DELAYED_*}: a proxy adds 1 ms to each round trip.
  * </ul>
  *
@@ -72,6 +77,10 @@ public enum BenchCase {
       versus(REDISSON, 15),
       versus(REDISSON_FAIR, 4).withVariant(HOLDFAST_FAIR)),
   HANDOFF_CALM(REDIS, LOW_LOAD, versus(SPRING), versus(REDISSON)),
+  GET_LOCK_1(GET_LOCK),
+  FENCED_LOCK_1(FENCED_LOCK),
+  TEMPLATE_1(TEMPLATE),
+  LOCKED_1(LOCKED),
   DELAYED_MULTI_1(REDIS, keyPerThread(1).withPrimitive(MULTI_LOCK).delayed(), versus(REDISSON)),
   DELAYED_NEW_KEY_64(
       REDIS,
@@ -141,13 +150,13 @@ public enum BenchCase {
 
   POSTGRESQL_OWN_KEY_64(POSTGRESQL, keyPerThread(64)),
   POSTGRESQL_OWN_KEY_32(POSTGRESQL, keyPerThread(32), versus(SHEDLOCK, 3), versus(SPRING_JDBC)),
-  POSTGRESQL_OWN_KEY_1(POSTGRESQL, keyPerThread(1), versus(SHEDLOCK, 0.9), versus(SPRING_JDBC)),
+  POSTGRESQL_OWN_KEY_1(POSTGRESQL, keyPerThread(1), versus(SHEDLOCK, 1), versus(SPRING_JDBC)),
   POSTGRESQL_HANDOFF(
       POSTGRESQL,
       sharedKey(2, 1),
       versus(SHEDLOCK, 2).withMetric(HANDOFFS),
       versus(SPRING_JDBC).withMetric(HANDOFFS),
-      versus(SHEDLOCK),
+      versus(SHEDLOCK, 0.6),
       versus(SPRING_JDBC)),
   POSTGRESQL_HANDOFF_CALM(POSTGRESQL, LOW_LOAD),
   POSTGRESQL_DELAYED_OWN_KEY_1(
@@ -165,7 +174,7 @@ public enum BenchCase {
       sharedKey(2, 1),
       versus(SHEDLOCK, 2).withMetric(HANDOFFS),
       versus(SPRING_JDBC).withMetric(HANDOFFS),
-      versus(SHEDLOCK),
+      versus(SHEDLOCK, 0.6),
       versus(SPRING_JDBC)),
   MARIADB_HANDOFF_CALM(MARIADB, LOW_LOAD),
   MARIADB_RECOVERY(MARIADB, new Scenario.Recovery()),
@@ -183,6 +192,17 @@ public enum BenchCase {
     this.store = store;
     this.scenario = scenario;
     this.comparisons = List.of(comparisons);
+  }
+
+  /**
+   * Compares one of the Spring starter's ways to lock with Redisson and with {@code LockClient}.
+   */
+  BenchCase(ContestantKind form) {
+    this(
+        REDIS,
+        keyPerCycle(1),
+        versus(REDISSON).withVariant(form),
+        versus(HOLDFAST, 0.9).withVariant(form));
   }
 
   /**
@@ -209,7 +229,17 @@ public enum BenchCase {
   }
 
   public String title() {
-    return store.title() + ": " + scenario.title();
+    String form = subject().isSpringForm() ? subject().title() + ", " : "";
+    return store.title() + ": " + form + scenario.title();
+  }
+
+  /** The contestant that a comparison of builds measures. */
+  public ContestantKind subject() {
+    return comparisons.stream()
+        .map(Comparison::holdfast)
+        .filter(ContestantKind::isSpringForm)
+        .findFirst()
+        .orElse(HOLDFAST);
   }
 
   /** The title of a comparison's row in tables and charts. */
@@ -257,6 +287,7 @@ public enum BenchCase {
       case CURATOR -> store == ZOOKEEPER;
       case RAW -> store == REDIS && !cycles.nameStrategy().sharesNames();
       case REDISSON, REDISSON_FAIR, SPRING -> store == REDIS;
+      case GET_LOCK, FENCED_LOCK, TEMPLATE, LOCKED -> store == REDIS;
     };
   }
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BenchTest {
 
   private static final int USAGE = 64;
-  private static final int DEPOSIT_ROWS = 11 + 11 + 6;
+  private static final int DEPOSIT_ROWS = 12 + 12 + 7;
 
   @TempDir Path folder;
 
@@ -49,6 +49,19 @@ class BenchTest {
     assertThat(report)
         .filteredOn(line -> line.matches("holdfast / redisson, cycles/s: [0-9].*"))
         .hasSize(3);
+  }
+
+  @Test
+  @Tag("full")
+  void springForms_areComparedWithRedissonAndTheClient() throws IOException {
+    List<String> report = quickRun("--case", "get-lock-1,fenced-lock-1,template-1,locked-1");
+
+    for (String form : List.of("get-lock", "fenced-lock", "template", "locked")) {
+      assertThat(report)
+          .anyMatch(line -> line.matches(form + " / redisson, cycles/s: [0-9].*"))
+          .anyMatch(line -> line.matches(form + " / holdfast, cycles/s: [0-9].*"));
+    }
+    assertThat(folder.resolve("report.md")).content().contains("Redis: fenced getLock, a new lock");
   }
 
   @Test

@@ -50,7 +50,22 @@ public enum ContestantKind {
   HOLDFAST_SESSIONS("holdfast-sessions", "Holdfast, a session for each thread"),
 
   /** Holdfast, through {@code acquire()} and {@code Lease.close()}. */
-  HOLDFAST_LEASE("holdfast-lease", "Holdfast acquire(), close()");
+  HOLDFAST_LEASE("holdfast-lease", "Holdfast acquire(), close()"),
+
+  /** The Spring starter's {@code getLock}. */
+  GET_LOCK("get-lock", "getLock"),
+
+  /** The Spring starter's {@code getLock}, with {@code fenced()}. */
+  FENCED_LOCK("fenced-lock", "fenced getLock"),
+
+  /** The Spring starter's {@code lock(name).run(work)}. */
+  TEMPLATE("template", "the template"),
+
+  /** The Spring starter's annotation. */
+  LOCKED("locked", "@Locked");
+
+  /** Separates the store's address from that of the database, where a contestant needs both. */
+  public static final String DATABASE_SEPARATOR = "|";
 
   private static final int CACHE_MILLIS = 500;
 
@@ -81,6 +96,16 @@ public enum ContestantKind {
     };
   }
 
+  /** Whether this is one of the Spring starter's ways to lock. */
+  public boolean isSpringForm() {
+    return this == GET_LOCK || this == FENCED_LOCK || this == TEMPLATE || this == LOCKED;
+  }
+
+  /** Whether this contestant needs an application's database besides the store. */
+  public boolean needsDatabase() {
+    return this == FENCED_LOCK;
+  }
+
   /** How long this contestant keeps a lock in the store after its last release. */
   public Duration cacheTime() {
     return Duration.ofMillis(this == HOLDFAST_CACHED ? CACHE_MILLIS : 0);
@@ -104,6 +129,7 @@ public enum ContestantKind {
   public ContestantKind jvmOwner() {
     return switch (this) {
       case HOLDFAST_FAIR, HOLDFAST_ASYNC, HOLDFAST_CACHED -> HOLDFAST;
+      case GET_LOCK, FENCED_LOCK, TEMPLATE, LOCKED -> HOLDFAST;
       case REDISSON_FAIR -> REDISSON;
       default -> this;
     };
@@ -133,6 +159,13 @@ public enum ContestantKind {
       case HOLDFAST_PLAIN -> HoldfastContestant.nonFair(plainFormatUriOfFirstNode(uri));
       case HOLDFAST_SESSIONS -> HoldfastContestant.clientPerLock(uri);
       case HOLDFAST_LEASE -> HoldfastContestant.lease(uri);
+      case GET_LOCK -> SpringFormContestant.getLock(uri);
+      case TEMPLATE -> SpringFormContestant.template(uri);
+      case LOCKED -> SpringFormContestant.annotation(uri);
+      case FENCED_LOCK -> {
+        int end = uri.indexOf(DATABASE_SEPARATOR);
+        yield SpringFormContestant.fencedLock(uri.substring(0, end), uri.substring(end + 1));
+      }
     };
   }
 

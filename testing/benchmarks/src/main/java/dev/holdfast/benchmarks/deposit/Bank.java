@@ -5,6 +5,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.benchmarks.network.DelayProxy;
 import dev.holdfast.guard.jdbc.FencedDatabase;
 import dev.holdfast.guard.spring.JdbcTemplateGuard;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -113,7 +115,11 @@ final class Bank implements AutoCloseable {
     return switch (variant) {
       case NO_LOCK -> bean::depositWithoutLock;
       case FOR_UPDATE -> bean::depositForUpdate;
-      case REDISSON -> depositWithRedisson(context, bean);
+      case REDISSON -> depositUnder(context.getBean(RedissonLocks.class).client()::getLock, bean);
+      case FENCED_LOCK_REDIS -> {
+        HoldfastTemplate locks = context.getBean(HoldfastTemplate.class);
+        yield depositUnder(name -> locks.getLock(name).fenced(), bean);
+      }
       case LOCKED_REDIS, LOCKED_SQL -> bean::depositLocked;
       case GUARD_REDIS -> depositWithGuard(context, bean);
       case FENCED_REDIS, FENCED_REDIS_NO_AUTO_COMMIT, FENCED_SQL -> bean::depositFenced;
@@ -121,10 +127,9 @@ final class Bank implements AutoCloseable {
     };
   }
 
-  private static LongConsumer depositWithRedisson(BeanFactory context, Accounts bean) {
-    RedissonClient redisson = context.getBean(RedissonLocks.class).client();
+  private static LongConsumer depositUnder(Function<String, Lock> locks, Accounts bean) {
     return id -> {
-      Lock lock = redisson.getLock("account:" + id);
+      Lock lock = locks.apply("account:" + id);
       lock.lock();
       try {
         bean.depositWithoutLock(id);

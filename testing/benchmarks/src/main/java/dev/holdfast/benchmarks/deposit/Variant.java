@@ -18,6 +18,8 @@ public enum Variant {
   FENCED_REDIS("fenced, Redis"),
   /** The same with a pool whose connections Spring need not switch from auto-commit and back. */
   FENCED_REDIS_NO_AUTO_COMMIT("fenced, Redis, pool without auto-commit"),
+  /** A fenced lock in Redis around the transaction, as in the variant with Redisson. */
+  FENCED_LOCK_REDIS("fenced getLock, Redis"),
   /** A lock in the application's database, with fencing. */
   FENCED_SQL("fenced, SQL store"),
   /** The call without Spring, with a lock in Redis. */

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Worker implements Runnable {
 
+  /** About that of a service's method in a web request. A library may walk the stack. */
+  private static final int STACK_DEPTH = 100;
+
   private final BenchLock lock;
   private final Workload workload;
   private final long start;
@@ -49,13 +52,21 @@ final class Worker implements Runnable {
     try {
       pauseUntil(start);
       ThreadUsage before = ThreadUsage.ofCurrentThread();
-      runCycles();
+      runCyclesBelow(STACK_DEPTH);
       awaitLastRelease();
       ThreadUsage after = ThreadUsage.ofCurrentThread();
       cpuNanos = after.cpuNanos() - before.cpuNanos();
       allocatedBytes = after.allocatedBytes() - before.allocatedBytes();
     } catch (Exception | Error e) {
       failure = e;
+    }
+  }
+
+  private void runCyclesBelow(int frames) throws Exception {
+    if (frames > 0) {
+      runCyclesBelow(frames - 1);
+    } else {
+      runCycles();
     }
   }
 

@@ -47,12 +47,13 @@ public final class BuildComparisonRun {
   /** Runs the case, and returns the working tree's result first. Call it only once. */
   public List<SideResult> run() throws IOException, InterruptedException {
     List<SideResult> sides = new ArrayList<>();
-    sides.add(start(Build.WORKING_TREE.label(), ContestantKind.HOLDFAST, Build.WORKING_TREE));
+    ContestantKind subject = benchCase.subject();
+    sides.add(start(Build.WORKING_TREE.label(), subject, Build.WORKING_TREE));
     for (Build build : settings.otherBuilds()) {
-      sides.add(start(build.label(), ContestantKind.HOLDFAST, build));
+      sides.add(start(build.label(), subject, build));
     }
     for (ContestantKind peer : settings.contestants()) {
-      if (peer != ContestantKind.HOLDFAST && benchCase.canRun(peer)) {
+      if (peer != subject && benchCase.canRun(peer)) {
         sides.add(start(peer.id(), peer, Build.WORKING_TREE));
       }
     }

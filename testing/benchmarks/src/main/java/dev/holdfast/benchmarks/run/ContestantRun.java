@@ -53,6 +53,7 @@ final class ContestantRun {
   private final Scenario.Cycles cycles;
   private final Path folder;
   private final BenchServer server;
+  private final Optional<String> database;
   private final Duration delay;
   private final @Nullable DelayProxy proxy;
   private final boolean jvmsReused;
@@ -66,6 +67,7 @@ final class ContestantRun {
     this.cycles = cycles;
     this.folder = testbed.folder();
     this.server = testbed.server(benchCase.store());
+    this.database = kind.needsDatabase() ? Optional.of(testbed.databaseUrl()) : Optional.empty();
     this.delay = testbed.settings().delayOf(benchCase);
     this.proxy = delay.isZero() ? null : testbed.proxy();
     this.jvmsReused = testbed.hasDrivers(instance, cycles);
@@ -80,6 +82,7 @@ final class ContestantRun {
   void prepare() throws InterruptedException {
     setDelay(Duration.ZERO);
     String uri = proxy == null ? server.uri() : proxy.route(server.uri());
+    uri += database.map(ContestantKind.DATABASE_SEPARATOR::concat).orElse("");
     String key = benchCase + ":" + instance.name();
     long hold = TimeUnit.MILLISECONDS.toNanos(cycles.holdMillis());
     long pause = TimeUnit.MILLISECONDS.toNanos(cycles.pauseMillis());

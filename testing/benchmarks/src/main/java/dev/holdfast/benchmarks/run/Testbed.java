@@ -5,6 +5,8 @@ import dev.holdfast.benchmarks.Scenario;
 import dev.holdfast.benchmarks.Settings;
 import dev.holdfast.benchmarks.contestant.ContestantKind;
 import dev.holdfast.benchmarks.network.DelayProxy;
+import dev.holdfast.testing.server.DatabaseProgram;
+import dev.holdfast.testing.server.DatabaseServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,6 +49,7 @@ public final class Testbed implements AutoCloseable {
   private @Nullable BenchStore store;
   private @Nullable BenchServer server;
   private @Nullable DelayProxy proxy;
+  private @Nullable DatabaseServer database;
   private int startedCount;
 
   /** Creates an empty testbed, which writes logs and temporary files to the folder. */
@@ -79,6 +82,14 @@ public final class Testbed implements AutoCloseable {
       proxy = new DelayProxy();
     }
     return proxy;
+  }
+
+  /** Returns the address of an application's database, which also outlasts the client JVMs. */
+  String databaseUrl() {
+    if (database == null) {
+      database = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
+    }
+    return database.jdbcUrl();
   }
 
   /**
@@ -140,6 +151,10 @@ public final class Testbed implements AutoCloseable {
     if (proxy != null) {
       proxy.close();
       proxy = null;
+    }
+    if (database != null) {
+      database.close();
+      database = null;
     }
     BenchServer running = server;
     server = null;
