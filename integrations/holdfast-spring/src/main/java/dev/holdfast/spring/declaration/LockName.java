@@ -3,6 +3,7 @@ package dev.holdfast.spring.declaration;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.Lists;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -218,7 +219,7 @@ public final class LockName {
         if (part.getExpressionString().contains("toString()")) {
           Arrays.stream(args).forEach(it -> warnIfValueClass(part, "", it, text));
         }
-        names = names.stream().map(name -> name + text).toList();
+        names = Lists.map(names, name -> name + text);
       } else if (expanded) {
         throw new IllegalArgumentException(
             messagePrefix(part) + "is its second collection; use one template for each");

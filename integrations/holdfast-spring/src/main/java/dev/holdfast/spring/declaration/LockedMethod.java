@@ -13,8 +13,10 @@ import dev.holdfast.spring.report.Reporter.Finding;
 import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,9 +61,11 @@ public record LockedMethod(
     /** Evaluates the names for a call. */
     public List<String> evaluateNames(
         Object target, @Nullable Object[] args, Class<?> targetClass) {
-      return names.stream()
-          .flatMap(it -> evaluate(it, target, args, targetClass).stream())
-          .toList();
+      List<String> evaluated = new ArrayList<>(names.size());
+      for (LockName name : names) {
+        evaluated.addAll(evaluate(name, target, args, targetClass));
+      }
+      return evaluated;
     }
 
     private List<String> evaluate(
@@ -185,11 +189,11 @@ public record LockedMethod(
 
   /** Returns the lock, or the multi-lock of several names, without options. */
   public static DistributedLock lock(LockClient locks, List<String> names, boolean exclusive) {
-    List<DistributedLock> members =
-        names.stream()
-            .map(name -> exclusive ? locks.lock(name) : locks.readWriteLock(name).readLock())
-            .toList();
-    return members.size() == 1 ? members.get(0) : locks.multiLock(members);
+    Function<String, DistributedLock> member =
+        name -> exclusive ? locks.lock(name) : locks.readWriteLock(name).readLock();
+    return names.size() == 1
+        ? member.apply(names.get(0))
+        : locks.multiLock(names.stream().map(member).toList());
   }
 
   /**

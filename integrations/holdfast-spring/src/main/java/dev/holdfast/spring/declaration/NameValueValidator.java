@@ -40,6 +40,14 @@ final class NameValueValidator {
   private static final String UNSTABLE_TEXT_MESSAGE =
       ", whose text differs between equal values, so calls would not share a lock; ";
 
+  private static final ClassValue<Class<?>> TO_STRING_OWNER =
+      new ClassValue<>() {
+        @Override
+        protected Class<?> computeValue(Class<?> type) {
+          return ClassUtils.getMethod(type, "toString").getDeclaringClass();
+        }
+      };
+
   private final Consumer<String> onInvalid;
   private final Consumer<String> onAmbiguous;
 
@@ -65,7 +73,7 @@ final class NameValueValidator {
       onInvalid.accept(messagePrefix + (value == null ? "null" : "empty") + SHARED_LOCK_MESSAGE);
       return;
     }
-    Class<?> toStringOwner = ClassUtils.getMethod(value.getClass(), "toString").getDeclaringClass();
+    Class<?> toStringOwner = TO_STRING_OWNER.get(value.getClass());
     if (toStringOwner == Object.class) {
       onInvalid.accept(
           messagePrefix
@@ -153,6 +161,9 @@ final class NameValueValidator {
    * Rejects text that contains the output of Object.toString, for example from a record's field.
    */
   void checkText(String text, @Nullable ClassLoader loader) {
+    if (text.indexOf('@') < 0) {
+      return;
+    }
     Matcher defaultToString = DEFAULT_TO_STRING.matcher(text);
     while (defaultToString.find()) {
       String type = defaultToString.group(1);

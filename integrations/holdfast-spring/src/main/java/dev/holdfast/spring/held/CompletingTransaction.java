@@ -64,7 +64,7 @@ final class CompletingTransaction implements HeldLocks.Scope {
 
   /** There are several if a completion callback has started another transaction. */
   private static @Nullable CompletingTransaction innermost() {
-    return HeldLocks.scopes(CompletingTransaction.class).findFirst().orElse(null);
+    return HeldLocks.innermost(CompletingTransaction.class);
   }
 
   /** The locks that callbacks have acquired. They are held until Spring resets the connection. */

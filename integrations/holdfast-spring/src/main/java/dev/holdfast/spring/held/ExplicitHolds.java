@@ -78,7 +78,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   private ExplicitHolds() {}
 
   private static @Nullable ExplicitHolds current() {
-    return HeldLocks.scopes(ExplicitHolds.class).findFirst().orElse(null);
+    return HeldLocks.innermost(ExplicitHolds.class);
   }
 
   /**
@@ -371,7 +371,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   public static void releaseWhenUnlocked(
       List<LockId> keys, Lease lease, Runnable releaseAll, Consumer<Lease> releaseMember) {
     ExplicitHolds holds = current();
-    if (holds != null && keys.stream().anyMatch(holds.entries::containsKey)) {
+    if (holds != null && holds.holdsAny(keys)) {
       new PendingRelease(keys, lease, releaseAll, releaseMember).releaseUnused(keys);
     } else {
       releaseAll.run();

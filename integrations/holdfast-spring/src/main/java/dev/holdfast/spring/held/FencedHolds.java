@@ -69,7 +69,7 @@ public final class FencedHolds implements HeldLocks.Scope {
   private FencedHolds() {}
 
   private static @Nullable FencedHolds current() {
-    return HeldLocks.scopes(FencedHolds.class).findFirst().orElse(null);
+    return HeldLocks.innermost(FencedHolds.class);
   }
 
   private static Stream<Entry> allEntries() {
@@ -79,12 +79,17 @@ public final class FencedHolds implements HeldLocks.Scope {
 
   private static List<Entry> entriesOf(LockNames names) {
     FencedHolds holds = current();
-    return holds == null
-        ? List.of()
-        : names.ids().stream()
-            .map(id -> holds.entries.get(new Key(id, names.exclusive())))
-            .filter(Objects::nonNull)
-            .toList();
+    if (holds == null) {
+      return List.of();
+    }
+    List<Entry> found = new ArrayList<>(1);
+    for (LockId id : names.ids()) {
+      Entry entry = holds.entries.get(new Key(id, names.exclusive()));
+      if (entry != null) {
+        found.add(entry);
+      }
+    }
+    return found;
   }
 
   /**
@@ -215,7 +220,7 @@ public final class FencedHolds implements HeldLocks.Scope {
 
   /** Whether the lock has a fence, which then reports a loss at the commit. */
   static boolean isFenced(LockId id) {
-    return HeldLocks.holders(FencedHolds.class, id).findAny().isPresent();
+    return !HeldLocks.holders(FencedHolds.class, id).isEmpty();
   }
 
   /** Also covers statements outside a transaction, which no listener sees. */

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +33,15 @@ public final class HeldLocks {
     /** The locks that later calls on this thread can reenter. */
     default Map<LockId, Grant> grants() {
       return Map.of();
+    }
+
+    default boolean holdsAny(List<LockId> keys) {
+      for (LockId key : keys) {
+        if (grants().containsKey(key)) {
+          return true;
+        }
+      }
+      return false;
     }
 
     /** Receives the duty to resume a release when this scope no longer holds these locks. */
@@ -103,18 +112,20 @@ public final class HeldLocks {
     }
   }
 
-  /** Innermost first. The lists are immutable; null stands for the empty one. */
+  /** Innermost first. A stored list is never changed; null stands for the empty one. */
   private static final ThreadLocal<@Nullable List<Scope>> SCOPES = new ThreadLocal<>();
 
   private HeldLocks() {}
 
   public static void enter(Scope scope) {
-    SCOPES.set(Stream.concat(Stream.of(scope), scopes(Scope.class)).toList());
+    List<Scope> all = new ArrayList<>(scopes(Scope.class));
+    all.add(0, scope);
+    SCOPES.set(all);
   }
 
   @SuppressWarnings("ReferenceEquality") // The holds of nested calls can be equal.
   public static void exit(Scope scope) {
-    List<Scope> rest = scopes(Scope.class).filter(it -> it != scope).toList();
+    List<Scope> rest = select(Scope.class, it -> it != scope);
     if (rest.isEmpty()) {
       SCOPES.remove();
     } else {
@@ -123,16 +134,40 @@ public final class HeldLocks {
   }
 
   /** The thread's scopes of one kind, innermost first. */
-  static <T extends Scope> Stream<T> scopes(Class<T> kind) {
-    List<Scope> all = SCOPES.get();
-    return all == null
-        ? Stream.empty()
-        : all.stream().filter(it -> kind.isInstance(it) && !it.hasEnded()).map(kind::cast);
+  static <T extends Scope> List<T> scopes(Class<T> kind) {
+    return select(kind, it -> true);
+  }
+
+  static <T extends Scope> @Nullable T innermost(Class<T> kind) {
+    return first(scopes(kind));
   }
 
   /** The scopes of one kind that hold the lock, innermost first. */
-  static <T extends Scope> Stream<T> holders(Class<T> kind, LockId key) {
-    return scopes(kind).filter(it -> it.grants().containsKey(key));
+  static <T extends Scope> List<T> holders(Class<T> kind, LockId key) {
+    return select(kind, it -> it.grants().containsKey(key));
+  }
+
+  static @Nullable Scope innermostHolder(LockId key) {
+    return first(holders(Scope.class, key));
+  }
+
+  /** Each lock and unlock asks many times, and usually finds nothing. So this uses no stream. */
+  private static <T extends Scope> List<T> select(Class<T> kind, Predicate<Scope> condition) {
+    List<Scope> all = SCOPES.get();
+    if (all == null) {
+      return List.of();
+    }
+    List<T> found = new ArrayList<>(0);
+    for (Scope scope : all) {
+      if (kind.isInstance(scope) && !scope.hasEnded() && condition.test(scope)) {
+        found.add(kind.cast(scope));
+      }
+    }
+    return found;
+  }
+
+  private static <T> @Nullable T first(List<T> scopes) {
+    return scopes.isEmpty() ? null : scopes.get(0);
   }
 
   /**
@@ -141,29 +176,28 @@ public final class HeldLocks {
    * @return the lease; empty if the thread holds none
    */
   public static Optional<Lease> current() {
-    return scopes(Hold.class)
+    return scopes(Hold.class).stream()
         .filter(it -> !it.method().usesPermits())
         .findFirst()
         .map(Hold::exposeLease);
   }
 
   public static boolean isHeldByRunningCall(LockId key) {
-    return holders(Hold.class, key).findAny().isPresent();
+    return !holders(Hold.class, key).isEmpty();
   }
 
   /** Whether a running call or an explicit hold has the lock, and not just a transaction. */
   public static boolean isInUse(LockId key) {
-    return holders(Scope.class, key).anyMatch(it -> !(it instanceof KeptLocks));
+    return holders(Scope.class, key).stream().anyMatch(it -> !(it instanceof KeptLocks));
   }
 
   /** Whether a transaction or a hold has one of the locks, so that a call cannot release it. */
   public static boolean outlivesCall(List<LockId> keys) {
-    return scopes(Scope.class)
-        .anyMatch(it -> !(it instanceof Hold) && keys.stream().anyMatch(it.grants()::containsKey));
+    return !select(Scope.class, it -> !(it instanceof Hold) && it.holdsAny(keys)).isEmpty();
   }
 
   static boolean isKept(LockId key) {
-    return holders(KeptLocks.class, key).findAny().isPresent();
+    return !holders(KeptLocks.class, key).isEmpty();
   }
 
   /**
@@ -186,8 +220,8 @@ public final class HeldLocks {
 
   /** Like {@link #find(LockedCall)}, for one lock. */
   public static @Nullable Grant find(LockId key, boolean exclusive) {
-    Grant grant =
-        holders(Scope.class, key).findFirst().map(it -> it.grants().get(key)).orElse(null);
+    Scope holder = innermostHolder(key);
+    Grant grant = holder == null ? null : holder.grants().get(key);
     if (grant != null && exclusive && !grant.exclusive()) {
       throw new ReentrantWaitException(
           "Lock '"

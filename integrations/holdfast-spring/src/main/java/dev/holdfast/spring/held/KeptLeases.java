@@ -61,7 +61,7 @@ public final class KeptLeases {
         .grants()
         .forEach(
             (key, grant) -> {
-              boolean isLastHolder = HeldLocks.holders(HeldLocks.Scope.class, key).count() == 1;
+              boolean isLastHolder = HeldLocks.holders(HeldLocks.Scope.class, key).size() == 1;
               if (isLastHolder && grant.lease() instanceof KeepableLease lease) {
                 lease.keepFor(Duration.ZERO);
               }
@@ -72,6 +72,6 @@ public final class KeptLeases {
   private static boolean isOnlyKept(LockId key) {
     return HeldLocks.isKept(key)
         && !HeldLocks.isHeldByRunningCall(key)
-        && HeldLocks.holders(ExplicitHolds.class, key).findAny().isEmpty();
+        && HeldLocks.holders(ExplicitHolds.class, key).isEmpty();
   }
 }

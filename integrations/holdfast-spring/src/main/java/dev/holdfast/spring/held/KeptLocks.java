@@ -72,7 +72,7 @@ public final class KeptLocks implements HeldLocks.Scope {
    * Like {@link #ofCurrentTransaction}, but null unless an open transaction already keeps locks.
    */
   static @Nullable KeptLocks findInOpenTransaction() {
-    return HeldLocks.scopes(KeptLocks.class).findAny().isPresent() && ThreadTransaction.isOpen()
+    return HeldLocks.innermost(KeptLocks.class) != null && ThreadTransaction.isOpen()
         ? ReleaseOnCompletion.find()
         : null;
   }
@@ -94,17 +94,16 @@ public final class KeptLocks implements HeldLocks.Scope {
     List<Lease> checked = new ArrayList<>();
     grants.forEach(
         (key, grant) -> {
-          List<LockedMethod> running =
-              HeldLocks.holders(Hold.class, key).map(Hold::method).toList();
           // An asynchronous call releases its lock when its own work ends, so it cannot be kept.
-          if (current != null && running.stream().allMatch(it -> it.result() == ResultKind.VALUE)) {
+          if (current != null
+              && runningMethods(key).allMatch(it -> it.result() == ResultKind.VALUE)) {
             current.grants.putIfAbsent(key, grant);
           }
           // Fencing checks the leases of fenced methods and holds.
           if (failOnLoss
               && HeldLocks.isKept(key)
               && !FencedHolds.isFenced(key)
-              && running.stream().allMatch(it -> it.fenced() == null)) {
+              && runningMethods(key).allMatch(it -> it.fenced() == null)) {
             checked.add(grant.lease());
           }
         });
@@ -115,17 +114,17 @@ public final class KeptLocks implements HeldLocks.Scope {
     return checked;
   }
 
+  private static Stream<LockedMethod> runningMethods(LockId key) {
+    return HeldLocks.holders(Hold.class, key).stream().map(Hold::method);
+  }
+
   /**
    * Called when a call that has acquired a lease ends. If transactions keep one of its locks, the
    * outermost of them runs {@code release} when it ends, and this returns true.
    */
   public static boolean takeOver(LockedCall call, Lease lease, Runnable release) {
     List<LockId> keys = call.idsToAcquire();
-    KeptLocks transaction =
-        HeldLocks.scopes(KeptLocks.class)
-            .filter(it -> keys.stream().anyMatch(it.grants::containsKey))
-            .reduce((inner, outer) -> outer)
-            .orElse(null);
+    KeptLocks transaction = outermostHolder(keys);
     if (transaction == null) {
       return false;
     }
@@ -142,6 +141,14 @@ public final class KeptLocks implements HeldLocks.Scope {
       KeptLeases.afterUse(keys);
     }
     return true;
+  }
+
+  private static @Nullable KeptLocks outermostHolder(List<LockId> keys) {
+    KeptLocks found = null;
+    for (KeptLocks transaction : HeldLocks.scopes(KeptLocks.class)) {
+      found = transaction.holdsAny(keys) ? transaction : found;
+    }
+    return found;
   }
 
   @Override

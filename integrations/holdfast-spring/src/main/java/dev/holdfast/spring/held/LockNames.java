@@ -4,6 +4,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.spring.support.Lists;
 import java.util.List;
 
 /**
@@ -18,7 +19,7 @@ public record LockNames(LockClient client, List<String> names, boolean exclusive
   }
 
   public List<LockId> ids() {
-    return names.stream().map(this::id).toList();
+    return Lists.map(names, this::id);
   }
 
   /** Each lock by itself. */

@@ -6,6 +6,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.spring.support.Lists;
 import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
 import java.util.List;
@@ -53,11 +54,11 @@ public record LockedCall(
   }
 
   public List<LockId> ids() {
-    return names.stream().map(this::lockId).toList();
+    return Lists.map(names, this::lockId);
   }
 
   public List<LockId> idsToAcquire() {
-    return namesToAcquire().stream().map(this::lockId).toList();
+    return Lists.map(namesToAcquire(), this::lockId);
   }
 
   /** The lock of {@link #namesToAcquire}. Not for a method that uses permits. */

@@ -35,7 +35,7 @@ public final class PendingRelease {
     var heirs = new IdentityHashMap<Scope, List<LockId>>(2);
     List<Runnable> releases = new ArrayList<>();
     for (LockId key : keys) {
-      Scope holder = HeldLocks.holders(Scope.class, key).findFirst().orElse(null);
+      Scope holder = HeldLocks.innermostHolder(key);
       if (holder != null) {
         heirs.computeIfAbsent(holder, it -> new ArrayList<>()).add(key);
       } else {

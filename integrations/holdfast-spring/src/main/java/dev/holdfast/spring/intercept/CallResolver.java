@@ -30,8 +30,6 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  * holds. Thread-safe.
  */
 final class CallResolver {
-  private static final Caller UNKNOWN_CALLER = new Caller(TemplateCall.class, "execute");
-
   private final ConfigurableListableBeanFactory beans;
   private final LockedMethods methods;
   private final Supplier<LockedSettings> settings;
@@ -73,8 +71,7 @@ final class CallResolver {
   }
 
   /** Also runs the checks that startup runs for an annotation. */
-  LockedCall ofTemplate(TemplateCall call, LockOptions options) {
-    Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
+  LockedCall ofTemplate(Caller caller, TemplateCall call, LockOptions options) {
     if (options.permits() > 0) {
       LockedMethod.rejectWithPermits(call.names.size() > 1, "names", caller.place());
     }
@@ -84,8 +81,7 @@ final class CallResolver {
     return resolve(method, client == null ? client("") : client, call.names);
   }
 
-  /** The call's method is the application's, which is acquiring the lock. */
-  LockedCall ofLock(TemplateLock lock, Duration wait, Optional<Duration> leaseTime) {
+  LockedCall ofLock(Caller caller, TemplateLock lock, Duration wait, Optional<Duration> leaseTime) {
     LockOptions.Builder options = new LockOptions.Builder();
     options.mode(lock.mode());
     options.fair(lock.fair());
@@ -93,15 +89,14 @@ final class CallResolver {
     options.release(Release.AFTER_TRANSACTION);
     options.waitFor(Optional.of(wait));
     options.lease(leaseTime);
-    Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
     return resolve(methods.templateCall(caller, options.build(), null), client(""), lock.names());
   }
 
-  /** The method is the application's, which is starting a member of a partition group. */
-  LockedMethod ofWorker(boolean fenced) {
+  /** The caller is starting a member of a partition group. */
+  LockedMethod ofWorker(Caller caller, boolean fenced) {
     LockOptions.Builder options = new LockOptions.Builder();
     options.fenced(fenced);
-    return methods.templateCall(Caller.ofTemplate().orElse(UNKNOWN_CALLER), options.build(), null);
+    return methods.templateCall(caller, options.build(), null);
   }
 
   /** For an unlock or a query, which are not calls. */
@@ -127,7 +122,9 @@ final class CallResolver {
   }
 
   private List<String> fullNames(List<String> names) {
-    return names.stream().map(this::fullName).distinct().sorted().toList();
+    return names.size() == 1
+        ? List.of(fullName(names.get(0)))
+        : names.stream().map(this::fullName).distinct().sorted().toList();
   }
 
   String fullName(String name) {

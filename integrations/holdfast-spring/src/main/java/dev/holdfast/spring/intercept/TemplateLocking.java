@@ -19,6 +19,7 @@ import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.intercept.TemplatePartitions.Plan;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.Caller;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.SharedThreads;
 import java.time.Duration;
@@ -42,9 +43,12 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
    */
   private static final Duration MIN_WAIT_IN_TRANSACTION = Duration.ofSeconds(50);
 
+  private static final Caller UNKNOWN_CALLER = new Caller(TemplateCall.class, "execute");
+
   @Override
   public @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable {
-    return new LifeCycle(resolver.ofTemplate(call, options), call, acquisition).start();
+    Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
+    return new LifeCycle(resolver.ofTemplate(caller, call, options), call, acquisition).start();
   }
 
   @Override
@@ -54,7 +58,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
       if (lock.isFenced()) {
         FencedHolds.requireAllHeld();
       }
-      return acquireOrReenter(lock, wait, leaseTime);
+      return acquireOrReenter(Caller.ofTemplate().orElse(UNKNOWN_CALLER), lock, wait, leaseTime);
     } catch (LockLostException lost) {
       FencedHolds.onFailedReentry(resolver.namesOf(lock), lock);
       throw lost;
@@ -62,9 +66,10 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   }
 
   private boolean acquireOrReenter(
-      TemplateLock lock, Optional<Duration> wait, Optional<Duration> leaseTime)
+      Caller caller, TemplateLock lock, Optional<Duration> wait, Optional<Duration> leaseTime)
       throws InterruptedException {
-    LockedCall call = resolver.ofLock(lock, wait.orElseGet(this::waitOfUntimedLock), leaseTime);
+    LockedCall call =
+        resolver.ofLock(caller, lock, wait.orElseGet(this::waitOfUntimedLock), leaseTime);
     if (SharedThreads.isCurrent()) {
       String thread = Thread.currentThread().getName();
       call.method().reporter().report(Warning.SHARED_THREAD, SharedThreads.callingMethod(), thread);
@@ -85,7 +90,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
       // If a reentered hold has just expired, the next attempt ends it and acquires the lock. So
       // there is at most one further attempt per name.
       if (ExplicitHolds.leasesOf(call.ids()).stream().anyMatch(ExplicitHolds::hasLeaseTimeEnded)) {
-        return acquireOrReenter(lock, wait, leaseTime);
+        return acquireOrReenter(caller, lock, wait, leaseTime);
       }
       throw lost;
     }
@@ -184,7 +189,8 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
 
   @Override
   public Plan plan(TemplatePartitions group, PartitionWorker worker) {
-    LockedMethod method = resolver.ofWorker(group.isFenced());
+    Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
+    LockedMethod method = resolver.ofWorker(caller, group.isFenced());
     String name = resolver.fullName(group.name());
     Supplier<LockClient> client = SingletonSupplier.of(() -> resolver.client(""));
     Supplier<PartitionGroup> prepared =

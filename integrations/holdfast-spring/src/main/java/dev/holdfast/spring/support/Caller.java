@@ -17,8 +17,7 @@ public record Caller(Class<?> type, String method) {
   private static final StackWalker STACK =
       StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
-  /** What the compilers of Java and Kotlin add to a method's name for its lambdas. */
-  private static final Pattern SYNTHETIC = Pattern.compile("^lambda\\$|\\$.*");
+  private static final String LAMBDA = "lambda$";
 
   /** The classes that only pass on the application's release. */
   private static final Pattern FORWARDS =
@@ -34,7 +33,6 @@ public record Caller(Class<?> type, String method) {
   private static final Set<String> TEMPLATE =
       Set.of(
           "dev.holdfast.spring.HoldfastTemplate$Call",
-          "dev.holdfast.spring.intercept.CallResolver",
           "dev.holdfast.spring.intercept.TemplateLocking",
           "dev.holdfast.spring.intercept.TemplateCall",
           "dev.holdfast.spring.intercept.TemplateLock",
@@ -71,9 +69,16 @@ public record Caller(Class<?> type, String method) {
         .findFirst();
   }
 
-  /** The method that calls the template, or one of its locks. */
+  /**
+   * The method that calls the template, or one of its locks. Every acquisition asks, so ask close
+   * to that method: the JDK reads six frames at first, and then 14 more.
+   */
   public static Optional<Caller> ofTemplate() {
-    return find(it -> !it.startsWith("java.") && !TEMPLATE.contains(it));
+    return STACK.walk(frames -> first(frames.skip(1), Caller::isOutsideTemplate));
+  }
+
+  private static boolean isOutsideTemplate(String className) {
+    return !className.startsWith("java.") && !TEMPLATE.contains(className);
   }
 
   /** The method that releases a lock, unless Holdfast manages that lock. */
@@ -121,13 +126,21 @@ public record Caller(Class<?> type, String method) {
 
   /** Finds the innermost match. It skips two frames: its own, and that of the question above. */
   private static Optional<Caller> find(Predicate<String> className) {
-    return STACK
-        .walk(frames -> frames.skip(2).filter(it -> className.test(it.getClassName())).findFirst())
+    return STACK.walk(frames -> first(frames.skip(2), className));
+  }
+
+  private static Optional<Caller> first(Stream<StackFrame> frames, Predicate<String> className) {
+    return frames
+        .filter(it -> className.test(it.getClassName()))
+        .findFirst()
         .map(it -> new Caller(it.getDeclaringClass(), it.getMethodName()));
   }
 
   /** The name for messages, such as {@code com.shop.Orders.pay}. */
   public String place() {
-    return type.getName() + "." + SYNTHETIC.matcher(method).replaceAll("");
+    // The compilers of Java and Kotlin add these parts to a method's name for its lambdas.
+    int start = method.startsWith(LAMBDA) ? LAMBDA.length() : 0;
+    int end = method.indexOf('$', start);
+    return type.getName() + "." + method.substring(start, end < 0 ? method.length() : end);
   }
 }

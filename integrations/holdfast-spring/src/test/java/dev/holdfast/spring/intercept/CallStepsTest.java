@@ -11,6 +11,7 @@ import dev.holdfast.spring.TestApplication;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.spring.support.Caller;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -80,7 +81,8 @@ class CallStepsTest {
   /** Returns the steps that release the lock. */
   private Runnable acquire(String name) throws InterruptedException {
     var lock = new TemplateLock(locking, List.of(name), Locked.Mode.EXCLUSIVE, false, false);
-    LockedCall call = locking.resolver().ofLock(lock, Duration.ZERO, Optional.empty());
+    Caller caller = new Caller(CallStepsTest.class, "lock");
+    LockedCall call = locking.resolver().ofLock(caller, lock, Duration.ZERO, Optional.empty());
     Lease lease = locking.acquisition().acquire(call).orElseThrow();
     var release = new CallRelease(locking.acquisition().calls(), call);
     release.beginBlocking(lease);
