@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.jdbc.connection.ListenerSocketFactory;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.tck.fixture.SessionLog.Event;
@@ -14,7 +15,14 @@ import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.PgBouncer;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
 import java.net.URLEncoder;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import javax.net.SocketFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -111,6 +119,72 @@ class NotificationTest {
     RawSession session = database.session(elsewhere, "timeout=1s");
 
     assertThat(isListening(session)).isFalse();
+  }
+
+  @Test
+  void listener_readsFromASocketThatDoesNotDelayNotifications() {
+    String address = StoreFixture.patient(database.tables().uri());
+
+    try (LockClient client = LockClient.builder(address).clientName("prompt").connect()) {
+      awaitListenerSocket(client);
+    }
+  }
+
+  static void awaitListenerSocket(LockClient client) {
+    Waits.await("a read from the listener's socket")
+        .until(
+            () ->
+                Thread.getAllStackTraces().entrySet().stream()
+                    .filter(it -> it.getKey().getName().endsWith("-listen-" + client.name()))
+                    .flatMap(it -> Stream.of(it.getValue()))
+                    .anyMatch(it -> it.getClassName().contains("ListenerSocketFactory")));
+  }
+
+  /** Also checks the driver's timeout on which {@link ListenerSocketFactory} relies. */
+  @Test
+  void socketFactoryOfTheApplication_alsoServesTheListener() {
+    RawSession session = database.session("socketFactory=" + RecordingSockets.class.getName());
+
+    assertIsNotified(session);
+
+    assertThat(RecordingSockets.LISTENER_TIMEOUTS).contains(1);
+  }
+
+  public static final class RecordingSockets extends SocketFactory {
+    static final Set<Integer> LISTENER_TIMEOUTS = ConcurrentHashMap.newKeySet();
+
+    @Override
+    public Socket createSocket() {
+      return new Socket() {
+        @Override
+        public synchronized void setSoTimeout(int millis) throws SocketException {
+          if (Thread.currentThread().getName().contains("-listen-")) {
+            LISTENER_TIMEOUTS.add(millis);
+          }
+          super.setSoTimeout(millis);
+        }
+      };
+    }
+
+    @Override
+    public Socket createSocket(String host, int port) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Socket createSocket(InetAddress host, int port) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Socket createSocket(String host, int port, InetAddress localHost, int localPort) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Socket createSocket(InetAddress host, int port, InetAddress localHost, int localPort) {
+      throw new UnsupportedOperationException();
+    }
   }
 
   private static String listenUrl(int port) {

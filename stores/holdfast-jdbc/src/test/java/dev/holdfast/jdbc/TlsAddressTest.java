@@ -32,6 +32,7 @@ import java.security.cert.CertificateFactory;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -259,6 +260,27 @@ class TlsAddressTest {
         .containsExactly(false, false, false);
     assertThat(encryption(server, "b", base + "&sslmode=require" + listen + "%26sslMode=disable"))
         .containsExactly(false, true, true);
+  }
+
+  @Test
+  void listener_isNotifiedThroughItsOwnSocket_withTls() throws Exception {
+    try (StoreFixture database = new StoreFixture(POSTGRESQL)) {
+      database.useServer(SERVERS.get(POSTGRESQL));
+      String address = StoreFixture.patient(database.tables().uri()) + "&sslmode=require";
+      LockClient caching =
+          database.closeLater(
+              LockClient.builder(address + "&ttl=1h&lockCache=1h").clientName("tls").connect());
+      LockClient other = database.connect(address);
+      NotificationTest.awaitListenerSocket(caching);
+
+      // Only a notification ends the caching of a lock in time.
+      for (int i = 0; i < 20; i++) {
+        caching.lock("job" + i).acquire().close();
+        other.lock("job" + i).acquire(Duration.ofSeconds(60)).close();
+      }
+
+      NotificationTest.awaitListenerSocket(caching);
+    }
   }
 
   private static List<Boolean> encryption(DatabaseServer server, String name, String address)

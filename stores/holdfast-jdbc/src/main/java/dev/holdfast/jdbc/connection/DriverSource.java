@@ -121,6 +121,7 @@ public final class DriverSource implements ConnectionSource {
       }
       all.setProperty("password", credentials.password());
     }
+    ListenerSocketFactory.addTo(all, driver, urls.get(0));
     SQLException failure = null;
     for (String url : urls) {
       try {

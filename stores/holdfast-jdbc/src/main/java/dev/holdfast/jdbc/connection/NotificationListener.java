@@ -109,6 +109,7 @@ public final class NotificationListener {
   }
 
   private void run(Consumer<RowKey> receiver) {
+    ListenerSocketFactory.useOnThisThread();
     int failures = 0;
     do {
       try {

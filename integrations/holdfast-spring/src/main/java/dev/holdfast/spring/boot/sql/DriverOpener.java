@@ -1,5 +1,6 @@
 package dev.holdfast.spring.boot.sql;
 
+import dev.holdfast.jdbc.connection.ListenerSocketFactory;
 import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import dev.holdfast.spring.boot.sql.UnpooledDataSource.Login;
 import java.sql.Connection;
@@ -121,6 +122,7 @@ final class DriverOpener implements UnpooledDataSource.Opener {
     if (login.password() != null) {
       all.put("password", login.password());
     }
+    ListenerSocketFactory.addTo(all, driver, url);
     Connection connection = driver.connect(url, all);
     if (connection == null) {
       // 0A000 (feature not supported) marks the failure as permanent, since a retry cannot help.

@@ -16,6 +16,7 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,6 +62,20 @@ class SqlOperationTest {
       assertThatThrownBy(redis::accept).isInstanceOf(SocketTimeoutException.class);
     }
     assertThat(log.getAll()).doesNotContain("s3cr3t");
+  }
+
+  @Test
+  void listener_readsFromASocketThatDoesNotDelayNotifications() {
+    SqlContexts.runner(database)
+        .withPropertyValues("holdfast.client-name=prompt")
+        .run(context -> await().atMost(TIMEOUT).until(SqlOperationTest::listenerUsesItsSocket));
+  }
+
+  private static boolean listenerUsesItsSocket() {
+    return Thread.getAllStackTraces().entrySet().stream()
+        .filter(it -> it.getKey().getName().endsWith("-listen-prompt"))
+        .flatMap(it -> Stream.of(it.getValue()))
+        .anyMatch(it -> it.getClassName().contains("ListenerSocketFactory"));
   }
 
   private static String get(ConfigurableApplicationContext context, String path)
