@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * A store with one session, used without a lock client, so nothing is renewed, retried or released
@@ -41,6 +42,7 @@ final class RawSession implements AutoCloseable {
   private final TimerThread timer = new TimerThread("holdfast-test-timer");
   private final SessionLog log = new SessionLog();
   private final AtomicLong skippedNanos = new AtomicLong();
+  private volatile LongSupplier clock = System::nanoTime;
   private final LockStore store;
   private final StoreSession session;
 
@@ -60,7 +62,7 @@ final class RawSession implements AutoCloseable {
     return new TimeSource() {
       @Override
       public long nanos() {
-        return system.nanos() + skippedNanos.get();
+        return clock.getAsLong() + skippedNanos.get();
       }
 
       @Override
@@ -73,6 +75,12 @@ final class RawSession implements AutoCloseable {
   /** Advances the client's clock beyond the timeout of the calls in progress. */
   void skipPastTheTimeout() {
     skippedNanos.addAndGet(Duration.ofMinutes(1).toNanos());
+  }
+
+  /** From now on, only skips advance the client's clock, so no backoff or poll ends. */
+  void stopClock() {
+    long now = System.nanoTime();
+    clock = () -> now;
   }
 
   static ResourceId lock(String name) {

@@ -1,6 +1,7 @@
 package dev.holdfast.jdbc.commit;
 
 import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import dev.holdfast.jdbc.commit.Change.Mode;
 import dev.holdfast.jdbc.state.LockRules;
@@ -23,6 +24,9 @@ import java.util.Map;
  * <p>Confined to the {@link Committer}'s thread.
  */
 final class GroupCommit {
+
+  /** Other clients are about as unlikely to change a row in this time as during a read. */
+  private static final long RECENT_NANOS = MILLISECONDS.toNanos(1);
 
   private final CommitContext context;
   private final ServerClock clock;
@@ -52,10 +56,10 @@ final class GroupCommit {
   }
 
   /**
-   * Applies the calls to the cached row, without reading it, if that row has no entries of other
-   * sessions and no deadlines. The write then verifies the row's version, the floor, and that the
-   * session is alive. A result must never rely on the cache alone, so this returns false, and the
-   * row is read, if there is nothing to write.
+   * Applies the calls to the cached row, without reading it, if that row has no deadlines and its
+   * sessions are known. The write then verifies the row's version, the floor, and that this
+   * client's session is alive. A result must never rely on the cache alone, so this returns false,
+   * and the row is read, if there is nothing to write.
    */
   private boolean prepareWriteFromCache(TrackedRow row) {
     if (context.sessions().size() != 1
@@ -68,21 +72,37 @@ final class GroupCommit {
     }
     LocalSession session = context.sessions().values().iterator().next();
     String id = session.id();
+    long now = clock.estimate();
+    Map<String, Long> expiries = new HashMap<>(recentExpiries(row));
+    expiries.put(id, now + MICROSECONDS.convert(session.ttl()));
     if (!row.calls.stream()
             .allMatch(
                 call ->
                     (call.change.mode() == Mode.MAY_USE_CACHE || call.change.mode() == Mode.RELEASE)
                         && id.equals(call.change.session()))
         || !row.committed.entries().stream()
-            .allMatch(e -> e.session().equals(id) && e.deadline() == 0 && e.holdUntil() == 0)) {
+            .allMatch(
+                e ->
+                    expiries.getOrDefault(e.session(), 0L) > now
+                        && e.deadline() == 0
+                        && e.holdUntil() == 0)) {
       return false;
     }
-    long now = clock.estimate();
-    MutableRow edited = applyCalls(row, now, Map.of(id, now + MICROSECONDS.convert(session.ttl())));
+    MutableRow edited = applyCalls(row, now, expiries);
     if (edited.hasChanged()) {
+      row.sessionExpiries = Map.of();
       writes.add(row, edited, now, id);
     }
     return edited.hasChanged();
+  }
+
+  /**
+   * Lets a request that follows a handoff join the queue before the new holder releases. Assuming
+   * that another session is still alive is safe, because that ends none of its entries.
+   */
+  private Map<String, Long> recentExpiries(TrackedRow row) {
+    boolean recent = context.time().nanos() - row.changedNanos < RECENT_NANOS;
+    return recent ? row.sessionExpiries : Map.of();
   }
 
   private void readAndPrepareWrites(List<TrackedRow> rows) throws SQLException {
@@ -93,6 +113,9 @@ final class GroupCommit {
     Map<String, Long> unexpired = new HashMap<>(expiries);
     unexpired.replaceAll((session, expiry) -> expiry <= now ? 0 : expiry);
     for (TrackedRow row : read.rowsWithCalls()) {
+      if (row.hasOnlyReleases()) {
+        row.sessionExpiries = expiries;
+      }
       boolean mayWrite = row.hasCallThatMayWrite();
       MutableRow edited = applyCalls(row, now, mayWrite ? expiries : unexpired);
       List<String> turns = WriteTurns.queue(row.committed, now);

@@ -106,6 +106,7 @@ final class GroupRead {
 
   /** Updates a tracked row from a read; returns false if its format is unknown. */
   private boolean updateFromSnapshot(TrackedRow row, Snapshot snapshot) {
+    row.sessionExpiries = Map.of();
     try {
       context.onCommitted(row, snapshot.row(row.key, cached(row)), snapshot.clock());
       return true;

@@ -39,6 +39,7 @@ final class RowSchedule {
   private static final long CONFLICT_BACKOFF_NANOS_MAX = MILLISECONDS.toNanos(16);
   private static final long BLOCKED_BACKOFF_NANOS_MAX = MILLISECONDS.toNanos(200);
 
+  private static final long FIRST_WAITER_POLL_NANOS = MILLISECONDS.toNanos(1);
   private static final long POLL_NANOS_PER_POSITION = MILLISECONDS.toNanos(2);
   private static final long POLL_NANOS_MAX = MILLISECONDS.toNanos(100);
 
@@ -143,11 +144,13 @@ final class RowSchedule {
 
   /**
    * Moves an unused row to the cache. A row with entries is dropped instead, because other sessions
-   * will soon change it.
+   * will soon change it, unless this client has just released it. Its next request then knows to
+   * queue, and which sessions to read.
    */
   private void deactivate(TrackedRow row) {
     active.remove(row.key);
-    if (row.committed.entries().isEmpty() && row.committed.state().length <= IDLE_ROW_BYTES_MAX) {
+    boolean useful = row.committed.entries().isEmpty() || !row.sessionExpiries.isEmpty();
+    if (useful && row.committed.state().length <= IDLE_ROW_BYTES_MAX) {
       idle.put(row.key, row);
     }
     if (idle.size() > IDLE_ROWS_MAX) {
@@ -176,7 +179,8 @@ final class RowSchedule {
     if (listening) {
       return scale * FALLBACK_POLL_NANOS;
     }
-    long wanted = Math.max(position * POLL_NANOS_PER_POSITION, (nowNanos - row.changedNanos) / 4);
+    long shortest = position == 1 ? FIRST_WAITER_POLL_NANOS : position * POLL_NANOS_PER_POSITION;
+    long wanted = Math.max(shortest, (nowNanos - row.changedNanos) / 4);
     return Math.min(wanted, scale * POLL_NANOS_MAX);
   }
 

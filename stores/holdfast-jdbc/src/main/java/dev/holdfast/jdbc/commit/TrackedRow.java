@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 
@@ -87,6 +88,9 @@ final class TrackedRow {
 
   /** When this client last saw the row's version change. */
   long changedNanos;
+
+  /** The sessions that were read for a release. Empty after the row's next use. */
+  Map<String, Long> sessionExpiries = Map.of();
 
   /** When to read or retry next. Changed only while the row is not in the schedule. */
   long dueNanos;
