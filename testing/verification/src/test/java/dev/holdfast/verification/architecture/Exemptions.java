@@ -32,6 +32,9 @@ final class Exemptions {
               "dev.holdfast.jdbc.connection.NotificationListener",
               "Its own thread waits between connection attempts."),
           Map.entry(
+              "dev.holdfast.jdbc.connection.ListenerSocketFactory",
+              "A DataSource takes no argument that could tell the listener's connection apart."),
+          Map.entry(
               "dev.holdfast.jdbc.session.LeaseFence",
               "It restores the interrupt flag of the application's thread."),
           Map.entry(
@@ -82,6 +85,8 @@ final class Exemptions {
           "It observes a client on the caller's thread, which no public listener can.",
           "dev.holdfast.spring.boot.sql.LockTables",
           "It reads the session table before a move.",
+          "dev.holdfast.spring.boot.sql.DriverOpener",
+          "It opens the SQL store's connections, and gives the listener's the same sockets.",
           "dev.holdfast.cli.admin.GuardCheck",
           "It shares the SQL store's handling of TLS options, and its search for blockers.");
 
