@@ -106,7 +106,8 @@ class SummaryTest {
         .contains(
             "| PostgreSQL: one lock, 2 JVMs, handoffs | 3/s | ShedLock | 2 | 1.50 (1.50 to 1.50)"
                 + " | 2, missed |",
-            "| PostgreSQL: one lock, 2 JVMs | 4/s | ShedLock | 8 | 0.50 (0.50 to 0.50) |  |");
+            "| PostgreSQL: one lock, 2 JVMs | 4/s | ShedLock | 8 | 0.50 (0.50 to 0.50)"
+                + " | 0.6, missed |");
     assertThat(summary.chart()).contains("2 JVMs, handoffs<", "2 JVMs<");
   }
 
