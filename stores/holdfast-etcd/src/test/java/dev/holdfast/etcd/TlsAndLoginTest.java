@@ -133,7 +133,7 @@ class TlsAndLoginTest {
       assertLockingWorks(uri);
       assertThatThrownBy(() -> assertLockingWorks(uri + "?prefix=other"))
           .isInstanceOf(StoreRefusedException.class)
-          .hasMessageContaining("docs/protocol/etcd.md");
+          .hasMessageContaining("docs/stores/etcd.md");
     }
   }
 }

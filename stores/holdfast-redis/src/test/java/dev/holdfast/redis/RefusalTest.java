@@ -200,7 +200,7 @@ class RefusalTest {
         assertThatThrownBy(() -> a.request(waitingRequest("r2", "n")))
             .isInstanceOf(StoreRefusedException.class)
             .hasMessageContaining("(SETRANGE in formats.lua:")
-            .hasMessageContaining("docs/protocol/redis.md");
+            .hasMessageContaining("docs/stores/redis.md");
       }
     }
   }

@@ -226,7 +226,7 @@ public final class EtcdErrors {
   private String advice(CallFailedException failed) {
     String text = failed.description();
     if (failed.status().getCode() == Status.Code.PERMISSION_DENIED) {
-      return "; grant %s readwrite on the prefix '%s', as in docs/protocol/etcd.md"
+      return "; grant %s readwrite on the prefix '%s', as in docs/stores/etcd.md"
           .formatted(
               user.isEmpty() ? "the user of the client certificate" : "user '" + user + "'",
               options.prefix() + (options.concurrencyLayout() ? "" : "/"));

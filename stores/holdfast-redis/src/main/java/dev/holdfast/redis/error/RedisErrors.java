@@ -41,7 +41,7 @@ public final class RedisErrors {
   private static final Set<String> REPLICA_CODES = Set.of("READONLY", "MASTERDOWN");
 
   public static final String PERMISSIONS_ADVICE =
-      "; grant the user the permissions listed in docs/protocol/redis.md";
+      "; grant the user the permissions listed in docs/stores/redis.md";
 
   private static final String REPLICAS_ADVICE =
       " (fewer replicas are connected and up to date than min-replicas-to-write requires; start"

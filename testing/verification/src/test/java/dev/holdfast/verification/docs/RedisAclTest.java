@@ -364,7 +364,7 @@ class RedisAclTest {
         assertThatThrownBy(() -> other.lock("a").acquire(Duration.ofSeconds(1)))
             .isInstanceOf(StoreRefusedException.class)
             .hasMessageContaining("request-lock-5.lua")
-            .hasMessageContaining("permissions listed in docs/protocol/redis.md");
+            .hasMessageContaining("permissions listed in docs/stores/redis.md");
         held.close();
       }
     }
