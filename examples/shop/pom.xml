@@ -13,11 +13,11 @@
 
   <groupId>com.example</groupId>
   <artifactId>shop</artifactId>
-  <version>0.9.0-SNAPSHOT</version>
+  <version>0.9.0</version>
 
   <properties>
     <java.version>17</java.version>
-    <holdfast.version>0.9.0-SNAPSHOT</holdfast.version>
+    <holdfast.version>0.9.0</holdfast.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
