@@ -72,7 +72,7 @@ jobs:
           PART: ${{ matrix.part }}
         run: |
           depth=--$DEPTH
-          packaging=(clone)
+          packaging=(clone site)
           [ "$DEPTH" = ci ] || packaging=()
           named=$STORES,$SPRING,verification
           case $PART in

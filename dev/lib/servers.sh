@@ -9,6 +9,8 @@
 #   ensure_newest_etcd exports HOLDFAST_TEST_ETCD, the path of the etcd of Debian unstable
 #   ensure_jdk25    exports HOLDFAST_TEST_JDK25, the home of a JDK 25; an installed one is preferred
 #   ensure_actionlint exports HOLDFAST_TEST_ACTIONLINT, the path of actionlint
+#   ensure_mkdocs   exports HOLDFAST_TEST_MKDOCS, the path of a mkdocs with the Material theme
+#   ensure_python_checks exports HOLDFAST_TEST_RUFF and HOLDFAST_TEST_MYPY, the paths of these tools
 #
 # A variable that is already set is kept. Otherwise the server is installed once into the user's
 # cache folder, from conda-forge unless noted. On failure, each prints the reason and returns 1.
@@ -93,6 +95,17 @@ END
 ensure_actionlint() {
   HOLDFAST_TEST_ACTIONLINT=$(_conda_server actionlint 1.7.12 "${HOLDFAST_TEST_ACTIONLINT:-}") &&
     export HOLDFAST_TEST_ACTIONLINT
+}
+
+ensure_mkdocs() {
+  HOLDFAST_TEST_MKDOCS=$(_conda_server mkdocs-material 9.7.6 "${HOLDFAST_TEST_MKDOCS:-}" mkdocs) &&
+    export HOLDFAST_TEST_MKDOCS
+}
+
+ensure_python_checks() {
+  HOLDFAST_TEST_RUFF=$(_conda_server ruff 0.16.9 "${HOLDFAST_TEST_RUFF:-}") &&
+    HOLDFAST_TEST_MYPY=$(_conda_server mypy 2.3.0 "${HOLDFAST_TEST_MYPY:-}") &&
+    export HOLDFAST_TEST_RUFF HOLDFAST_TEST_MYPY
 }
 
 ensure_jdk25() {
