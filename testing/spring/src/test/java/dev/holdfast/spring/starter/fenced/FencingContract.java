@@ -759,6 +759,26 @@ abstract class FencingContract {
   }
 
   @Test
+  void lossBetweenTheCommitsOfTwoDatabases_keepsOnlyTheFirst() {
+    Runnable insert =
+        () -> {
+          secondDatabase.update("INSERT INTO account VALUES (?, 1)", id);
+          loseLock();
+        };
+    assertThatThrownBy(
+            () ->
+                calls.programmatic(
+                    id,
+                    () -> {
+                      commitDeposit();
+                      inTransaction(secondManager, insert);
+                    }))
+        .isInstanceOf(PartialCommitException.class);
+    assertThat(bank.committedBalance(id)).isOne();
+    assertThat(secondDatabase.queryForList("SELECT id FROM account WHERE id = ?", id)).isEmpty();
+  }
+
+  @Test
   void asyncMethod_isFencedOnItsExecutor() {
     calls.async(id, this::deposit);
     await()
