@@ -183,7 +183,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- For the snippets of docs/spring-reference.md. -->
+      <!-- For the snippets of docs/reference/spring-properties.md. -->
       <groupId>org.springframework</groupId>
       <artifactId>spring-web</artifactId>
       <version>${spring.version}</version>

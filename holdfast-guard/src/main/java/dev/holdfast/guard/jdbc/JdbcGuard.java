@@ -244,7 +244,7 @@ public final class JdbcGuard {
    * <p><b>A deleted row no longer rejects older tokens.</b> Choose a time for which no writer can
    * hold its lease or stay paused and no replica can lag, such as a week. While instances of
    * Holdfast 0.8.0 or earlier use the table, a stale read can pass in some setups; see {@code
-   * docs/guards.md}.
+   * docs/operating/pruning.md}.
    *
    * <p>Tokens are not timestamps, so each call notes the new and changed rows in a second table,
    * and a later call deletes those that are still the same. <b>The first call deletes nothing.</b>

@@ -68,7 +68,7 @@ public record Traits(Set<Trait> all, @Nullable Database database, String options
     SCRIPTS,
     /** The pools hold the driver's own connections. No spy can then lose the lock within a step. */
     DIRECT,
-    /** MySQL's user has this privilege, as the README prescribes. */
+    /** MySQL's user has this privilege, as the manual recommends. */
     REPLICATION_CLIENT
   }
 

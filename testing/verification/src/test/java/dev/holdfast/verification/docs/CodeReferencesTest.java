@@ -145,7 +145,7 @@ class CodeReferencesTest {
     Class<?> properties = Class.forName("dev.holdfast.spring.boot." + record);
 
     assertThat(
-            codeSpans("docs/spring-reference.md").stream()
+            codeSpans("docs/reference/spring-properties.md").stream()
                 .map(text -> text.replaceAll("\\[.*", "")))
         .containsAll(properties(properties, prefix));
   }

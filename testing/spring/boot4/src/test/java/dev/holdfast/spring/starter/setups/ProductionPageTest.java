@@ -48,8 +48,8 @@ import org.springframework.util.PropertyPlaceholderHelper;
 @Timeout(300)
 class ProductionPageTest {
   private static final ManualPage PAGE = ManualPage.read("docs/production.md");
+  private static final ManualPage PRUNING = ManualPage.read("docs/operating/pruning.md");
   private static final String SQL_STORE = "Locks in MySQL instead of Redis";
-  private static final String PRUNING = "Keep the guard table small";
 
   private static DatabaseServer mysql;
   private static JdbcTemplate admin;
@@ -151,7 +151,7 @@ class ProductionPageTest {
   @Test
   void withoutFlyway_thePropertyCreatesTheGuardTable_andPruningItsOwn() throws Exception {
     admin.execute(PAGE.find("`(GRANT CREATE .*?)`"));
-    admin.execute(PAGE.find("`(GRANT CREATE ON \\S+_seen .*?)`"));
+    admin.execute(PRUNING.find("`(GRANT CREATE ON \\S+_seen .*?)`"));
     String yaml = yaml("The application", mysql.port());
     try (var application =
         start(
@@ -186,7 +186,8 @@ class ProductionPageTest {
 
     admin.execute("DROP TABLE shop.sale");
     Path added =
-        Files.writeString(migrations.resolve(PAGE.find("(V2__\\w+.sql)")), PAGE.block(PRUNING));
+        Files.writeString(
+            migrations.resolve(PRUNING.find("(V2__\\w+.sql)")), PRUNING.block("The second table"));
     try (var application = start(yaml, arguments)) {
       Runnable job =
           application
