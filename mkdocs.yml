@@ -24,15 +24,23 @@ theme:
   features:
     - content.code.copy
     - navigation.tabs
-    - search.highlight
 extra_css:
   - manual.css
 
 plugins:
   - search:
-      # Also splits at the punctuation in names such as holdfast.session.ttl and @Locked(name).
-      separator: '[\s\-,:;!?=\[\]()"/@#*]+|\.(?!\d)|&[lg]t;'
-      pipeline: [stemmer, stopWordFilter, trimmer]
+      # The theme matches each word of a query as a prefix, which bypasses its stemmer and its stop
+      # words: "a" would match "advice". So the separator drops them from pages and queries alike.
+      # Its parts match punctuation, the words of a question, and the endings of words.
+      separator: "[\\s\\-,:;!?=\\[\\]()\"/@#*]+|\\.(?!\\d)|&[lg]t;\
+        |\\b(?:[Aa](?:n|nd|re|s|t)?|[Bb][ey]|[Cc]an|[Dd]o(?:es)?|[Ff](?:or|rom)|[Hh]ow|[Ii][fnst]?\
+        |[Mm]y|[Oo][fnr]|[Tt](?:he|o)|[Ww](?:hat|hen|hich|ho|hy|ith))\\b\
+        |(?<=\\w{3})(?:ing|e[ds]?|(?<![is])s)\\b"
+      pipeline: [trimmer]
+      fields:
+        # With the default of 1,000, one word in a heading outranks a section that has all the words.
+        title:
+          boost: 4
 
 markdown_extensions:
   - pymdownx.highlight

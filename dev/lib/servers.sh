@@ -10,7 +10,7 @@
 #   ensure_jdk25    exports HOLDFAST_TEST_JDK25, the home of a JDK 25; an installed one is preferred
 #   ensure_actionlint exports HOLDFAST_TEST_ACTIONLINT, the path of actionlint
 #   ensure_mkdocs   exports HOLDFAST_TEST_MKDOCS, the path of a mkdocs with the Material theme
-#   ensure_python_checks exports HOLDFAST_TEST_RUFF and HOLDFAST_TEST_MYPY, the paths of these tools
+#   ensure_site_checks exports the paths HOLDFAST_TEST_RUFF, HOLDFAST_TEST_MYPY and HOLDFAST_TEST_DENO
 #
 # A variable that is already set is kept. Otherwise the server is installed once into the user's
 # cache folder, from conda-forge unless noted. On failure, each prints the reason and returns 1.
@@ -102,10 +102,11 @@ ensure_mkdocs() {
     export HOLDFAST_TEST_MKDOCS
 }
 
-ensure_python_checks() {
+ensure_site_checks() {
   HOLDFAST_TEST_RUFF=$(_conda_server ruff 0.16.9 "${HOLDFAST_TEST_RUFF:-}") &&
     HOLDFAST_TEST_MYPY=$(_conda_server mypy 2.3.0 "${HOLDFAST_TEST_MYPY:-}") &&
-    export HOLDFAST_TEST_RUFF HOLDFAST_TEST_MYPY
+    HOLDFAST_TEST_DENO=$(_conda_server deno 2.8.0 "${HOLDFAST_TEST_DENO:-}") &&
+    export HOLDFAST_TEST_RUFF HOLDFAST_TEST_MYPY HOLDFAST_TEST_DENO
 }
 
 ensure_jdk25() {
