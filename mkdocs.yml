@@ -31,11 +31,12 @@ plugins:
   - search:
       # The theme matches each word of a query as a prefix, which bypasses its stemmer and its stop
       # words: "a" would match "advice". So the separator drops them from pages and queries alike.
-      # Its parts match punctuation, the words of a question, and the endings of words.
+      # Its parts match punctuation, the words of a question, and the endings of words. The last
+      # two keep the rare words "lock4j" and "Redisson" from outranking "lock" and "Redis".
       separator: "[\\s\\-,:;!?=\\[\\]()\"/@#*]+|\\.(?!\\d)|&[lg]t;\
         |\\b(?:[Aa](?:n|nd|re|s|t)?|[Bb][ey]|[Cc]an|[Dd]o(?:es)?|[Ff](?:or|rom)|[Hh]ow|[Ii][fnst]?\
         |[Mm]y|[Oo][fnr]|[Tt](?:he|o)|[Ww](?:hat|hen|hich|ho|hy|ith))\\b\
-        |(?<=\\w{3})(?:ing|e[ds]?|(?<![is])s)\\b"
+        |(?<=\\w{3})(?:ing|e[ds]?|(?<![is])s)\\b|(?<=ock)(?=4j)|(?<=edis)(?=son)"
       pipeline: [trimmer]
       fields:
         # With the default of 1,000, one word in a heading outranks a section that has all the words.

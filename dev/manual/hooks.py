@@ -13,11 +13,17 @@ from mkdocs.structure.pages import Page
 
 ROOT = Path(__file__).resolve().parents[2]
 JAVADOC = os.environ.get("HOLDFAST_JAVADOC", "")
-LINK = re.compile(r"(?<=\]\()[^)\s]+(?=\))|(?<=\]: )\S+$", re.MULTILINE)
-FOREIGN_RESOURCE = re.compile(
-    r"""<[a-z][^>]*\ssrc=["']?(?:https?:)?//[^>]*>"""
-    r"""|<link\s[^>]*href=["']?(?:https?:)?//[^>]*>"""
+CODE = r"^```.*?^```|`[^`]*`"
+LINK = re.compile(
+    rf"{CODE}|(?P<target>(?<=\]\()[^)\s]+(?=\))|(?<=\]: )\S+$)",
+    re.MULTILINE | re.DOTALL,
 )
+UNDEFINED_LINK = re.compile(r"<code.*?</code>|(\[[^\]<]+\]\[[^\]<]*\])", re.DOTALL)
+FOREIGN_RESOURCE = re.compile(
+    r"""<(?:link\s[^>]*href=|[a-z][^>]*(?:\s(?:src|srcset|data)=|url\())["']?(?:https?:)?//[^>]*>""",
+    re.IGNORECASE,
+)
+PICTURES = (".gif", ".jpg", ".png", ".svg")
 
 # These pages repeat the terms of the users' pages, and would often outrank them.
 SECONDARY = (
@@ -45,8 +51,8 @@ def on_files(files: Files, config: MkDocsConfig) -> None:
     for name in names:
         if name.endswith(".md"):
             text = link_to_source_pages(name, names, sources)
-            files.append(File.generated(config, name, content=text))
-        elif name.startswith("docs/"):
+            files.append(File.generated(config, name, content=unescape_pipes(text)))
+        elif is_copied(name):
             files.append(File.generated(config, name, abs_src_path=str(ROOT / name)))
     for target, members in sources.items():
         text = show_sources(target, members)
@@ -62,16 +68,33 @@ def on_page_markdown(markdown: str, page: Page, **_: object) -> None:
         page.meta["search"] = {"boost": 0.1}
 
 
+def on_page_content(html: str, page: Page, **_: object) -> None:
+    for link in filter(None, UNDEFINED_LINK.findall(html)):
+        log.warning("%s has a link without a definition: %s", page.file.src_uri, link)
+
+
 def on_post_page(output: str, page: Page, **_: object) -> None:
     for tag in FOREIGN_RESOURCE.findall(output):
         log.warning("%s loads from another host: %s", page.file.src_uri, tag)
 
 
 def repository_files() -> list[str]:
-    """Lists the files that git does not ignore, including new ones."""
-    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    listed = subprocess.check_output(command, cwd=ROOT, text=True).split("\0")
-    return sorted({name for name in listed if (ROOT / name).is_file()})
+    """Lists only what git tracks, so that no private file is published."""
+    listed = subprocess.check_output(["git", "ls-files", "-z"], cwd=ROOT, text=True)
+    return [name for name in listed.split("\0") if (ROOT / name).is_file()]
+
+
+def is_copied(name: str) -> bool:
+    return name.startswith("docs/") or name.endswith(PICTURES)
+
+
+def unescape_pipes(markdown: str) -> str:
+    """In a table's code, GitHub needs a backslash before a pipe, but MkDocs would show it."""
+
+    def in_row(row: re.Match[str]) -> str:
+        return re.sub(CODE, lambda code: code[0].replace("\\|", "|"), row[0])
+
+    return re.sub(r"(?m)^\|.*", in_row, markdown)
 
 
 def link_to_source_pages(
@@ -82,7 +105,7 @@ def link_to_source_pages(
 
     def redirect(link: re.Match[str]) -> str:
         target = posixpath.normpath(posixpath.join(folder, link[0]))
-        if target.startswith("docs/") or target.endswith(".md"):
+        if not link["target"] or is_copied(target) or target.endswith(".md"):
             return link[0]
         members = [name for name in names if f"{name}/".startswith(f"{target}/")]
         if not members:
@@ -104,7 +127,7 @@ def show_sources(target: str, members: list[str]) -> str:
     text = f"# `{posixpath.basename(target)}`\n\n"
     for name in members:
         language = Path(name).suffix.lstrip(".") or "text"
-        content = (ROOT / name).read_text("utf-8").rstrip()
+        content = (ROOT / name).read_text("utf-8", errors="replace").rstrip()
         text += f"`{name}`\n\n````{language}\n{content}\n````\n\n"
     return text
 
