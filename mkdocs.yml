@@ -53,8 +53,9 @@ markdown_extensions:
       # The same anchors as on GitHub.
       slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
 
-# Decision records and linked sources are reached through links.
+# Archived pages, decision records and linked sources are reached through links.
 not_in_nav: |
+  /docs/archive/
   /docs/decisions/
   /sources/
 
@@ -114,7 +115,6 @@ nav:
       - docs/operating/maintenance.md
       - docs/operating/moving-and-restoring.md
       - docs/upgrading.md
-      - docs/upgrading-archive.md
       - CHANGELOG.md
       - SECURITY.md
   - Reference:

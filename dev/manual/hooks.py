@@ -30,10 +30,10 @@ SECONDARY = (
     "CHANGELOG.md",
     "CONTRIBUTING.md",
     "docs/README.md",
+    "docs/archive/",
     "docs/decisions/",
     "docs/internals/",
     "docs/protocol/",
-    "docs/upgrading",
     "testing/",
 )
 
