@@ -109,9 +109,8 @@ def link_to_source_pages(
             return link[0]
         members = [name for name in names if f"{name}/".startswith(f"{target}/")]
         if not members:
-            return link[
-                0
-            ]  # an address, an anchor, or a broken link for MkDocs to report
+            # An address, an anchor, or a broken link for MkDocs to report.
+            return link[0]
         sources[target] = members
         return posixpath.relpath(source_page(target), folder or ".")
 
