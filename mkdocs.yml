@@ -31,13 +31,13 @@ plugins:
   - search:
       # The theme matches each word of a query as a prefix, which bypasses its stemmer and its stop
       # words: "a" would match "advice". So the separator drops them from pages and queries alike.
-      # Its parts match punctuation, the words of a question, and the endings of words. The last
-      # two split words such as "LockClient", "Holdfast" and "Redisson". Each would otherwise count
-      # as another match of "lock", "hold" or "Redis".
+      # Its parts match punctuation, the words of a question, and the endings of words. The others
+      # keep words such as "lock4j", "Redisson" and "LockClient" from outranking "lock" and "Redis".
       separator: "[\\s\\-,:;!?=\\[\\]()\"/@#*]+|\\.(?!\\d)|&[lg]t;\
         |\\b(?:[Aa](?:n|nd|re|s|t)?|[Bb][ey]|[Cc]an|[Dd]o(?:es)?|[Ff](?:or|rom)|[Hh]ow|[Ii][fnst]?\
         |[Mm]y|[Oo][fnr]|[Tt](?:he|o)|[Ww](?:hat|hen|hich|ho|hy|ith))\\b\
-        |(?<=\\w{3})(?:ing|e[ds]?|(?<![is])s)\\b|(?<=[Ll]ock|[Hh]old)(?=\\w)|(?<=edis)(?=son)"
+        |(?<=\\w{3})(?:ing|e[ds]?|(?<![is])s)\\b|(?<=ock)(?=4j)|(?<=edis)(?=son)\
+        |\\b(?:[Ll]ock|[Hh]oldfast)(?=\\w{4})"
       pipeline: [trimmer]
       fields:
         # With the default of 1,000, one word in a heading outranks a section that has all the words.

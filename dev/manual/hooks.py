@@ -47,6 +47,7 @@ def on_config(config: MkDocsConfig) -> None:
 
 def on_files(files: Files, config: MkDocsConfig) -> None:
     names = repository_files()
+    remove_untracked(files, names)
     sources: dict[str, list[str]] = {}
     for name in names:
         if name.endswith(".md"):
@@ -82,6 +83,15 @@ def repository_files() -> list[str]:
     """Lists only what git tracks, so that no private file is published."""
     listed = subprocess.check_output(["git", "ls-files", "-z"], cwd=ROOT, text=True)
     return [name for name in listed.split("\0") if (ROOT / name).is_file()]
+
+
+def remove_untracked(files: Files, names: list[str]) -> None:
+    """MkDocs itself adds all files of its docs_dir and custom_dir."""
+    tracked = {ROOT / name for name in names}
+    for file in list(files):
+        path = Path(file.src_dir or "/").resolve() / file.src_uri
+        if path.is_relative_to(ROOT / "dev/manual") and path not in tracked:
+            files.remove(file)
 
 
 def is_copied(name: str) -> bool:
