@@ -7,7 +7,7 @@
   <!-- No parent: an importer would inherit the versions of our test libraries from it. -->
   <groupId>dev.holdfast</groupId>
   <artifactId>holdfast-bom</artifactId>
-  <version>0.9.0</version>
+  <version>1.0.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>Holdfast BOM</name>

@@ -13,11 +13,11 @@
 
   <groupId>com.example</groupId>
   <artifactId>database-only</artifactId>
-  <version>0.9.0</version>
+  <version>1.0.0-SNAPSHOT</version>
 
   <properties>
     <java.version>17</java.version>
-    <holdfast.version>0.9.0</holdfast.version>
+    <holdfast.version>1.0.0-SNAPSHOT</holdfast.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 

@@ -14,7 +14,7 @@
 
   <groupId>com.example</groupId>
   <artifactId>new-spring-project</artifactId>
-  <version>0.9.0</version>
+  <version>1.0.0-SNAPSHOT</version>
 
   <properties>
     <java.version>17</java.version>
@@ -25,7 +25,7 @@
     <dependency>
       <groupId>dev.holdfast</groupId>
       <artifactId>holdfast-spring-boot-starter</artifactId>
-      <version>0.9.0</version>
+      <version>1.0.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -36,7 +36,7 @@
       <!-- Starts a Redis for the test. -->
       <groupId>dev.holdfast</groupId>
       <artifactId>holdfast-testing</artifactId>
-      <version>0.9.0</version>
+      <version>1.0.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

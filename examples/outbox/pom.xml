@@ -6,12 +6,12 @@
 
   <groupId>com.example</groupId>
   <artifactId>outbox</artifactId>
-  <version>0.9.0</version>
+  <version>1.0.0-SNAPSHOT</version>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <holdfast.version>0.9.0</holdfast.version>
+    <holdfast.version>1.0.0-SNAPSHOT</holdfast.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 

@@ -12,7 +12,7 @@
   -->
   <groupId>dev.holdfast</groupId>
   <artifactId>lines</artifactId>
-  <version>0.9.0</version>
+  <version>1.0.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>Holdfast on older lines of Spring Boot</name>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>dev.holdfast</groupId>
     <artifactId>lines</artifactId>
-    <version>0.9.0</version>
+    <version>1.0.0-SNAPSHOT</version>
   </parent>
 
   <artifactId>boot4.0</artifactId>
