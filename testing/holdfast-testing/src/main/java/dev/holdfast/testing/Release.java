@@ -15,6 +15,7 @@ public enum Release {
   V0_6("eb901db857a545b4863fe2e9afe583cc5b182c7b"),
   V0_7("a367f31cce77162fd6746ad52fdfc072d1049f2b"),
   V0_8("e1460d24a118b36d46284094340236dff2778bb7"),
+  V0_9("63e7e77231c90ddb027f6d57e47d7634895709f2"),
   ;
 
   private final String commit;

@@ -50,6 +50,7 @@ record Version(String name) {
           LockClient.class,
           Permits.class,
           Depositor.class,
+          GroupMember.class,
           GuardedWrites.class);
 
   // Guarded by Version.class.
@@ -140,6 +141,12 @@ record Version(String name) {
       throws Exception {
     Constructor<?> constructor = load(type).getConstructor(String.class, String.class);
     return (Depositor) call(() -> constructor.newInstance(databaseUrl, storeUri));
+  }
+
+  /** Connects a client of this version, which can then join a partition group. */
+  GroupMember groupMember(String storeUri) throws Exception {
+    Constructor<?> constructor = load(GroupMember.Linked.class).getConstructor(String.class);
+    return (GroupMember) call(() -> constructor.newInstance(storeUri));
   }
 
   /** Makes a reflective call into this version, and proxies its result. */
