@@ -17,9 +17,24 @@ class SalesBook {
   @Transactional
   public void apply(List<ConsumerRecord<String, String>> sales) {
     for (var sale : sales) {
-      String query = "SELECT stock FROM product WHERE id = ?";
-      int left = jdbc.queryForObject(query, int.class, sale.key()) - Integer.parseInt(sale.value());
-      jdbc.update("UPDATE product SET stock = ? WHERE id = ?", left, sale.key());
+      if (recordIfNew(sale)) {
+        String query = "SELECT stock FROM product WHERE id = ?";
+        int stock = jdbc.queryForObject(query, int.class, sale.key());
+        int left = stock - Integer.parseInt(sale.value());
+        jdbc.update("UPDATE product SET stock = ? WHERE id = ?", left, sale.key());
+      }
     }
+  }
+
+  private boolean recordIfNew(ConsumerRecord<?, ?> sale) {
+    Object[] id = {sale.timestamp(), sale.topic(), sale.partition(), sale.offset()};
+    String query =
+        "SELECT COUNT(*) FROM counted_sale"
+            + " WHERE sent_millis = ? AND topic = ? AND partition_no = ? AND offset_no = ?";
+    if (jdbc.queryForObject(query, int.class, id) > 0) {
+      return false;
+    }
+    jdbc.update("INSERT INTO counted_sale VALUES (?, ?, ?, ?)", id);
+    return true;
   }
 }

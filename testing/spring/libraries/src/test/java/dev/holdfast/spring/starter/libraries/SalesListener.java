@@ -11,7 +11,12 @@ import org.springframework.stereotype.Component;
 class SalesListener {
   @Autowired SalesBook book;
 
-  @KafkaListener(topics = "sales", groupId = "stock", batch = "true")
+  @KafkaListener(
+      topics = "sales",
+      groupId = "stock",
+      batch = "true",
+      containerFactory = "salesContainers",
+      properties = "enable.auto.commit=false")
   void onSales(List<ConsumerRecord<String, String>> sales) {
     if (!sales.isEmpty()) { // an empty list of names is an error
       book.apply(sales);
