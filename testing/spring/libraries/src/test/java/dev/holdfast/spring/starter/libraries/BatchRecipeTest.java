@@ -30,11 +30,49 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.batch.core.job.AbstractJob;
+import org.springframework.batch.core.job.Job;
+import org.springframework.batch.core.job.builder.JobBuilder;
+import org.springframework.batch.core.job.parameters.RunIdIncrementer;
+import org.springframework.batch.core.repository.JobRepository;
+import org.springframework.batch.core.step.builder.StepBuilder;
+import org.springframework.batch.core.step.tasklet.Tasklet;
+import org.springframework.batch.infrastructure.repeat.RepeatStatus;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.context.annotation.Bean;
 
 /** Runs {@link InvoiceLauncher} and {@link InvoiceJob}, and judges them by the stored rows. */
 class BatchRecipeTest {
 
   private static final List<Long> SALES = LongStream.rangeClosed(1, 25).boxed().toList();
+
+  /** Gives the recipe's job an incrementer. */
+  static class IncrementedJob extends InvoiceApplication {
+    @Bean
+    static BeanPostProcessor incrementer() {
+      return new BeanPostProcessor() {
+        @Override
+        public Object postProcessBeforeInitialization(Object bean, String name) {
+          if (bean instanceof AbstractJob job) {
+            job.setJobParametersIncrementer(new RunIdIncrementer());
+          }
+          return bean;
+        }
+      };
+    }
+  }
+
+  /** Has a second job, which the launcher does not start. */
+  static class OtherIncrementedJob extends InvoiceApplication {
+    @Bean(defaultCandidate = false)
+    static Job cleanup(JobRepository repository) {
+      Tasklet nothing = (contribution, context) -> RepeatStatus.FINISHED;
+      return new JobBuilder("cleanup", repository)
+          .incrementer(new RunIdIncrementer())
+          .start(new StepBuilder("clean", repository).tasklet(nothing).build())
+          .build();
+    }
+  }
 
   @Nested
   @Tag("slow")
@@ -196,6 +234,25 @@ class BatchRecipeTest {
 
       assertThat(allRows()).isEqualTo(completed);
       assertThat(invoices()).isEqualTo(SALES);
+    }
+
+    @Test
+    void jobWithAnIncrementer_isRefusedAtStartup() {
+      assertThatThrownBy(() -> deployment.start(IncrementedJob.class, properties))
+          .rootCause()
+          .hasMessageContainingAll("Remove the incrementer", "'invoices'", "ignores the parameter");
+      assertThat(executions()).isEmpty();
+    }
+
+    @Test
+    void launch_besideAnotherJobWithAnIncrementer_billsTheDayOnce() {
+      InvoiceApplication application = deployment.start(OtherIncrementedJob.class, properties);
+
+      application.launch(day);
+      application.launch(day);
+
+      assertThat(invoices()).isEqualTo(SALES);
+      assertThat(executions()).containsExactly("COMPLETED");
     }
 
     @Test

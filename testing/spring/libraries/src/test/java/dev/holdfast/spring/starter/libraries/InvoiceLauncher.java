@@ -2,6 +2,7 @@ package dev.holdfast.spring.starter.libraries;
 
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locked.IfBusy;
+import jakarta.annotation.PostConstruct;
 import java.time.LocalDate;
 import org.springframework.batch.core.BatchStatus;
 import org.springframework.batch.core.job.Job;
@@ -21,6 +22,15 @@ class InvoiceLauncher {
   @Autowired JobOperator operator;
   @Autowired JobRepository repository;
   @Autowired Job job;
+
+  @PostConstruct
+  void refuseIncrementer() {
+    if (job.getJobParametersIncrementer() != null) {
+      throw new IllegalStateException(
+          "Remove the incrementer from the job '%s': with it, Batch ignores the parameter 'day'"
+              .formatted(job.getName()));
+    }
+  }
 
   @Locked(name = "invoices", fenced = true, waitFor = "0", ifBusy = IfBusy.SKIP)
   public void launch(LocalDate day) throws JobExecutionException {
