@@ -8,13 +8,11 @@ import org.jspecify.annotations.Nullable;
 /** Formats a JSON object on one line. Supports strings, numbers, booleans, null, lists and maps. */
 public final class JsonLine {
 
-  private static final char FIRST_UNESCAPED = 0x20;
-
   /**
    * JSON must be UTF-8, so non-ASCII characters are escaped if the platform uses another encoding.
    */
-  private static final char LAST_UNESCAPED =
-      "UTF-8".equals(System.getProperty("native.encoding")) ? Character.MAX_VALUE : '~';
+  private static final int LAST_UNESCAPED =
+      "UTF-8".equals(System.getProperty("native.encoding")) ? Character.MAX_CODE_POINT : '~';
 
   private final StringBuilder text = new StringBuilder();
 
@@ -67,25 +65,20 @@ public final class JsonLine {
 
   private void quoted(String string) {
     text.append('"');
-    for (int i = 0; i < string.length(); i++) {
-      char c = string.charAt(i);
-      if (c == '"' || c == '\\') {
-        text.append('\\').append(c);
-      } else if (c < FIRST_UNESCAPED || c > LAST_UNESCAPED || isLoneSurrogate(string, i)) {
-        text.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
-      } else {
-        text.append(c);
-      }
-    }
+    string.codePoints().forEach(this::character);
     text.append('"');
   }
 
-  private static boolean isLoneSurrogate(String string, int index) {
-    char c = string.charAt(index);
-    if (Character.isHighSurrogate(c)) {
-      return index + 1 == string.length() || !Character.isLowSurrogate(string.charAt(index + 1));
+  private void character(int codePoint) {
+    boolean loneSurrogate = Character.getType(codePoint) == Character.SURROGATE;
+    if (codePoint == '"' || codePoint == '\\') {
+      text.append('\\').appendCodePoint(codePoint);
+    } else if (codePoint > LAST_UNESCAPED || loneSurrogate || !Printable.isVisible(codePoint)) {
+      for (char unit : Character.toChars(codePoint)) {
+        text.append(String.format(Locale.ROOT, "\\u%04x", (int) unit));
+      }
+    } else {
+      text.appendCodePoint(codePoint);
     }
-    return Character.isLowSurrogate(c)
-        && (index == 0 || !Character.isHighSurrogate(string.charAt(index - 1)));
   }
 }

@@ -54,19 +54,22 @@ public final class Printable {
         .codePoints()
         .forEach(
             c -> {
-              int type = Character.getType(c);
-              boolean visible =
-                  type != Character.CONTROL
-                      && type != Character.FORMAT
-                      && type != Character.LINE_SEPARATOR
-                      && type != Character.PARAGRAPH_SEPARATOR;
-              if (visible) {
+              if (isVisible(c)) {
                 line.appendCodePoint(c);
               } else {
                 line.append("\\u{%x}".formatted(c));
               }
             });
     return line.toString();
+  }
+
+  /** False for what can control a terminal, break a line, or reorder or hide text. */
+  static boolean isVisible(int codePoint) {
+    int type = Character.getType(codePoint);
+    return type != Character.CONTROL
+        && type != Character.FORMAT
+        && type != Character.LINE_SEPARATOR
+        && type != Character.PARAGRAPH_SEPARATOR;
   }
 
   /** Applies {@link #text} to each line of a message, keeping the line breaks. */

@@ -28,4 +28,25 @@ class JsonLineTest {
     assertThat(JsonLine.of(Map.of("t", "a\uD800b"))).isEqualTo("{\"t\":\"a\\ud800b\"}");
     assertThat(JsonLine.of(Map.of("t", "\uDC00"))).isEqualTo("{\"t\":\"\\udc00\"}");
   }
+
+  @Test
+  void of_escapesControlAndBidirectionalCharacters_inKeysAndValues() {
+    int[][] ranges = {
+      {0, 0x1f},
+      {0x7f, 0x9f},
+      {0x61c, 0x61c},
+      {0x200e, 0x200f},
+      {0x2028, 0x202e},
+      {0x2066, 0x2069},
+      {0xe0001, 0xe0001}
+    };
+    for (int[] range : ranges) {
+      for (int c = range[0]; c <= range[1]; c++) {
+        String text = "a" + Character.toString(c) + "b";
+        String line = JsonLine.of(Map.of(text, text));
+        assertThat(line).matches("[ -~]*");
+        assertThat(Json.object(line)).isEqualTo(Map.of(text, text));
+      }
+    }
+  }
 }
