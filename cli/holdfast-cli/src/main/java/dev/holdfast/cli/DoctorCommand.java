@@ -93,10 +93,10 @@ final class DoctorCommand implements Callable<Integer> {
 
   private Optional<GuardCheck> guardCheck() {
     String url = guard != null ? guard : environment.getOrDefault("HOLDFAST_GUARD_URL", "");
-    if (url.isEmpty() && guard == null && guardTable == null) {
+    if (url.isBlank() && guard == null && guardTable == null) {
       return Optional.empty();
     }
-    if (url.isEmpty()) {
+    if (url.isBlank()) {
       throw new ParameterException(
           spec.commandLine(), "name the guard's database with --guard URL");
     }

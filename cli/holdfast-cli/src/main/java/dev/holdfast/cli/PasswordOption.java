@@ -63,7 +63,7 @@ final class PasswordOption {
   /** The file that {@link #credentials} reads. */
   Optional<Path> path(Optional<String> url, Map<String, String> environment) {
     String variable = environment.getOrDefault("HOLDFAST_PASSWORD_FILE", "");
-    return file == null && !variable.isEmpty() && url.isPresent() && !hasPassword(url.get())
+    return file == null && !variable.isBlank() && url.isPresent() && !hasPassword(url.get())
         ? Optional.of(Path.of(variable))
         : Optional.ofNullable(file);
   }

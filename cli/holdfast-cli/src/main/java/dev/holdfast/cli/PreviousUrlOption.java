@@ -30,7 +30,7 @@ final class PreviousUrlOption {
   /** The address from the option or the environment; empty if there is no move. */
   Optional<String> address(Optional<String> newStore, Map<String, String> environment) {
     String address = option != null ? option : environment.getOrDefault(VARIABLE, "");
-    if (address.isEmpty()) {
+    if (address.isBlank()) {
       return Optional.empty();
     }
     String source = source();

@@ -216,7 +216,7 @@ final class RunCommand implements Callable<Integer> {
     check(!(noWait && wait != null), "--no-wait and --wait are mutually exclusive");
     check(!(quiet && verbose), "--quiet and --verbose are mutually exclusive");
     checkLimits();
-    Optional<String> store = StoreOptions.address(url, environment, notices);
+    Optional<String> store = StoreOptions.address(url, environment, spec);
     check(
         atLeast.isZero() || !store.orElse("").matches("(?is).*[?&]layout=curator\\b.*"),
         "--at-least is not supported with layout=curator, whose locks end when holdfast exits");

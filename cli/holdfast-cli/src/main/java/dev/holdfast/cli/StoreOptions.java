@@ -2,14 +2,14 @@ package dev.holdfast.cli;
 
 import dev.holdfast.cli.admin.AdminCommand;
 import dev.holdfast.cli.report.DriverLog;
-import dev.holdfast.cli.report.Notices;
-import dev.holdfast.cli.report.TextNotices;
-import dev.holdfast.cli.report.Verbosity;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** The options shared by the administrative commands. */
 class StoreOptions {
@@ -24,6 +24,10 @@ class StoreOptions {
       return Optional.of(previous);
     }
   }
+
+  @Spec(Spec.Target.MIXEE)
+  @SuppressWarnings("NullAway.Init") // Set by picocli.
+  private CommandSpec spec;
 
   @Option(
       names = "--url",
@@ -42,8 +46,7 @@ class StoreOptions {
 
   int run(Map<String, String> environment, AdminCommand.Task task) throws InterruptedException {
     DriverLog.install();
-    Optional<String> store =
-        address(url, environment, new TextNotices(System.err, Verbosity.NORMAL));
+    Optional<String> store = address(url, environment, spec);
     Optional<String> previousStore =
         previous().flatMap(option -> option.address(store, environment));
     var credentials = password.credentials(store, environment);
@@ -69,15 +72,19 @@ class StoreOptions {
     return Optional.empty();
   }
 
-  /** The address from the option or the environment; empty for the embedded Redis. */
+  /**
+   * The address from the option or the environment; empty for the embedded Redis. A blank one is
+   * refused: it is usually a variable that a template left empty, and each machine would then lock
+   * on its own.
+   */
   static Optional<String> address(
-      @Nullable String option, Map<String, String> environment, Notices notices) {
+      @Nullable String option, Map<String, String> environment, CommandSpec command) {
     String address = option != null ? option : environment.get("HOLDFAST_URL");
-    if (address != null && address.isEmpty()) {
-      notices.exclusionWarning(
-          (option != null ? "--url" : "HOLDFAST_URL")
-              + " is empty, so the embedded Redis is used: locks cover this machine only");
-      return Optional.empty();
+    if (address != null && address.isBlank()) {
+      throw new ParameterException(
+          command.commandLine(),
+          (option != null ? "--url is empty; omit it" : "HOLDFAST_URL is empty; unset it")
+              + " to lock on this machine only, or give it the address of the store");
     }
     return Optional.ofNullable(address);
   }

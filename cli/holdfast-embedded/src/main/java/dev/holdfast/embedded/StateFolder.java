@@ -36,7 +36,7 @@ final class StateFolder {
 
   static Path find(Map<String, String> environment, String userHomeProperty) {
     @Nullable String override = environment.get(OVERRIDE_VARIABLE);
-    if (override != null && !override.isEmpty()) {
+    if (override != null && !override.isBlank()) {
       return Path.of(override).toAbsolutePath();
     }
     String base = homeDirectory(environment, userHomeProperty);

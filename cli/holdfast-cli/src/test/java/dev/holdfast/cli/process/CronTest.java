@@ -7,6 +7,7 @@ import dev.holdfast.testing.process.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,10 +50,28 @@ class CronTest {
     assertThat(job("echo again").run().out()).isEqualTo("again\n");
   }
 
-  @Test
-  void emptyAddress_warnsEvenWhenQuiet() throws IOException {
-    assertThat(job("true").environment("HOLDFAST_URL", "").run().expect(0).err())
-        .contains("HOLDFAST_URL is empty", "this machine only");
+  @ParameterizedTest
+  @ValueSource(strings = {"", " "})
+  void emptyAddress_isAUsageError_andRunsNothing(String url) throws IOException {
+    CliProcess.Result run = job("echo ran").environment("HOLDFAST_URL", url).run().expect(64);
+    assertThat(run.out()).isEmpty();
+    assertThat(run.err()).contains("HOLDFAST_URL is empty");
+    assertThat(CliProcess.command(folder, "ls", "--url", url).run().expect(64).err())
+        .contains("--url is empty");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", " "})
+  void emptyVariables_areIgnored_ifOptionalOrOverridden(String value) throws IOException {
+    for (String line : List.of("run job --url memory: -- true", "doctor --url memory:")) {
+      CliProcess.command(folder, line.split(" ", -1))
+          .environment("HOLDFAST_URL", value)
+          .environment("HOLDFAST_PASSWORD_FILE", value)
+          .environment("HOLDFAST_PREVIOUS_URL", value)
+          .environment("HOLDFAST_GUARD_URL", value)
+          .run()
+          .expect(0);
+    }
   }
 
   @Test
