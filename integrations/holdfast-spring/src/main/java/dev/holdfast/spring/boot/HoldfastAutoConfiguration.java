@@ -317,10 +317,10 @@ public class HoldfastAutoConfiguration {
 
     private static String name(HoldfastProperties properties, Environment environment) {
       String name = properties.clientName();
-      if (name == null || name.isBlank()) {
-        name = environment.getProperty("spring.application.name");
+      if (name == null) {
+        name = PropertyBinding.read(environment, "spring.application.name", String.class);
       }
-      if (name == null || name.isBlank()) {
+      if (name == null) {
         return "holdfast";
       }
       return name.length() > MAX_NAME_LENGTH ? name.substring(0, MAX_NAME_LENGTH) : name;

@@ -2,18 +2,19 @@ package dev.holdfast.spring.boot;
 
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.LockedSettings;
+import dev.holdfast.spring.boot.properties.PropertyBinding;
 import dev.holdfast.spring.boot.store.StoreReport;
 import dev.holdfast.spring.intercept.GuardedCalls;
 import dev.holdfast.spring.intercept.PartitionMembers;
 import dev.holdfast.spring.startup.LockedBeans;
 import dev.holdfast.spring.startup.LockedStartup;
 import java.time.Duration;
+import java.util.Objects;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -38,9 +39,9 @@ public class HoldfastDisabledAutoConfiguration {
   static GuardedCalls holdfastGuardedCalls(Environment environment) {
     return new GuardedCalls(
         () ->
-            Binder.get(environment)
-                .bind("holdfast.shutdown-timeout", Duration.class)
-                .orElse(LockedSettings.defaults().shutdownTimeout()));
+            Objects.requireNonNullElse(
+                PropertyBinding.read(environment, "holdfast.shutdown-timeout", Duration.class),
+                LockedSettings.defaults().shutdownTimeout()));
   }
 
   @Bean

@@ -15,13 +15,16 @@ public final class TestContexts {
   private TestContexts() {}
 
   public static ApplicationContextRunner runner() {
+    return withoutUrl().withPropertyValues("holdfast.url=memory://TestContexts");
+  }
+
+  public static ApplicationContextRunner withoutUrl() {
     return new ApplicationContextRunner()
         .withConfiguration(
             AutoConfigurations.of(
                 HoldfastAutoConfiguration.class,
                 HoldfastMetricsAutoConfiguration.class,
-                HoldfastEndpointAutoConfiguration.class))
-        .withPropertyValues("holdfast.url=memory://TestContexts");
+                HoldfastEndpointAutoConfiguration.class));
   }
 
   public static LockClient client(AssertableApplicationContext context) {

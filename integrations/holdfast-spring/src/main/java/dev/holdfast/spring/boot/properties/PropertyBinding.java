@@ -10,14 +10,17 @@ import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
-import org.springframework.core.convert.ConverterNotFoundException;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
+import org.springframework.core.env.Environment;
 
 /**
- * Handles the property values under one prefix that Spring Boot fails to convert. It parses
- * durations such as {@code 1m30s}. If a store address was given for the wrong property, it redacts
- * the password, because Boot's failure report prints the value. This is a bind handler rather than
- * a converter, because a converter would also affect the application's own properties.
+ * Binds the properties under one prefix. An empty value counts as unset, because a placeholder such
+ * as <code>${NAME:}</code> and a YAML block without entries leave one. It parses durations such as
+ * {@code 1m30s}. If a store address was given for the wrong property, it redacts the password,
+ * because Boot's failure report prints the value. This is a bind handler rather than a converter,
+ * because a converter would also affect the application's own properties.
  */
 public final class PropertyBinding extends AbstractBindHandler {
 
@@ -28,18 +31,39 @@ public final class PropertyBinding extends AbstractBindHandler {
     this.prefix = ConfigurationPropertyName.of(prefix);
   }
 
+  /** Returns the value of a single property; null if it is unset. */
+  public static <T> @Nullable T read(Environment environment, String name, Class<T> type) {
+    BindHandler handler =
+        new PropertyBinding(name.substring(0, name.indexOf('.')), BindHandler.DEFAULT);
+    return Binder.get(environment).bind(name, Bindable.of(type), handler).orElse(null);
+  }
+
+  @Override
+  public @Nullable Object onSuccess(
+      ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
+    return prefix.isAncestorOf(name) && result instanceof String text && isUnset(name, text)
+        ? null
+        : super.onSuccess(name, target, context, result);
+  }
+
+  /** In a password or a key prefix, spaces are a value. */
+  private static boolean isUnset(ConfigurationPropertyName name, String value) {
+    return name.getLastElement(Form.UNIFORM).matches("password|keyprefix")
+        ? value.isEmpty()
+        : value.isBlank();
+  }
+
   @Override
   public @Nullable Object onFailure(
       ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
       throws Exception {
     // A BindException comes from a nested property, which this handler has already processed.
     if (prefix.isAncestorOf(name) && !(error instanceof BindException)) {
-      String value =
-          String.valueOf(context.getBinder().bind(name, Bindable.of(String.class)).orElse(""));
-      // A YAML block with no entries is bound as an empty string. Treat it as unset.
-      if (value.isEmpty()
-          && target.getType().toClass().isRecord()
-          && error instanceof ConverterNotFoundException) {
+      String value = context.getBinder().bind(name, Bindable.of(String.class)).orElse(null);
+      if (value == null) {
+        return super.onFailure(name, target, context, error);
+      }
+      if (isUnset(name, value)) {
         return null;
       }
       String redacted = StoreAddress.redact(value);

@@ -10,6 +10,7 @@ import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import dev.holdfast.spring.boot.HoldfastJdbcStoreProperties;
+import dev.holdfast.spring.boot.properties.PropertyBinding;
 import dev.holdfast.spring.boot.store.OverriddenOptions;
 import dev.holdfast.spring.boot.store.StoreChoice;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
@@ -28,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /** Connects the auto-configured client to the application's database, or to a SQL address. */
@@ -158,7 +158,7 @@ public final class SqlStore {
     put(options, "listenUrl", properties.listenUrl());
     // Bind it directly, because HoldfastJdbcProperties replaces an unset value with a default.
     InitializeSchema mode =
-        Binder.get(environment).bind(INITIALIZE_SCHEMA, InitializeSchema.class).orElse(null);
+        PropertyBinding.read(environment, INITIALIZE_SCHEMA, InitializeSchema.class);
     String create = Boolean.toString(mode == null || mode == InitializeSchema.ALWAYS);
     String inAddress = options.putIfAbsent("createTables", create);
     if (mode != null && inAddress != null && !inAddress.equalsIgnoreCase(create)) {
@@ -171,12 +171,12 @@ public final class SqlStore {
   }
 
   private static void put(Map<String, String> options, String name, @Nullable Object value) {
-    String text =
-        value instanceof Duration duration
-            ? duration.toMillis() + "ms"
-            : Objects.toString(value, "");
-    if (!text.isBlank()) {
-      options.put(name, text.strip());
+    if (value != null) {
+      options.put(
+          name,
+          value instanceof Duration duration
+              ? duration.toMillis() + "ms"
+              : value.toString().strip());
     }
   }
 

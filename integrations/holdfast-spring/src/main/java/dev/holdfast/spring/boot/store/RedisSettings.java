@@ -49,8 +49,8 @@ final class RedisSettings {
               ssl));
     }
     String master = stringProperty("sentinel.master");
-    List<String> sentinels = listProperty("sentinel.nodes");
-    List<String> cluster = listProperty("cluster.nodes");
+    List<String> sentinels = nodes("sentinel.nodes");
+    List<String> cluster = nodes("cluster.nodes");
     String host = stringProperty("host");
     Integer port = bind("port", Integer.class).orElse(null);
     if (master != null && !sentinels.isEmpty()) {
@@ -108,7 +108,7 @@ final class RedisSettings {
     if (!bind("ssl.enabled", Boolean.class).orElse(bundle != null)) {
       return null;
     }
-    return bundle == null || bundle.isEmpty()
+    return bundle == null
         ? SslBundle.of(SslStoreBundle.NONE)
         : bundles.getObject().getBundle(bundle);
   }
@@ -117,8 +117,15 @@ final class RedisSettings {
     return bind(name, String.class).orElse(null);
   }
 
-  private List<String> listProperty(String name) {
-    return binder.bind(PREFIX + "." + name, Bindable.listOf(String.class)).orElse(List.of());
+  private List<String> nodes(String name) {
+    return binder
+        .bind(PREFIX + "." + name, Bindable.listOf(String.class))
+        .orElse(List.of())
+        .stream()
+        .filter(node -> !node.isBlank())
+        // Spring Boot splits a node at its last colon, so an IPv6 address needs no brackets.
+        .map(node -> node.replaceFirst("^([^\\[]*:.*):(\\d+)$", "[$1]:$2"))
+        .toList();
   }
 
   private <T> BindResult<T> bind(String name, Class<T> type) {

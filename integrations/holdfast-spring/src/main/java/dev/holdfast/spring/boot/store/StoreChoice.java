@@ -1,7 +1,5 @@
 package dev.holdfast.spring.boot.store;
 
-import static org.springframework.util.StringUtils.hasText;
-
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import dev.holdfast.spring.boot.HoldfastConnectionDetails;
@@ -10,6 +8,7 @@ import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.HoldfastProperties.Layout;
 import dev.holdfast.spring.boot.RedisAddress;
 import dev.holdfast.spring.boot.RedisDetails;
+import dev.holdfast.spring.boot.properties.PropertyBinding;
 import dev.holdfast.spring.report.Reporter;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -160,9 +159,7 @@ public final class StoreChoice {
   public @Nullable Store previous(HoldfastMoveProperties move) {
     String url = move.previousUrl();
     HoldfastConnectionDetails substitute = details.getIfAvailable();
-    if (url == null
-        || url.isBlank()
-        || (substitute != null && parse(substitute.url()).scheme().equals("memory"))) {
+    if (url == null || (substitute != null && parse(substitute.url()).scheme().equals("memory"))) {
       return null;
     }
     try {
@@ -183,7 +180,7 @@ public final class StoreChoice {
     if (store.isApplicationDatabase()) {
       return StoreOrigin.dataSource(environment);
     }
-    if (hasText(properties.url())) {
+    if (properties.url() != null) {
       return StoreOrigin.url(environment, store.isSql());
     }
     String firstHost = parse(store.url()).hosts().replaceAll("(:\\d+)?(,.*)?$|[\\[\\]]", "");
@@ -204,16 +201,19 @@ public final class StoreChoice {
     // names a host. Docker Compose and Testcontainers set no property either; they are recognized
     // by their different host or port.
     return details.getIfAvailable() == null
-        && !hasText(properties.url())
-        && redisProperty("url", "").isEmpty()
-        && redisProperty("host", "").isEmpty()
+        && properties.url() == null
+        && redisProperty("url") == null
+        && redisProperty("host") == null
         && address.scheme().matches("rediss?")
-        && address.hosts().equals("localhost:" + redisProperty("port", "6379"));
+        && address
+            .hosts()
+            .equals(
+                "localhost:" + Objects.requireNonNullElse(redisProperty("port"), "6379").strip());
   }
 
   /** Checks the database number, if the store comes from {@code spring.data.redis.*}. */
   public void checkDatabase(Store store, BeanFactory beans) {
-    if (!store.isRedis() || details.getIfAvailable() != null || hasText(properties.url())) {
+    if (!store.isRedis() || details.getIfAvailable() != null || properties.url() != null) {
       return;
     }
     // Other details, such as those of Testcontainers, replace Boot's package-private class.
@@ -228,10 +228,8 @@ public final class StoreChoice {
     }
   }
 
-  private String redisProperty(String name, String fallback) {
-    String property = "spring.data.redis." + name;
-    return String.valueOf(Binder.get(environment).bind(property, String.class).orElse(fallback))
-        .strip();
+  private @Nullable String redisProperty(String name) {
+    return PropertyBinding.read(environment, "spring.data.redis." + name, String.class);
   }
 
   private Store select() {
@@ -243,24 +241,36 @@ public final class StoreChoice {
       return applicationDatabase();
     }
     String url = properties.url();
-    if (url != null && !url.isBlank()) {
+    if (url != null) {
       requireValid(url, "holdfast.url");
       String bundle = properties.ssl().bundle();
       return new Store(
           withCredentials(url.strip()),
-          bundle == null || bundle.isBlank()
-              ? null
-              : bundles.getObject().getBundle(bundle.strip()));
+          bundle == null ? null : bundles.getObject().getBundle(bundle.strip()));
     }
+    rejectEmptyUrl();
     Store store = applicationRedis();
     rejectIf(
         store.ssl() == null
             && !store.url().matches("(?is)\\s*(rediss|valkeys).*")
-            && hasText(properties.ssl().bundle()),
+            && properties.ssl().bundle() != null,
         "holdfast.ssl.bundle",
         "spring.data.redis.* without TLS",
         "It applies only to holdfast.url. Set that, or spring.data.redis.ssl.bundle.");
     return store;
+  }
+
+  /**
+   * Unlike other properties, an empty address does not count as unset. An instance whose variable
+   * was left empty would use the application's Redis, and not exclude the instances that have it.
+   */
+  private void rejectEmptyUrl() {
+    if (Binder.get(environment).bind("holdfast.url", String.class).isBound()) {
+      throw new HoldfastConfigurationException(
+          StoreOrigin.named(environment, "holdfast.url") + " is empty.",
+          "Set it to the address of the lock store, such as redis://HOST:6379. To use the Redis of"
+              + " spring.data.redis.*, remove it.");
+    }
   }
 
   private void requireValid(String url, String property) {
@@ -294,16 +304,16 @@ public final class StoreChoice {
   private Store applicationDatabase() {
     String source = "holdfast.store=jdbc";
     rejectIf(
-        hasText(properties.url()),
+        properties.url() != null,
         "holdfast.url",
         source,
         "Keep holdfast.store for the application's database, or holdfast.url for the store at that"
-            + " address. A profile can unset either with an empty value. The CLI's variable"
+            + " address. A profile can unset the other with an empty value. The CLI's variable"
             + " HOLDFAST_URL also sets holdfast.url.");
     String sameLogin = "Remove it. The client logs in as the application's DataSource does.";
-    rejectIf(hasText(properties.username()), "holdfast.username", source, sameLogin);
-    rejectIf(hasText(properties.password()), "holdfast.password", source, sameLogin);
-    rejectIf(hasText(properties.ssl().bundle()), "holdfast.ssl.bundle", source, DRIVER_TLS_ADVICE);
+    rejectIf(properties.username() != null, "holdfast.username", source, sameLogin);
+    rejectIf(properties.password() != null, "holdfast.password", source, sameLogin);
+    rejectIf(properties.ssl().bundle() != null, "holdfast.ssl.bundle", source, DRIVER_TLS_ADVICE);
     return Store.APPLICATION_DATABASE;
   }
 
@@ -365,13 +375,13 @@ public final class StoreChoice {
     String action = "Remove one of them.";
     Map<String, String> login = new LinkedHashMap<>();
     String user = properties.username();
-    if (user != null && !user.isEmpty()) {
+    if (user != null) {
       boolean inUrl = !address.user().isEmpty() || address.options().containsKey("user");
       rejectIf(inUrl, "holdfast.username", "a user in holdfast.url", action);
       login.put("user", user);
     }
     String password = properties.password();
-    if (password != null && !password.isEmpty()) {
+    if (password != null) {
       boolean inUrl = address.password().isPresent() || address.options().containsKey("password");
       rejectIf(inUrl, "holdfast.password", "a password in holdfast.url", action);
       login.put("password", password);

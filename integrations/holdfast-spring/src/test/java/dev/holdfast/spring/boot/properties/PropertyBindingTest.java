@@ -12,6 +12,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -51,8 +52,7 @@ class PropertyBindingTest {
         "spring.data.redis.port"
       })
   void failureReport_hasNoPassword(String property) {
-    TestContexts.runner()
-        .withPropertyValues("holdfast.url=")
+    TestContexts.withoutUrl()
         .withPropertyValues(property + "=redis://:s3cret/@localhost")
         .run(
             context -> {
@@ -62,6 +62,40 @@ class PropertyBindingTest {
                   .doesNotContain("s3cret")
                   .containsAnyOf(property + "=", "%2F");
             });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"${NOT_SET:}", "${NOT_SET: }"})
+  void everyEmptyProperty_hasItsDefault(String value) {
+    List<String> verbatim =
+        value.contains(" ") ? List.of("url", "password", "key-prefix") : List.of("url");
+    TestContexts.runner()
+        .run(
+            unset ->
+                TestContexts.runner()
+                    .withPropertyValues(
+                        PropertyNames.ALL.stream()
+                            .filter(name -> !verbatim.contains(name))
+                            .map(name -> "holdfast." + name + "=" + value)
+                            .toArray(String[]::new))
+                    .run(
+                        empty ->
+                            assertThat(empty.getBeansWithAnnotation(ConfigurationProperties.class))
+                                .isNotEmpty()
+                                .isEqualTo(
+                                    unset.getBeansWithAnnotation(ConfigurationProperties.class))));
+  }
+
+  @Test
+  void spaces_areAValueOfThePasswordAndTheKeyPrefix() {
+    TestContexts.runner()
+        .withBean(HoldfastConnectionDetails.class, () -> () -> "memory://binding")
+        .withPropertyValues("holdfast.password=${NOT_SET: }", "holdfast.key-prefix=${NOT_SET: }")
+        .run(
+            context ->
+                assertThat(context.getBean(HoldfastProperties.class))
+                    .returns(" ", HoldfastProperties::password)
+                    .returns(" ", HoldfastProperties::keyPrefix));
   }
 
   @Test
@@ -82,7 +116,7 @@ class PropertyBindingTest {
     for (String properties :
         List.of(
             "holdfast.url=valkey-sentinel://h/3#m holdfast.password=p@",
-            "holdfast.url= spring.data.redis.sentinel.master=m spring.data.redis.sentinel.nodes=h spring.data.redis.password=p@ spring.data.redis.database=3")) {
+            "spring.data.redis.sentinel.master=m spring.data.redis.sentinel.nodes=h spring.data.redis.password=p@ spring.data.redis.database=3")) {
       runner
           .withPropertyValues(properties.split(" ", -1))
           .run(

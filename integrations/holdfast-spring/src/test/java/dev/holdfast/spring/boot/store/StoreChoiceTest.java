@@ -11,6 +11,9 @@ import dev.holdfast.spring.boot.TestContexts;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
@@ -25,10 +28,11 @@ class StoreChoiceTest {
 
   /** Creates no client, so that nothing connects to the made-up addresses. */
   private static final ApplicationContextRunner OFFLINE =
-      RUNNER.withInitializer(
-          context ->
-              context.addBeanFactoryPostProcessor(
-                  beans -> beans.getBeanDefinition(StoreChoice.CLIENT_BEAN).setLazyInit(true)));
+      TestContexts.withoutUrl()
+          .withInitializer(
+              context ->
+                  context.addBeanFactoryPostProcessor(
+                      beans -> beans.getBeanDefinition(StoreChoice.CLIENT_BEAN).setLazyInit(true)));
 
   @Test
   void url_selectsTheStore() {
@@ -41,8 +45,7 @@ class StoreChoiceTest {
 
   @Test
   void missingStore_isExplainedByTheFailureAnalyzer() {
-    RUNNER
-        .withPropertyValues("holdfast.url=")
+    TestContexts.withoutUrl()
         .run(
             context -> {
               assertThat(context).hasFailed();
@@ -68,10 +71,10 @@ class StoreChoiceTest {
             new RedisAddress(
                 RedisAddress.Kind.STANDALONE, List.of("r:1"), "", 0, null, null, null, null, null);
     OFFLINE
+        .withPropertyValues("holdfast.url=memory:")
         .withBean(RedisDetails.class, () -> redis)
         .run(context -> assertThat(store(context).url()).startsWith("memory:"));
     OFFLINE
-        .withPropertyValues("holdfast.url=")
         .withBean(RedisDetails.class, () -> redis)
         .run(context -> assertThat(store(context).url()).isEqualTo("redis://r:1"));
   }
@@ -80,7 +83,6 @@ class StoreChoiceTest {
   void redisSettings_areReadWithoutSpringData() {
     OFFLINE
         .withPropertyValues(
-            "holdfast.url=",
             "spring.data.redis.host=redis.internal",
             "spring.data.redis.port=6380",
             "spring.data.redis.password=p@ss/word",
@@ -92,25 +94,24 @@ class StoreChoiceTest {
                   .isEqualTo("rediss://:p%40ss%2Fword@redis.internal:6380/3");
             });
     OFFLINE
-        .withPropertyValues("holdfast.url=", "spring.data.redis.port=6380")
+        .withPropertyValues("spring.data.redis.port=6380")
         .run(
             context ->
                 assertThat(context.getBean(StoreChoice.class).get().url())
                     .isEqualTo("redis://localhost:6380"));
     for (String host : List.of("::1", "[::1]")) {
       OFFLINE
-          .withPropertyValues("holdfast.url=", "spring.data.redis.host=" + host)
+          .withPropertyValues("spring.data.redis.host=" + host)
           .run(context -> assertThat(store(context).url()).isEqualTo("redis://[::1]:6379"));
     }
     OFFLINE
-        .withPropertyValues("holdfast.url=", "spring.data.redis.cluster.nodes=a:1,b:2")
+        .withPropertyValues("spring.data.redis.cluster.nodes=a:1,b:2")
         .run(
             context ->
                 assertThat(context.getBean(StoreChoice.class).get().url())
                     .isEqualTo("redis-cluster://a:1,b:2"));
     OFFLINE
         .withPropertyValues(
-            "holdfast.url=",
             "spring.data.redis.sentinel.master=main",
             "spring.data.redis.sentinel.nodes=a:1,b:2",
             "spring.data.redis.sentinel.password=s",
@@ -121,11 +122,45 @@ class StoreChoiceTest {
                 assertThat(context.getBean(StoreChoice.class).get().url())
                     .isEqualTo("redis-sentinel://u:@a:1,b:2/main?db=2&sentinelPassword=s"));
     OFFLINE
-        .withPropertyValues("holdfast.url=", "spring.data.redis.url=redis://h:7")
+        .withPropertyValues("spring.data.redis.url=redis://h:7")
         .run(
             context ->
                 assertThat(context.getBean(StoreChoice.class).get().url())
                     .isEqualTo("redis://h:7"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "${NOT_SET:}", "${NOT_SET: }"})
+  void emptyUrl_doesNotSelectTheApplicationsRedis(String url) {
+    OFFLINE
+        .withPropertyValues("holdfast.url=" + url, "spring.data.redis.host=h")
+        .run(
+            context ->
+                assertThatThrownBy(() -> store(context))
+                    .hasMessageMatching("(?s)holdfast.url.* is empty.*"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "holdfast.url=redis://:secret@h, redis://:secret@h",
+    "holdfast.url=etcd://h, etcd://h",
+    "spring.data.redis.host=h, redis://h:6379",
+    "spring.data.redis.cluster.nodes=::1:7000, redis-cluster://[::1]:7000",
+    "holdfast.store=jdbc, jdbc:"
+  })
+  void emptyOptionalProperties_countAsUnset(String property, String url) {
+    ApplicationContextRunner runner = OFFLINE;
+    for (String name : List.of("store", "username", "password", "ssl.bundle")) {
+      runner = runner.withPropertyValues("holdfast." + name + "=${NOT_SET:}");
+    }
+    for (String name :
+        "url host port database username password ssl.bundle ssl.enabled sentinel.master sentinel.nodes cluster.nodes"
+            .split(" ", -1)) {
+      runner = runner.withPropertyValues("spring.data.redis." + name + "=${NOT_SET:}");
+    }
+    runner
+        .withPropertyValues(property)
+        .run(context -> assertThat(store(context)).isEqualTo(new Store(url, null)));
   }
 
   @Test
@@ -149,9 +184,7 @@ class StoreChoiceTest {
         .run(context -> assertThat(store(context)).isEqualTo(new Store("rediss://h:7", bundle)));
     withBundle
         .withPropertyValues(
-            "holdfast.url=",
-            "spring.data.redis.url=redis://h:7",
-            "spring.data.redis.ssl.bundle=mine")
+            "spring.data.redis.url=redis://h:7", "spring.data.redis.ssl.bundle=mine")
         .run(context -> assertThat(store(context)).isEqualTo(new Store("rediss://h:7", bundle)));
   }
 
@@ -163,7 +196,7 @@ class StoreChoiceTest {
             .withBean(
                 SslBundles.class,
                 () -> new DefaultSslBundleRegistry("mine", SslBundle.systemDefault()))
-            .withPropertyValues("holdfast.url=", "spring.data.redis.host=h");
+            .withPropertyValues("spring.data.redis.host=h");
     redis
         .withPropertyValues(
             "spring.data.redis.ssl.bundle=mine", "spring.data.redis.ssl.enabled=false")
@@ -202,7 +235,7 @@ class StoreChoiceTest {
   @Test
   void sslBundle_besideAPlainApplicationRedis_isRefused() {
     OFFLINE
-        .withPropertyValues("holdfast.url=", "holdfast.ssl.bundle=mine", "spring.data.redis.host=h")
+        .withPropertyValues("holdfast.ssl.bundle=mine", "spring.data.redis.host=h")
         .run(
             context ->
                 assertThatThrownBy(() -> store(context))

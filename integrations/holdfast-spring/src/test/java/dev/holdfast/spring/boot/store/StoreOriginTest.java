@@ -59,14 +59,15 @@ class StoreOriginTest {
     "holdfast.url=URL, from holdfast.url",
     "holdfast.url=URL?x=1, from holdfast.url",
     "holdfast.url=s3cret, Correct holdfast.url (",
-    "holdfast.previous-url=URL, from holdfast.previous-url",
-    "holdfast.url= spring.data.redis.url=URL, from spring.data.redis.url",
-    "holdfast.url= spring.data.redis.host=127.0.0.1, from spring.data.redis.host",
-    "holdfast.url=, from the default"
+    "holdfast.url=memory: holdfast.previous-url=URL, from holdfast.previous-url",
+    "spring.data.redis.url=URL, from spring.data.redis.url",
+    "spring.data.redis.host=127.0.0.1, from spring.data.redis.host",
+    "spring.data.redis.host=, from the default"
   })
   void property_isNamed(String properties, String origin) {
     assertAction(
-        RUNNER
+        TestContexts.withoutUrl()
+            .withPropertyValues("holdfast.fail-fast=true")
             .withPropertyValues("spring.data.redis.port=" + RESERVED.getLocalPort())
             .withPropertyValues(properties.replace("URL", url).split(" ", -1)),
         origin);
