@@ -1,10 +1,10 @@
 package dev.holdfast.spi;
 
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -30,8 +30,10 @@ final class AddressParser {
   private final boolean redis;
   private final boolean sql;
 
-  /** Whether the address is a JDBC URL, in whose options '@' and '#' are ordinary characters. */
+  /** Whether the address is a JDBC URL, in whose options '@' is an ordinary character. */
   private final boolean jdbc;
+
+  private final Syntax syntax;
 
   /**
    * Whether to validate hosts, paths and options, as for the built-in network stores. Any other
@@ -70,6 +72,7 @@ final class AddressParser {
           "A JDBC URL must begin with jdbc:postgresql://, jdbc:mariadb:// or jdbc:mysql://; for"
               + " another form of these, use JdbcLocks.builder with a DataSource");
     }
+    syntax = jdbc ? Syntax.ofJdbcUrl(scheme, text) : Syntax.HOLDFAST;
   }
 
   StoreAddress parse() {
@@ -86,6 +89,9 @@ final class AddressParser {
     }
     if (isSentinel()) {
       path = parseSentinelMaster(path);
+    } else if (jdbc) {
+      path = takeDatabase(path);
+      rejectFragment();
     } else if (position < end) {
       throw new IllegalArgumentException(
           "Only a Sentinel address has a '#' part; in a password or an option write '#' as %23");
@@ -95,8 +101,11 @@ final class AddressParser {
       // unlike the prefix, it survives when the address is copied or formatted.
       options.putIfAbsent("sslMode", "");
     }
-    Optional<String> password = login.length < 2 ? Optional.empty() : Optional.of(decode(login[1]));
-    return new StoreAddress(scheme, decode(login[0]), password, hosts, path, options);
+    // Of the drivers, only MySQL's reads a login before the hosts.
+    Syntax ofLogin = syntax == Syntax.MYSQL ? syntax : Syntax.HOLDFAST;
+    Optional<String> password =
+        login.length < 2 ? Optional.empty() : Optional.of(ofLogin.decode(login[1]));
+    return new StoreAddress(scheme, ofLogin.decode(login[0]), password, hosts, path, options);
   }
 
   private String parseLogin() {
@@ -129,29 +138,33 @@ final class AddressParser {
 
   private String parsePath() {
     int from = position;
-    String path = consumeUpTo(indexOfAny("?#"));
+    String path = consumeUpTo(endOfPart("?"));
     rejectMisplacedPassword(from - 1);
     if (!strict || isSentinel()) {
       return decode(path);
     }
     rejectStrayCharacters(from, position);
-    return decode(path.replaceFirst("/$", ""));
+    return syntax.decode(path.replaceFirst("/$", ""));
   }
 
   private void parseOption() {
     int from = position;
-    if (from == indexOfAny("&#")) {
+    if (from == endOfPart("&")) {
       return;
     }
-    String name = decode(consumeUpTo(indexOfAny("=&#")));
-    if (name.isEmpty() || (strict && !name.matches("[\\w.-]+")) || !skip("=")) {
+    String name = decode(consumeUpTo(endOfPart("=&")));
+    Syntax ofOption = syntax.ofOption(name);
+    boolean hasValue = skip("=");
+    if (name.isEmpty()
+        || (strict && !name.matches("[\\w.-]+"))
+        || (!hasValue && ofOption == Syntax.HOLDFAST)) {
       rejectStrayCharacters(from, position);
       throw new IllegalArgumentException(
           "The option at position "
               + (from + 1)
               + " of the address must be name=value, as in ?ttl=10s; in a value write '&' as %26");
     }
-    String value = consumeUpTo(indexOfAny(jdbc ? "&" : "&#"));
+    String value = consumeUpTo(endOfPart("&"));
     if (strict && !Secrets.isSecret(name)) {
       rejectMisplacedPassword(from);
       if (!sql && !FREE_TEXT_OPTIONS.contains(name)) {
@@ -163,7 +176,40 @@ final class AddressParser {
       // different locks.
       value += text.substring(end);
     }
-    put(redis && name.equals("database") ? "db" : name, decode(value));
+    if (ofOption == Syntax.HOLDFAST) {
+      put(redis && name.equals("database") ? "db" : name, decode(value));
+    } else if (hasValue || syntax != Syntax.MYSQL) {
+      // In every driver, the last value counts. MySQL's ignores an option without one.
+      options.put(name, syntax.decode(value));
+    }
+  }
+
+  /**
+   * Returns the database of a JDBC URL. The driver gets the options apart from the hosts and the
+   * database, and would then ignore one that replaces them.
+   */
+  private String takeDatabase(String path) {
+    String database = path;
+    for (String name : List.copyOf(options.keySet())) {
+      if (syntax.namesServer(name)) {
+        throw new IllegalArgumentException(
+            "The option %s selects the server; write //HOST:PORT/DATABASE instead"
+                .formatted(Secrets.optionName(name, options.keySet())));
+      }
+      if (syntax.namesDatabase(name)) {
+        database = Objects.requireNonNull(options.remove(name));
+      }
+    }
+    return database;
+  }
+
+  /** What the driver would drop may be the rest of a password, or Holdfast's own options. */
+  private void rejectFragment() {
+    if (position < end) {
+      throw new IllegalArgumentException(
+          "The driver ignores everything after the '#' at position %d; write '#' as %%23"
+              .formatted(position + 1));
+    }
   }
 
   private void put(String name, String value) {
@@ -209,6 +255,10 @@ final class AddressParser {
 
   private boolean isSentinel() {
     return redis && scheme.endsWith("-sentinel");
+  }
+
+  private int endOfPart(String delimiters) {
+    return indexOfAny(syntax.hasFragment() ? delimiters + "#" : delimiters);
   }
 
   /** The index of the next of these characters, or the end. */
@@ -281,11 +331,6 @@ final class AddressParser {
   }
 
   private static String decode(String text) {
-    try {
-      return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
-    } catch (IllegalArgumentException malformedEscape) {
-      throw new IllegalArgumentException(
-          "A '%' in an address must be followed by two hexadecimal digits; write '%' itself as %25");
-    }
+    return Syntax.HOLDFAST.decode(text);
   }
 }

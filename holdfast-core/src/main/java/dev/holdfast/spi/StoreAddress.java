@@ -48,8 +48,8 @@ public record StoreAddress(
   /**
    * Parses an address, ignoring surrounding whitespace. The {@code valkey} schemes become their
    * {@code redis} equivalents, and the Sentinel URI forms of the Lettuce Redis client become {@code
-   * /master?db=3}. A JDBC URL loses its prefix. If it is MariaDB's and has no {@code sslMode}, it
-   * gets an empty one, which selects the driver's default.
+   * /master?db=3}. A JDBC URL loses its prefix, and is decoded as its driver decodes it. If it is
+   * MariaDB's and has no {@code sslMode}, it gets an empty one, which selects the driver's default.
    *
    * @param text the address
    * @return its parts

@@ -52,6 +52,9 @@ class StoreAddressTest {
         "jdbc:mysql://db/shop;password=hunter2",
         "jdbc:mysql://db/shop?user=x;password=hunter2",
         "jdbc:mysql://(host=db,password=hunter2)/shop",
+        "jdbc:mysql://db/shop?password=a#hunter2",
+        "jdbc:postgresql:///shop?password=hunter2&host=db",
+        "jdbc:postgresql://db/shop?password=hunter2&prefix=a&prefix=b",
         "postgresql://user:hunter2/x@db/shop",
         "jdbc:postgresql://user:hunter2?x@db/shop"
       })

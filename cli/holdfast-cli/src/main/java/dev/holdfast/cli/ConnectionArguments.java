@@ -43,9 +43,13 @@ final class ConnectionArguments {
     // Another address, such as listenUrl, may have its own password. No suggested command needs
     // one.
     boolean nested = options.keySet().removeIf(name -> name.matches("(?i).*ur[il]"));
+    // In a JDBC URL, the rest of a password with an '&' is read as an option without a value.
+    boolean maySpill =
+        options.entrySet().stream()
+            .anyMatch(it -> it.getValue().isEmpty() && !it.getKey().equals("sslMode"));
     if (secrets.isEmpty() && !nested) {
       add(option, url);
-    } else if (!secrets.isEmpty() && !source.equals(option)) {
+    } else if (!secrets.isEmpty() && (maySpill || !source.equals(option))) {
       missing.add("the same " + source);
     } else {
       add(
