@@ -40,7 +40,9 @@ public record Endpoint(String host, int port) {
       throw new IllegalArgumentException(
           "The host list is malformed; write HOST[:PORT],... with IPv6 addresses in brackets");
     }
-    String name = bracketed ? host.substring(1, host.length() - 1) : host;
+    // In a URI, the '%' before the zone of an IPv6 address is itself escaped.
+    String name =
+        bracketed ? host.substring(1, host.length() - 1).replaceFirst("%25(?=.)", "%") : host;
     return new Endpoint(
         name.isEmpty() ? "localhost" : name, hasPort ? port(rest.substring(1)) : defaultPort);
   }

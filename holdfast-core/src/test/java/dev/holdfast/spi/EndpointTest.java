@@ -52,4 +52,13 @@ class EndpointTest {
         .hasMessageContaining(message)
         .hasMessageNotContaining("s3cret");
   }
+
+  @Test
+  void zoneOfAnIpv6Address_mayBeEscapedAsInAUri() {
+    assertThat(Endpoint.parseAll("[fe80::1%25eth0]:1,[fe80::1%eth0]:1,[fe80::1%25]", 2))
+        .containsExactly(
+            new Endpoint("fe80::1%eth0", 1),
+            new Endpoint("fe80::1%eth0", 1),
+            new Endpoint("fe80::1%25", 2));
+  }
 }

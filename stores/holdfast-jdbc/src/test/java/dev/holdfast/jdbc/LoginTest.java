@@ -126,6 +126,35 @@ class LoginTest {
     login.assertFails(StoreRefusedException.class, "refused the login");
   }
 
+  /** MySQL chooses a login method for each unknown name, and each method fails differently. */
+  @OnEachDatabase
+  void unknownUser_isARefusedLogin(StoreFixture database) throws Exception {
+    Login login = createUser(database);
+    for (int i = 0; i < 20; i++) {
+      login.user = "misspelled" + i;
+      login.assertFails(StoreRefusedException.class, "refused the login");
+    }
+  }
+
+  @OnEachDatabase
+  void passwordInAJdbcUrl_isTheOneThatTheDriverReads(StoreFixture database) throws Exception {
+    Login login = createUser(database);
+    login.password = "one+two%4b";
+    database.update(
+        "ALTER USER %s %s '%s'"
+            .formatted(
+                login.user,
+                database.isPostgres() ? "PASSWORD" : "IDENTIFIED BY",
+                login.scheme().equals("mariadb") ? login.password : "one twoK"));
+
+    try (LockClient application =
+            JdbcLocks.builder(database.dataSource(login.jdbcUrl()), database.options()).connect();
+        LockClient operator = LockClient.connect(login.jdbcUrl() + "&" + login.options());
+        Lease lease = application.lock("job").acquire()) {
+      assertThat(operator.lock(lease.name()).tryAcquire(Duration.ZERO)).isEmpty();
+    }
+  }
+
   @OnEachDatabase
   void unknownDatabase_isNamed(StoreFixture database) throws Exception {
     Login login = createUser(database);
@@ -229,7 +258,7 @@ class LoginTest {
   /** Valid connection settings; each test makes one of them invalid. */
   private static final class Login {
     final StoreFixture database;
-    final String user;
+    String user;
     String password = PASSWORD;
     String databaseName;
     String connectTimeout = "20s";

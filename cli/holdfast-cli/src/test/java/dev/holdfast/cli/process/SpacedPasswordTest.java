@@ -7,7 +7,6 @@ import dev.holdfast.testing.Prerequisites;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.EtcdServer;
-import dev.holdfast.testing.server.RawDatabase;
 import dev.holdfast.testing.server.RedisSentinel;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.ZooKeeperNode;
@@ -168,10 +167,6 @@ class SpacedPasswordTest {
   void database_namesTheFile(DatabaseProgram program) throws IOException {
     Prerequisites.assume(program.isAvailable(), program + " is not installed");
     try (DatabaseServer server = DatabaseServer.startWithLogins(program)) {
-      // For an unknown user, MySQL picks a random login method, and the driver lacks one of them.
-      String clause = program == DatabaseProgram.POSTGRESQL ? "PASSWORD" : "IDENTIFIED BY";
-      new RawDatabase(server.jdbcUrl().replace("jdbc:mysql:", "jdbc:mariadb:"))
-          .execute("CREATE USER app " + clause + " 's3cret'");
       assertNamedByRunAndDoctor(server.jdbcUrl().replaceFirst("\\?.*", "?user=app"));
     }
   }

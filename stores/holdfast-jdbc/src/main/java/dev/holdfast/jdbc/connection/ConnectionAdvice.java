@@ -7,6 +7,8 @@ import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /** Names the setting that fixes a connection error, which the drivers' messages leave out. */
@@ -16,6 +18,9 @@ final class ConnectionAdvice {
   static final String SILENT_DATA_SOURCE =
       "; a pool must have 2 connections to spare for each lock client, or 3 on PostgreSQL;"
           + " if that is not the cause, check that the database responds";
+
+  // MariaDB and MySQL: the driver lacks the login method, or the server has not loaded it.
+  private static final Set<Integer> LOGIN_METHOD_CODES = Set.of(1251, 1524);
 
   private ConnectionAdvice() {}
 
@@ -44,6 +49,10 @@ final class ConnectionAdvice {
         "could not be verified by hostnameverifier|SSL hostname verification failed|Server identity verification failed|No subject alternative")) {
       return "; use a host name that the server's certificate contains";
     }
+    if (says(causes, "Contains non-LDH ASCII|Has leading or trailing hyphen")) {
+      return "; this driver can verify only a host name of letters, digits and inner hyphens, so use"
+          + " another name of the server, or sslmode=verify-ca";
+    }
     if (says(
         causes,
         "server does not support SSL|ssl not enabled in the server|SSL Connection required, but not")) {
@@ -58,8 +67,9 @@ final class ConnectionAdvice {
     if (says(causes, "pg_hba.conf.*(no encryption|SSL off)")) {
       return "; if the server requires TLS, set sslmode; otherwise admit this client in pg_hba.conf";
     }
-    if (says(causes, "Public Key Retrieval is not allowed")) {
-      return "; the login method needs TLS, so set sslmode, or allowPublicKeyRetrieval=true on a trusted network";
+    Optional<String> loginMethod = ofLoginMethod(causes);
+    if (loginMethod.isPresent()) {
+      return loginMethod.get();
     }
     // HikariCP, DBCP, Tomcat and MariaDB's pool. One that could not connect gives that as the
     // cause.
@@ -73,6 +83,24 @@ final class ConnectionAdvice {
       return "; name an existing database after the host, as in /shop";
     }
     return "";
+  }
+
+  /**
+   * Returns the advice for a login method that the server or the driver cannot use. MySQL conceals
+   * which users exist by choosing any method for an unknown one, so these errors are refused
+   * logins, although their SQLStates say otherwise.
+   */
+  static Optional<String> ofLoginMethod(List<Throwable> causes) {
+    if (says(causes, "Public Key Retrieval is not allowed|RSA public key is not available")) {
+      return Optional.of(
+          "; check the user name. If it is right, its login method needs TLS, so set sslmode, or"
+              + " allowPublicKeyRetrieval=true on a trusted network");
+    }
+    return causes.stream()
+            .anyMatch(
+                it -> it instanceof SQLException e && LOGIN_METHOD_CODES.contains(e.getErrorCode()))
+        ? Optional.of("; check the user name. If it is right, change that user's login method")
+        : Optional.empty();
   }
 
   private static boolean has(List<Throwable> causes, Class<? extends Throwable> type) {

@@ -113,7 +113,7 @@ public final class DatabaseFailure extends RuntimeException {
           true,
           cause);
     }
-    if (state.startsWith("28")) {
+    if (isRefusedLogin(error)) {
       return new DatabaseFailure("refused the login: " + text, true, cause);
     }
     if (REFUSAL_CLASSES.stream().anyMatch(state::startsWith)
@@ -123,6 +123,11 @@ public final class DatabaseFailure extends RuntimeException {
     }
     return new DatabaseFailure(
         (state.startsWith("08") ? "can't be reached: " : "is unavailable: ") + text, false, cause);
+  }
+
+  static boolean isRefusedLogin(SQLException error) {
+    return String.valueOf(error.getSQLState()).startsWith("28")
+        || ConnectionAdvice.ofLoginMethod(causes(error).toList()).isPresent();
   }
 
   boolean isRefusal() {

@@ -9,7 +9,11 @@ import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.jdbc.table.TableNames;
 import dev.holdfast.jdbc.table.Tables;
 import dev.holdfast.jdbc.table.UnusableDatabaseException;
+import dev.holdfast.spi.Endpoint;
+import dev.holdfast.store.support.HostNames;
+import java.net.InetAddress;
 import java.net.URLEncoder;
+import java.net.UnknownHostException;
 import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.SQLException;
@@ -19,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,8 +34,11 @@ public final class DriverSource implements ConnectionSource {
 
   private final Driver driver;
 
-  /** One per host, except for PostgreSQL, whose driver finds the primary by itself. */
-  private final List<String> urls;
+  private final Vendor vendor;
+  private final String database;
+
+  /** The hosts of each URL: only one, except for PostgreSQL, whose driver finds the primary. */
+  private final List<List<Endpoint>> routes;
 
   private final Map<String, String> properties = new LinkedHashMap<>();
 
@@ -49,7 +57,7 @@ public final class DriverSource implements ConnectionSource {
             : options.isMysql()
                 ? List.of(Vendor.MYSQL, Vendor.MARIADB)
                 : List.of(Vendor.MARIADB, Vendor.MYSQL);
-    Vendor vendor =
+    vendor =
         vendors.stream()
             .filter(each -> each.load().isPresent())
             .findFirst()
@@ -59,18 +67,17 @@ public final class DriverSource implements ConnectionSource {
                         "%s needs a JDBC driver; add the dependency %s"
                             .formatted(options.description(), vendors.get(0).artifact())));
     driver = vendor.load().orElseThrow();
-    String scheme = "jdbc:" + vendor.name().toLowerCase(Locale.ROOT) + "://";
     // MariaDB's driver does not decode the database name.
-    String database =
+    database =
         vendor == Vendor.MARIADB
             ? options.database()
             : URLEncoder.encode(options.database(), UTF_8).replace("+", "%20");
-    urls =
+    routes =
         vendor == Vendor.POSTGRESQL
-            ? List.of(scheme + options.hosts() + "/" + database)
-            : options.endpoints().stream().map(host -> scheme + host + "/" + database).toList();
-    setDefaults(vendor, options, clientName);
-    DriverOptions given = new DriverOptions(options, vendor, driver, urls.get(0));
+            ? List.of(options.endpoints())
+            : options.endpoints().stream().map(List::of).toList();
+    setDefaults(options, clientName);
+    DriverOptions given = new DriverOptions(options, vendor, driver, url(routes.get(0)));
     properties.putAll(given.properties());
     if (!options.user().isEmpty()) {
       properties.put("user", options.user());
@@ -92,7 +99,7 @@ public final class DriverSource implements ConnectionSource {
     }
   }
 
-  private void setDefaults(Vendor vendor, JdbcOptions options, String clientName) {
+  private void setDefaults(JdbcOptions options, String clientName) {
     long millis = options.connectTimeout().toMillis();
     // Each host gets a share of the timeout, so that an unresponsive one leaves time for the next.
     long millisPerHost = Math.max(1, millis / options.endpoints().size());
@@ -121,18 +128,15 @@ public final class DriverSource implements ConnectionSource {
       }
       all.setProperty("password", credentials.password());
     }
-    ListenerSocketFactory.addTo(all, driver, urls.get(0));
+    ListenerSocketFactory.addTo(all, driver, url(routes.get(0)));
     SQLException failure = null;
-    for (String url : urls) {
+    for (List<Endpoint> route : routes) {
       try {
-        Connection connection = connectPreferringTls(url, all);
-        return urls.size() == 1 ? connection : requirePrimary(connection);
+        Connection connection = connectPreferringTls(route, all);
+        return routes.size() == 1 ? connection : requirePrimary(connection);
       } catch (SQLException error) {
         // A refused login is a more useful error than a replica or an unreachable host.
-        failure =
-            failure != null && String.valueOf(failure.getSQLState()).startsWith("28")
-                ? failure
-                : error;
+        failure = failure != null && DatabaseFailure.isRefusedLogin(failure) ? failure : error;
       }
     }
     throw Objects.requireNonNull(failure);
@@ -150,26 +154,56 @@ public final class DriverSource implements ConnectionSource {
     }
   }
 
-  private Connection connectPreferringTls(String url, Properties all) throws SQLException {
+  private Connection connectPreferringTls(List<Endpoint> route, Properties all)
+      throws SQLException {
     if (preferredTls != null) {
       Properties withTls = new Properties();
       withTls.putAll(all);
       withTls.putAll(preferredTls.property(Vendor.MARIADB));
       try {
-        return connect(url, withTls);
+        return connect(route, withTls);
       } catch (SQLException error) {
         if (!String.valueOf(error.getMessage()).contains("ssl not enabled in the server")) {
           throw error;
         }
       }
     }
-    return connect(url, all);
+    return connect(route, all);
   }
 
-  private Connection connect(String url, Properties all) throws SQLException {
+  private String url(List<Endpoint> route) {
+    String hosts = route.stream().map(Endpoint::toString).collect(Collectors.joining(","));
+    // Only MySQL's driver decodes the zone of an IPv6 address.
+    return "jdbc:%s://%s/%s"
+        .formatted(
+            vendor.name().toLowerCase(Locale.ROOT),
+            vendor == Vendor.MYSQL ? hosts.replace("%", "%25") : hosts,
+            database);
+  }
+
+  /**
+   * MariaDB's driver fails any TLS handshake with a name such as {@code shop_db_1}, although
+   * MySQL's does not. So it gets the IP address, in the modes that do not verify the name.
+   */
+  private List<Endpoint> withUsableName(List<Endpoint> route, Properties all) throws SQLException {
+    Endpoint server = route.get(0);
+    if (vendor != Vendor.MARIADB
+        || !all.getProperty("sslMode", "").matches("trust|verify-ca")
+        || !HostNames.isRejectedByTls(server.host())) {
+      return route;
+    }
+    try {
+      return List.of(
+          new Endpoint(InetAddress.getByName(server.host()).getHostAddress(), server.port()));
+    } catch (UnknownHostException unknown) {
+      throw new SQLException(unknown.getMessage(), "08000", unknown);
+    }
+  }
+
+  private Connection connect(List<Endpoint> route, Properties all) throws SQLException {
     Connection connection;
     try {
-      connection = driver.connect(url, all);
+      connection = driver.connect(url(withUsableName(route, all)), all);
     } catch (SQLException error) {
       throw withAdvice(error);
     }
@@ -180,15 +214,10 @@ public final class DriverSource implements ConnectionSource {
   }
 
   /**
-   * Marks two configuration errors as permanent, because the SQLStates from MariaDB's driver do
-   * not.
+   * Marks a configuration error as permanent, because the SQLState from MariaDB's driver does not.
    */
   private static SQLException withAdvice(SQLException error) {
     String message = String.valueOf(error.getMessage());
-    if (message.contains("RSA public key is not available")) {
-      return new UnusableDatabaseException(
-          "its login method needs TLS; enable TLS, or add allowPublicKeyRetrieval=true on a trusted network");
-    }
     return message.startsWith("error parsing url") ? new UnusableDatabaseException(message) : error;
   }
 }
