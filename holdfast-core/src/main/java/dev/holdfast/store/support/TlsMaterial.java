@@ -47,9 +47,9 @@ public final class TlsMaterial {
     return keys;
   }
 
-  /** Returns the trusted issuers; empty for the JVM's. */
-  public Optional<TrustManagerFactory> issuers() {
-    return issuers;
+  /** Returns what verifies the server, by the configured issuers or else the JVM's. */
+  public TrustManagerFactory trust() {
+    return AnyNameTrustManager.around(issuers);
   }
 
   /** Whether a certificate in the files has an Ed25519 or Ed448 key. */
@@ -65,7 +65,7 @@ public final class TlsMaterial {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(
           keys.map(KeyManagerFactory::getKeyManagers).orElse(null),
-          issuers.map(TrustManagerFactory::getTrustManagers).orElse(null),
+          trust().getTrustManagers(),
           null);
       return context;
     } catch (GeneralSecurityException e) {

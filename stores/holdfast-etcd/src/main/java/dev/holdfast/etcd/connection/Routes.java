@@ -2,6 +2,7 @@ package dev.holdfast.etcd.connection;
 
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.TlsManagers;
+import dev.holdfast.store.support.HostNames;
 import dev.holdfast.store.support.TlsMaterial;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -19,6 +20,7 @@ import io.grpc.netty.shaded.io.netty.util.NetUtil;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.IDN;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -98,8 +100,9 @@ final class Routes {
   private List<NettyChannelBuilder> resolveBlocking() {
     GrpcDefaults.registerMissingProviders();
     reloadCredentials();
-    if (isIpLiteral() || isProxied()) {
-      return List.of(configure(builderForHostName(credentials)));
+    if (isProxied()) {
+      return List.of(
+          configure(NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), credentials)));
     }
     try {
       addresses = List.of(InetAddress.getAllByName(endpoint.host()));
@@ -110,10 +113,27 @@ final class Routes {
       }
     }
     return addresses.stream()
-        .map(address -> new InetSocketAddress(address, endpoint.port()))
-        .map(address -> configure(NettyChannelBuilder.forAddress(address, credentials)))
-        .map(builder -> builder.overrideAuthority(endpoint.toString()))
+        .map(address -> configure(builderFor(address, credentials)).overrideAuthority(authority()))
         .toList();
+  }
+
+  /**
+   * Hides the address's name, because gRPC rejects any that {@link URI} does not take as a host.
+   */
+  private NettyChannelBuilder builderFor(InetAddress address, ChannelCredentials credentials) {
+    InetAddress unnamed = HostNames.attach(NetUtil.toAddressString(address), address);
+    return NettyChannelBuilder.forAddress(
+        new InetSocketAddress(unnamed, endpoint.port()), credentials);
+  }
+
+  /**
+   * Returns the authority of requests, whose host TLS verifies. If {@link URI} finds no host in it,
+   * as in {@code etcd_1:2379}, gRPC verifies the whole authority, so it then has no port.
+   */
+  private String authority() {
+    String host = IDN.toASCII(endpoint.host().replaceFirst("%.*", ""));
+    String withPort = new Endpoint(host, endpoint.port()).toString();
+    return URI.create("//" + withPort).getHost() == null ? host : withPort;
   }
 
   /**
@@ -123,12 +143,8 @@ final class Routes {
   private boolean isProxied() {
     ProxySelector selector = ProxySelector.getDefault();
     return selector != null
-        && selector.select(URI.create("https://" + endpoint)).stream()
+        && selector.select(URI.create("https://" + authority())).stream()
             .anyMatch(proxy -> proxy.type() != Proxy.Type.DIRECT);
-  }
-
-  private NettyChannelBuilder builderForHostName(ChannelCredentials channelCredentials) {
-    return NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), channelCredentials);
   }
 
   private NettyChannelBuilder configure(NettyChannelBuilder builder) {
@@ -176,11 +192,11 @@ final class Routes {
       return jdkCredentials(material);
     }
     TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder();
-    material.issuers().ifPresent(it -> tls.trustManager(it.getTrustManagers()));
+    tls.trustManager(material.trust().getTrustManagers());
     material.keys().ifPresent(it -> tls.keyManager(it.getKeyManagers()));
     ChannelCredentials newCredentials = tls.build();
     // Creating a builder makes gRPC check the managers, so that unusable ones are detected here.
-    var unused = builderForHostName(newCredentials);
+    var unused = builderFor(InetAddress.getLoopbackAddress(), newCredentials);
     return newCredentials;
   }
 
@@ -188,7 +204,7 @@ final class Routes {
   private static ChannelCredentials jdkCredentials(TlsMaterial material) {
     SslContextBuilder tls =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
-    material.issuers().ifPresent(tls::trustManager);
+    tls.trustManager(material.trust());
     material.keys().ifPresent(tls::keyManager);
     try {
       return NettySslContextChannelCredentials.create(tls.build());

@@ -6,17 +6,16 @@ import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.ClientThreads;
+import dev.holdfast.store.support.HostNames;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.Transports;
 import io.netty.channel.EventLoopGroup;
 import io.netty.resolver.AddressResolver;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -89,8 +88,9 @@ final class HostLookup {
       for (SocketAddress resolved :
           Blocking.get(resolver.resolveAll(name), timeout.toNanos(), TimeUnit.NANOSECONDS)) {
         InetAddress address = ((InetSocketAddress) resolved).getAddress();
+        // TLS must verify the configured name, and not an alias that the resolver substituted.
         found.add(
-            new InetSocketAddress(withHostName(name.getHostString(), address), name.getPort()));
+            new InetSocketAddress(HostNames.attach(name.getHostString(), address), name.getPort()));
       }
       return List.copyOf(found);
     } catch (TimeoutException timedOut) {
@@ -98,20 +98,9 @@ final class HostLookup {
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
       throw new ConnectionDownException("the client is closed");
-    } catch (ExecutionException | UnknownHostException failure) {
+    } catch (ExecutionException failure) {
       throw new CompletionException(failure);
     }
-  }
-
-  /**
-   * Attaches the configured host name to an address, because TLS must verify that name and not an
-   * alias that the resolver substituted.
-   */
-  private static InetAddress withHostName(String host, InetAddress address)
-      throws UnknownHostException {
-    return address instanceof Inet6Address v6 && v6.getScopeId() != 0
-        ? Inet6Address.getByAddress(host, v6.getAddress(), v6.getScopeId())
-        : InetAddress.getByAddress(host, address.getAddress());
   }
 
   private static ConnectionDownException timedOut(Duration timeout) {

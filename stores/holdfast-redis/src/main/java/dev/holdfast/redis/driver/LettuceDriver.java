@@ -230,6 +230,6 @@ public final class LettuceDriver {
   private void loadCertificates(SslContextBuilder context) {
     TlsMaterial material = options.tlsSettings().load(tls);
     material.keys().ifPresent(context::keyManager);
-    material.issuers().ifPresent(context::trustManager);
+    context.trustManager(material.trust());
   }
 }

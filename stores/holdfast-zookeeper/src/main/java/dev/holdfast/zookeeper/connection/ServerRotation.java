@@ -2,9 +2,8 @@ package dev.holdfast.zookeeper.connection;
 
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.store.support.Blocking;
-import java.net.InetAddress;
+import dev.holdfast.store.support.HostNames;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -110,13 +109,8 @@ final class ServerRotation implements HostProvider {
     if (server.isUnresolved()) {
       return server;
     }
-    try {
-      return new InetSocketAddress(
-          InetAddress.getByAddress(server.getHostString(), server.getAddress().getAddress()),
-          server.getPort());
-    } catch (UnknownHostException invalidLength) {
-      throw new AssertionError(invalidLength);
-    }
+    return new InetSocketAddress(
+        HostNames.attach(server.getHostString(), server.getAddress()), server.getPort());
   }
 
   @Override
