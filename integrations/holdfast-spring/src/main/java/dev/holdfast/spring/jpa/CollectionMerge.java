@@ -1,11 +1,13 @@
 package dev.holdfast.spring.jpa;
 
-import java.lang.reflect.Array;
+import static dev.holdfast.spring.jpa.CollectionRows.add;
+import static dev.holdfast.spring.jpa.CollectionRows.keys;
+import static dev.holdfast.spring.jpa.CollectionRows.minus;
+import static dev.holdfast.spring.jpa.CollectionRows.same;
+
+import dev.holdfast.spring.jpa.CollectionRows.Element;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,7 +26,6 @@ import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.engine.spi.Status;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.type.EntityType;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reloads a collection whose rows have changed, and reapplies the caller's unflushed additions and
@@ -34,12 +35,6 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("removal") // The successors of the Type getters, still in 7, offer no Type.
 final class CollectionMerge {
 
-  /** One row. Its index is a position or a map key, and null in sets and bags. */
-  private record Element(@Nullable Object index, Object value, Key key) {}
-
-  /** Equal for rows with the same stored values. */
-  private record Key(@Nullable Object index, @Nullable Object value) {}
-
   final EntityMerge owner;
   final CollectionKey key;
   private final PersistentCollection<?> instance;
@@ -47,6 +42,7 @@ final class CollectionMerge {
   private final CollectionPersister persister;
   private final Values values;
   private final PersistenceContext context;
+  private final CollectionRows rows;
 
   private List<Element> stored = List.of();
   private List<Element> added = List.of();
@@ -63,6 +59,7 @@ final class CollectionMerge {
     key = new CollectionKey(persister, Objects.requireNonNull(entry.getLoadedKey()));
     values = owner.values;
     context = values.session.getPersistenceContextInternal();
+    rows = new CollectionRows(values, persister);
   }
 
   /** The attribute's path, including the embeddables that contain it. */
@@ -78,7 +75,7 @@ final class CollectionMerge {
             && (instance.isDirty()
                 || instance.isDirectlyAccessible()
                 || persister.getElementType().isMutable())
-            && !same(snapshot(), elements(instance)));
+            && !same(rows.snapshot(instance), rows.elements(instance)));
   }
 
   boolean incrementsVersion() {
@@ -114,8 +111,8 @@ final class CollectionMerge {
       skipped = instance.wasInitialized();
       return;
     }
-    stored = elements(state.collection(this));
-    List<Element> loaded = snapshot();
+    stored = rows.elements(state.collection(this));
+    List<Element> loaded = rows.snapshot(instance);
     skipped = stored.isEmpty() && !loaded.isEmpty() && state.mayHideRows(tables());
     if (skipped) {
       return;
@@ -126,7 +123,7 @@ final class CollectionMerge {
       loaded = minus(loaded, minus(loaded, stored).stream().filter(this::moves).toList());
       loaded.addAll(queuedRemovals);
     }
-    List<Element> current = elements(instance);
+    List<Element> current = rows.elements(instance);
     added = minus(current, loaded);
     removed = minus(loaded, current);
     boolean unchanged = added.isEmpty() && removed.isEmpty();
@@ -190,7 +187,7 @@ final class CollectionMerge {
 
   void apply() {
     if (stale && (refillInPlace ? refill() : reload()) instanceof PersistentCollection<?> target) {
-      List<Element> present = elements(target);
+      List<Element> present = rows.elements(target);
       List<Element> kept = minus(present, removed);
       for (Element element : minus(present, kept)) {
         if (target instanceof Map<?, ?> map) {
@@ -259,74 +256,5 @@ final class CollectionMerge {
           cache.generateCacheKey(
               key.getKey(), persister, session.getFactory(), session.getTenantIdentifier()));
     }
-  }
-
-  @SuppressWarnings("unchecked") // The elements come from a collection with the same mapping.
-  private static void add(Object target, @Nullable Object index, @Nullable Object value) {
-    if (target instanceof Map) {
-      ((Map<@Nullable Object, @Nullable Object>) target).put(index, value);
-      return;
-    }
-    Collection<@Nullable Object> collection = (Collection<@Nullable Object>) target;
-    while (index instanceof Integer position && collection.size() < position) {
-      collection.add(null);
-    }
-    collection.add(value);
-  }
-
-  private List<Element> elements(PersistentCollection<?> collection) {
-    List<Element> elements = new ArrayList<>();
-    Iterator<?> rows = collection.entries(persister);
-    for (int i = 0; rows.hasNext(); i++) {
-      Object row = rows.next();
-      Object index = persister.hasIndex() ? collection.getIndex(row, i, persister) : null;
-      addElement(elements, index, collection.getElement(row));
-    }
-    return elements;
-  }
-
-  /** The elements when the collection was last read or written. */
-  private List<Element> snapshot() {
-    Object snapshot =
-        entry.getSnapshot() instanceof List<?> it ? it.toArray() : entry.getSnapshot();
-    List<Element> elements = new ArrayList<>();
-    if (snapshot instanceof Map<?, ?> map) {
-      map.forEach((index, value) -> addElement(elements, index, value));
-    } else if (snapshot != null && snapshot.getClass().isArray()) {
-      for (int index = 0; index < Array.getLength(snapshot); index++) {
-        addElement(elements, index, Array.get(snapshot, index));
-      }
-    } else {
-      // An immutable or read-only collection has no snapshot.
-      return elements(instance);
-    }
-    return elements;
-  }
-
-  private void addElement(List<Element> elements, @Nullable Object index, @Nullable Object value) {
-    // Hibernate stores no row for null.
-    if (value != null) {
-      boolean indexed = persister.hasIndex();
-      Object indexKey = indexed ? values.comparisonKey(persister.getIndexType(), index) : null;
-      Object valueKey = values.comparisonKey(persister.getElementType(), value);
-      elements.add(new Element(indexed ? index : null, value, new Key(indexKey, valueKey)));
-    }
-  }
-
-  /** Multiset difference: duplicates are counted. */
-  private static List<Element> minus(List<Element> elements, List<Element> subtracted) {
-    Map<Key, Integer> counts = new HashMap<>();
-    subtracted.forEach(it -> counts.merge(it.key(), 1, Integer::sum));
-    List<Element> rest = new ArrayList<>(elements);
-    rest.removeIf(it -> counts.merge(it.key(), -1, Integer::sum) >= 0);
-    return rest;
-  }
-
-  private static boolean same(List<Element> one, List<Element> other) {
-    return one.size() == other.size() && minus(one, other).isEmpty();
-  }
-
-  private static List<Key> keys(List<Element> elements) {
-    return elements.stream().map(Element::key).toList();
   }
 }
