@@ -107,6 +107,9 @@ public interface HoldfastLock extends Lock {
    * @throws dev.holdfast.LockLostException if the lock was lost. The hold has ended, and a
    *     transaction that keeps the lock cannot commit. The loss of a {@linkplain #fenced fenced}
    *     lock is only logged while the thread has another one to unlock
+   * @throws LockedDeclarationException if a JPA entity of an open view has changed during the hold,
+   *     and no transaction stores that under the lock. The change is discarded, and the hold has
+   *     ended
    * @throws IllegalMonitorStateException if the thread has no hold; nothing is changed
    */
   @Override

@@ -2,7 +2,8 @@ package dev.holdfast.spring;
 
 /**
  * A {@link Locked} declaration is invalid, or sets {@link Locked#fenced} where commits cannot be
- * checked against the fencing token. The message names the method and the problem.
+ * checked against the fencing token, or locked code has left a JPA entity's change unsaved. The
+ * message names the method and the problem.
  */
 public final class LockedDeclarationException extends IllegalStateException {
 

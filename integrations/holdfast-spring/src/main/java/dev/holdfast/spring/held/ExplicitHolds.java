@@ -58,13 +58,13 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     boolean abandoned;
   }
 
-  /** Keeps a refresh of entities in force while one of its locks has a hold. */
+  /** Keeps the refresh and the watch of entities in force while one of its locks has a hold. */
   private static final class Refresh {
-    final Runnable end;
+    final HeldEntities entities;
     int locks;
 
-    Refresh(Runnable end) {
-      this.end = end;
+    Refresh(HeldEntities entities) {
+      this.entities = entities;
     }
   }
 
@@ -84,15 +84,15 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   /**
    * Adds a hold of each of the call's locks.
    *
-   * @param endRefresh runs when the locks that had no hold before have none again
+   * @param entities ended when the locks that had no hold before have none again
    */
-  public static void add(LockedCall call, Map<LockId, Grant> grants, Runnable endRefresh) {
+  public static void add(LockedCall call, Map<LockId, Grant> grants, HeldEntities entities) {
     ExplicitHolds holds = current();
     if (holds == null) {
       holds = new ExplicitHolds();
       HeldLocks.enter(holds);
     }
-    holds.add(call.ids(), call.method().exclusive(), grants, new Refresh(endRefresh));
+    holds.add(call.ids(), call.method().exclusive(), grants, new Refresh(entities));
     holds.evictLost();
   }
 
@@ -208,7 +208,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
         entries.remove(key);
         grants.remove(key);
         if (entry.refresh != null && --entry.refresh.locks == 0) {
-          steps.add(entry.refresh.end);
+          steps.add(entry.refresh.entities::end);
         }
         if (entry.release != null) {
           releases.computeIfAbsent(entry.release, it -> new ArrayList<>()).add(key);
@@ -285,8 +285,9 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   /**
    * Ends the holds of a lost lock, so that the caller acquires it again instead of reentering it.
    *
-   * @throws LockLostException once, unless the lease time has run out. A fenced call gets it until
-   *     the loss is observed: with a new token, it could store what was read before the loss
+   * @throws LockLostException once, unless the lease time has run out and no change is discarded. A
+   *     fenced call gets it until the loss is observed: with a new token, it could store what was
+   *     read before the loss
    */
   public static void checkReentry(LockId key, boolean fenced) {
     FencedHolds.checkReentry(key);
@@ -296,7 +297,8 @@ public final class ExplicitHolds implements HeldLocks.Scope {
     }
     if (holds.isLost(key)) {
       Lease lease = holds.lease(key);
-      boolean expected = hasLeaseTimeEnded(lease) || holds.entry(key).abandoned;
+      boolean expected =
+          (hasLeaseTimeEnded(lease) || holds.entry(key).abandoned) && !holds.hasChanges(key);
       LossReason reason = holds.endLostOnUse(key);
       if (!expected && !fenced) {
         throw RecentLosses.failure(key, lease, reason);
@@ -310,6 +312,12 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   /** Whether the lease has ended as its holder had to expect. */
   public static boolean hasLeaseTimeEnded(Lease lease) {
     return lease instanceof ManagedLease managed && managed.hasLeaseTimeEnded();
+  }
+
+  /** Whether the end of the lock's holds would discard changes of entities. */
+  private boolean hasChanges(LockId key) {
+    Refresh refresh = entry(key).refresh;
+    return refresh != null && refresh.entities.hasChanges();
   }
 
   private boolean isLost(LockId key) {
@@ -355,7 +363,7 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       evictionOrder.remove(oldest);
       evictionOrder.add(oldest);
       oldest.counts.keySet().stream()
-          .filter(key -> lease(key).lossReason().isPresent())
+          .filter(key -> lease(key).lossReason().isPresent() && !hasChanges(key))
           .findFirst()
           .ifPresent(this::endLost);
     }

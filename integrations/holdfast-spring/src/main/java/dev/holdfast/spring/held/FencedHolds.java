@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,7 @@ public final class FencedHolds implements HeldLocks.Scope {
     final List<LockSite> sites = new ArrayList<>(1);
 
     @Nullable LockSite failedReentry;
+    @Nullable HeldEntities entities;
 
     Entry(Key key, Lease lease, FencedLease fence, String place) {
       this.key = key;
@@ -96,10 +98,11 @@ public final class FencedHolds implements HeldLocks.Scope {
    * Adds a hold of each of the call's locks, if the call is fenced or reenters a fenced hold. Then
    * runs the rest of the acquisition, and removes the holds again if that fails.
    */
-  public static void add(LockedCall call, Object lock, Map<LockId, Grant> grants, Runnable rest) {
+  public static void add(
+      LockedCall call, Object lock, Map<LockId, Grant> grants, Supplier<HeldEntities> rest) {
     FencedHolds holds = current();
     if (holds == null && call.method().fenced() == null) {
-      rest.run();
+      var unused = rest.get();
       return;
     }
     if (holds == null) {
@@ -111,7 +114,8 @@ public final class FencedHolds implements HeldLocks.Scope {
       for (Map.Entry<LockId, Grant> grant : grants.entrySet()) {
         holds.add(call, grant.getKey(), grant.getValue(), added);
       }
-      rest.run();
+      HeldEntities entities = rest.get();
+      added.stream().filter(it -> it.count == 1).forEach(it -> it.entities = entities);
       LockSite site = new LockSite(lock);
       added.stream().filter(it -> it.count <= MAX_SITES).forEach(it -> it.sites.add(site));
     } catch (RuntimeException | Error failure) {
@@ -166,6 +170,15 @@ public final class FencedHolds implements HeldLocks.Scope {
     return found.size() < names.names().size()
         ? 0
         : found.stream().mapToLong(it -> it.count).min().orElseThrow();
+  }
+
+  /** A lost lock's explicit hold may have ended earlier, while its code continued. */
+  public static void discardChangesIfLost(LockNames names) {
+    for (Entry entry : entriesOf(names)) {
+      if (entry.entities != null && (!entry.lease.isHeld() || FencedMethod.hasReportedLoss())) {
+        entry.entities.end();
+      }
+    }
   }
 
   /** Ends one hold of each of the locks that has any. */

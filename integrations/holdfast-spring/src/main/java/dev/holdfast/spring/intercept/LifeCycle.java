@@ -9,7 +9,6 @@ import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.LockedCall;
-import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
@@ -178,14 +177,15 @@ record LifeCycle(
    * database, so in a fenced call it must run under the same token checks as the method.
    */
   private @Nullable Object invokeMethod(ThreadScope scope) throws Throwable {
-    AfterCall afterCall = scope.refreshEntities(invocation.getArguments());
-    boolean returned = false;
+    LockedEntities entities = scope.useEntities(invocation.getArguments());
+    Object result;
     try {
-      Object result = invocation.proceed();
-      returned = true;
-      return result;
-    } finally {
-      afterCall.run(returned);
+      result = invocation.proceed();
+    } catch (Throwable failure) {
+      entities.afterFailure();
+      throw failure;
     }
+    entities.afterReturn(result);
+    return result;
   }
 }

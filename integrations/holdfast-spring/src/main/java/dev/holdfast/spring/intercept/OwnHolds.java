@@ -2,7 +2,6 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
-import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.CombinedLease;
 import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.FencedHolds;
@@ -13,9 +12,10 @@ import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockNames;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.held.RecentLosses;
-import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.MemberNames;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +26,7 @@ import java.util.stream.Stream;
  * ExplicitHolds} and {@link FencedHolds} in step. Confined to that thread.
  */
 record OwnHolds(TemplateLock lock, LockNames names) {
+  private static final Logger LOGGER = System.getLogger(ExplicitHolds.class.getName());
 
   void unlock() {
     LockLostException failedReentry = FencedHolds.failureOfCallersReentry(names, lock);
@@ -53,11 +54,24 @@ record OwnHolds(TemplateLock lock, LockNames names) {
   }
 
   private void endFencedHold() {
-    if (!FencedHolds.leasesOf(names).stream().allMatch(Lease::isHeld)
-        || FencedMethod.hasReportedLoss()) {
-      PersistenceContexts.discardChanges();
+    try {
+      FencedHolds.discardChangesIfLost(names);
+    } finally {
+      FencedHolds.remove(names);
     }
-    FencedHolds.remove(names);
+  }
+
+  /** Ends the holds of code that has ended without its unlock. */
+  void endAll() {
+    for (LockNames member : names.members()) {
+      while (ExplicitHolds.hasHolds(member)) {
+        try {
+          new OwnHolds(lock, member).endHold();
+        } catch (RuntimeException failure) {
+          LOGGER.log(Level.WARNING, "A skipped unlock has failed", failure);
+        }
+      }
+    }
   }
 
   private void endExplicitHold() {

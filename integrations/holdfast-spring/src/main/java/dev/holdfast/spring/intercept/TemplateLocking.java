@@ -13,6 +13,7 @@ import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
 import dev.holdfast.spring.held.FencedHolds;
+import dev.holdfast.spring.held.HeldEntities;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.held.LockedCall;
@@ -134,7 +135,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
     release.handOverToUnlock(acquired);
   }
 
-  private static void addHold(TemplateLock lock, LockedCall call, @Nullable Lease acquired) {
+  private void addHold(TemplateLock lock, LockedCall call, @Nullable Lease acquired) {
     for (Lease reentered : call.reentered().values()) {
       if (reentered instanceof ManagedLease managed) {
         call.options().lease().ifPresent(managed::extend);
@@ -144,11 +145,18 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
     try (ThreadScope scope = new ThreadScope(call, acquired)) {
       // The refresh reads, so the fence must begin first.
       Map<LockId, Grant> grants = scope.hold.grants();
+      // An unlock that throws can skip the next one. A lock without a lease time would then leak.
+      Runnable onAbandoned =
+          call.options().lease().isEmpty() ? () -> holdsOf(lock).endAll() : () -> {};
       FencedHolds.add(
           call,
           lock,
           grants,
-          () -> ExplicitHolds.add(call, grants, scope.refreshEntitiesUntilUnlock()));
+          () -> {
+            HeldEntities entities = scope.useEntitiesUntilUnlock(onAbandoned);
+            ExplicitHolds.add(call, grants, entities);
+            return entities;
+          });
     }
   }
 

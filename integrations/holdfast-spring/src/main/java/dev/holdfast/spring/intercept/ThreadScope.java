@@ -7,16 +7,16 @@ import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.spring.held.ExplicitHolds;
+import dev.holdfast.spring.held.HeldEntities;
 import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.HeldLocks.Hold;
 import dev.holdfast.spring.held.KeptLeases;
 import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.spring.jpa.EntityWatch;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
-import java.lang.ref.SoftReference;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +28,7 @@ final class ThreadScope implements AutoCloseable {
   final Hold hold;
   private final LockedMethod method;
   private final boolean refresh;
+  private final boolean watch;
   private final @Nullable InterruptOnLoss interrupt;
   private final List<Lease> kept;
   private final List<Lease> explicit;
@@ -35,7 +36,10 @@ final class ThreadScope implements AutoCloseable {
   /** Enters the scope. The lease is null if enclosing calls or transactions hold all the names. */
   ThreadScope(LockedCall call, @Nullable Lease acquired) {
     method = call.method();
-    refresh = call.options().refreshEntities() && mayHaveStaleEntities(call, acquired);
+    boolean beginsProtection = mayHaveStaleEntities(call, acquired);
+    refresh = beginsProtection && call.options().refreshEntities();
+    // The holders of permits run concurrently, so a write after the release is no worse.
+    watch = beginsProtection && !method.usesPermits();
     hold = Hold.of(call, acquired);
     explicit = ExplicitHolds.leasesOf(call.ids());
     OnLost onLost = call.options().onLost();
@@ -66,28 +70,30 @@ final class ThreadScope implements AutoCloseable {
                 .allMatch(lease -> FencedMethod.isFenced(lease, method.exclusive())));
   }
 
-  /** Reloads the thread's cached entities, if they may be stale. */
-  AfterCall refreshEntities(@Nullable Object[] args) {
-    return refreshEntities(args, /* endsAtReturn= */ method.result() == ResultKind.VALUE);
+  /** Reloads the thread's cached entities if they may be stale, and watches them for changes. */
+  LockedEntities useEntities(@Nullable Object[] args) {
+    return useEntities(args, /* endsAtReturn= */ method.result() == ResultKind.VALUE, () -> {});
   }
 
-  private AfterCall refreshEntities(@Nullable Object[] args, boolean endsAtReturn) {
-    return refresh
-        ? PersistenceContexts.refresh(
-            method.methodName(),
-            args,
-            method.suspendsTransaction(),
-            endsAtReturn,
-            method.reporter())
-        : returned -> {};
+  private LockedEntities useEntities(
+      @Nullable Object[] args, boolean endsAtReturn, Runnable onAbandoned) {
+    boolean suspends = method.suspendsTransaction();
+    AfterCall endRefresh =
+        refresh
+            ? PersistenceContexts.refresh(
+                method.methodName(), args, suspends, endsAtReturn, method.reporter())
+            : returned -> {};
+    EntityWatch changes = watch ? PersistenceContexts.watch(suspends, onAbandoned) : null;
+    return new LockedEntities(hold, changes, endRefresh);
   }
 
-  /** Like {@link #refreshEntities}, for work that begins after this scope, and may never end. */
-  Runnable refreshEntitiesUntilUnlock() {
-    // Soft, or a lock that is never unlocked would retain its persistence context. Without the
-    // action, that context merely continues to verify its entities.
-    var afterCall = new SoftReference<>(refreshEntities(new Object[0], /* endsAtReturn= */ false));
-    return () -> Optional.ofNullable(afterCall.get()).ifPresent(it -> it.run(true));
+  /**
+   * Like {@link #useEntities}, for work that begins after this scope.
+   *
+   * @param onAbandoned see {@link PersistenceContexts#watch}
+   */
+  HeldEntities useEntitiesUntilUnlock(Runnable onAbandoned) {
+    return useEntities(new Object[0], /* endsAtReturn= */ false, onAbandoned).untilUnlock();
   }
 
   /**

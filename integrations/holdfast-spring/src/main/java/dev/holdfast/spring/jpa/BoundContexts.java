@@ -5,10 +5,14 @@ import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.ThreadTransaction;
 import jakarta.persistence.EntityManager;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.hibernate.Version;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +24,9 @@ import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Finds the entity managers that Spring has bound to the thread, and refreshes those it can. */
+/**
+ * Finds the entity managers that Spring has bound to the thread, and refreshes and watches them.
+ */
 final class BoundContexts {
 
   private static final boolean HIBERNATE_PRESENT =
@@ -36,11 +42,14 @@ final class BoundContexts {
       boolean suspendsTransaction,
       boolean endsAtReturn,
       Reporter reporter) {
-    boolean suspends = suspendsTransaction && OpenTransactions.isOpenOrInCallback();
-    List<EntityManager> contexts = new ArrayList<>();
+    Map<Object, EntityManager> contexts = contexts(suspendsTransaction);
     List<AfterCall> actions = new ArrayList<>();
+    // A bound context has an EntityWatch instead.
     AfterCall unsaved =
-        HIBERNATE_SUPPORTED && endsAtReturn && !OpenTransactions.isOpenOrInCallback()
+        HIBERNATE_SUPPORTED
+                && endsAtReturn
+                && contexts.isEmpty()
+                && !OpenTransactions.isOpenOrInCallback()
             ? new UnsavedEntities(methodName, reporter)
             : returned -> {};
     AfterCall afterCall =
@@ -52,16 +61,9 @@ final class BoundContexts {
           }
         };
     try {
-      // A copy, because entity listeners may bind resources during the refresh.
-      for (Map.Entry<Object, Object> resource :
-          List.copyOf(TransactionSynchronizationManager.getResourceMap().entrySet())) {
-        EntityManager manager = entityManager(resource, suspends);
-        if (manager != null && manager.isOpen()) {
-          contexts.add(manager);
-          actions.add(refresh(resource.getKey(), manager, methodName, arguments, reporter));
-        }
-      }
-      DetachedArguments.warn(methodName, arguments, contexts, reporter);
+      contexts.forEach(
+          (key, manager) -> actions.add(refresh(key, manager, methodName, arguments, reporter)));
+      DetachedArguments.warn(methodName, arguments, List.copyOf(contexts.values()), reporter);
     } catch (RuntimeException | Error failure) {
       afterCall.run(false);
       throw failure;
@@ -69,24 +71,66 @@ final class BoundContexts {
     return afterCall;
   }
 
-  static void discardChanges() {
-    for (Map.Entry<Object, Object> resource :
-        List.copyOf(TransactionSynchronizationManager.getResourceMap().entrySet())) {
-      EntityManager manager = entityManager(resource, /* suspends= */ false);
-      if (manager != null && manager.isOpen() && mayHaveChanges(manager)) {
+  static @Nullable EntityWatch watch(boolean suspendsTransaction, Runnable onAbandoned) {
+    Collection<EntityManager> contexts = contexts(suspendsTransaction).values();
+    if (contexts.isEmpty()) {
+      return null;
+    }
+    PersistenceContexts.observeIf(() -> true);
+    EntityWatch watch = new EntityWatch(contexts, onAbandoned);
+    writes(watch).forEach(it -> it.begin(watch));
+    return watch;
+  }
+
+  static boolean hasChanges(EntityWatch watch) {
+    return writes(watch).anyMatch(it -> it.hasChanges(watch));
+  }
+
+  static @Nullable String discardChanges(EntityWatch watch, boolean lost) {
+    String change = null;
+    for (EntityManager manager : watched(watch).toList()) {
+      SessionWrites writes = writes(manager);
+      if (writes != null) {
+        String found = writes.discard(watch, lost);
+        change = change == null ? found : change;
+      } else if (lost && !ThreadTransaction.isActive()) {
+        // The JPA API cannot tell which entities have changed.
         manager.clear();
       }
     }
+    return change;
   }
 
-  private static boolean mayHaveChanges(EntityManager manager) {
-    try {
-      return !HIBERNATE_PRESENT
-          || !(manager.getDelegate() instanceof SessionImplementor session)
-          || session.isDirty();
-    } catch (RuntimeException | LinkageError unknown) {
-      return true;
+  static void end(EntityWatch watch) {
+    writes(watch).forEach(it -> it.end(watch));
+  }
+
+  private static Stream<EntityManager> watched(EntityWatch watch) {
+    return contexts(false).values().stream().filter(watch::covers);
+  }
+
+  private static Stream<SessionWrites> writes(EntityWatch watch) {
+    return watched(watch).flatMap(it -> Stream.ofNullable(writes(it)));
+  }
+
+  /** Null for an unsupported provider. */
+  private static @Nullable SessionWrites writes(EntityManager manager) {
+    return HIBERNATE_SUPPORTED && manager.getDelegate() instanceof SessionImplementor session
+        ? SessionRefresh.of(session).writes
+        : null;
+  }
+
+  /** The open entity managers by their resource keys. Entity listeners may bind further ones. */
+  private static Map<Object, EntityManager> contexts(boolean suspendsTransaction) {
+    boolean suspends = suspendsTransaction && OpenTransactions.isOpenOrInCallback();
+    Map<Object, EntityManager> contexts = new HashMap<>(2);
+    for (var resource : TransactionSynchronizationManager.getResourceMap().entrySet()) {
+      EntityManager manager = entityManager(resource, suspends);
+      if (manager != null && manager.isOpen()) {
+        contexts.put(resource.getKey(), manager);
+      }
     }
+    return contexts;
   }
 
   private static @Nullable EntityManager entityManager(

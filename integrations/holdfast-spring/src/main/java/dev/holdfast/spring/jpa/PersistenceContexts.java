@@ -1,7 +1,6 @@
 package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.report.Reporter;
-import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.mybatis.spring.SqlSessionHolder;
@@ -81,14 +80,15 @@ public final class PersistenceContexts {
   }
 
   /**
-   * Clears the thread's persistence contexts that have unflushed changes, as a rollback would.
-   * Otherwise a later transaction would store what was computed under a lost lock.
+   * Starts to watch the thread's persistence contexts for changes. Call this after the refresh.
+   *
+   * @param suspendsTransaction as for {@link #refresh}
+   * @param onAbandoned runs if a context is closed before the watch has ended, and after it has
+   *     discarded a change
+   * @return null if the thread has no persistence context
    */
-  public static void discardChanges() {
-    // An open transaction is rolled back, which clears its context.
-    if (JPA_PRESENT && !ThreadTransaction.isActive()) {
-      BoundContexts.discardChanges();
-    }
+  public static @Nullable EntityWatch watch(boolean suspendsTransaction, Runnable onAbandoned) {
+    return JPA_PRESENT ? BoundContexts.watch(suspendsTransaction, onAbandoned) : null;
   }
 
   static boolean isPresent(String className) {

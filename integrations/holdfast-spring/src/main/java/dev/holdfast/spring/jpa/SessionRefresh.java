@@ -49,6 +49,7 @@ final class SessionRefresh implements Serializable {
 
   private static final String PROPERTY = SessionRefresh.class.getName();
 
+  final transient SessionWrites writes;
   private final transient SessionImplementor session;
   private final transient PersistenceContext context;
   private final transient RolledBackArguments rolledBack;
@@ -66,6 +67,7 @@ final class SessionRefresh implements Serializable {
     this.session = session;
     context = session.getPersistenceContextInternal();
     rolledBack = new RolledBackArguments(session);
+    writes = new SessionWrites(session, entity -> unverified.contains(entity));
   }
 
   static SessionRefresh of(SessionImplementor session) {
@@ -102,21 +104,42 @@ final class SessionRefresh implements Serializable {
         .getEventListenerGroup(EventType.FLUSH)
         .prependListener(
             event -> onUse(() -> find(event.getSession()), SessionRefresh::beforeFlush));
+    // These run after Hibernate's own, and so after the entities' callbacks.
+    listeners.appendListeners(
+        EventType.POST_LOAD,
+        event -> onWrites(() -> find(event.getSession()), it -> it.afterLoad(event.getEntity())));
+    listeners.appendListeners(
+        EventType.FLUSH,
+        event -> onWrites(() -> find(event.getSession()), SessionWrites::afterReset));
+    listeners.appendListeners(
+        EventType.CLEAR,
+        event -> onWrites(() -> find(event.getSession()), SessionWrites::afterReset));
     UnsavedEntities.observe(factory);
   }
 
   private static void onUse(
       Supplier<@Nullable SessionRefresh> lookup, Consumer<SessionRefresh> action) {
-    SessionRefresh it;
+    SessionRefresh it = lookUp(lookup);
+    if (it != null && !it.unverified.isEmpty() && !it.refreshing && !it.isHibernateBusy()) {
+      action.accept(it);
+    }
+  }
+
+  private static void onWrites(
+      Supplier<@Nullable SessionRefresh> lookup, Consumer<SessionWrites> action) {
+    SessionRefresh it = lookUp(lookup);
+    if (it != null) {
+      action.accept(it.writes);
+    }
+  }
+
+  private static @Nullable SessionRefresh lookUp(Supplier<@Nullable SessionRefresh> lookup) {
     try {
-      it = lookup.get();
+      return lookup.get();
     } catch (LinkageError incompatible) {
       // The lookup also runs for code that takes no lock, which must not fail.
       HibernateIntegrator.reportFailure(incompatible);
-      return;
-    }
-    if (it != null && !it.unverified.isEmpty() && !it.refreshing && !it.isHibernateBusy()) {
-      action.accept(it);
+      return null;
     }
   }
 
@@ -132,8 +155,7 @@ final class SessionRefresh implements Serializable {
     Set<Object> passed = Values.identitySet();
     Arrays.stream(arguments).flatMap(Values::flatten).forEach(passed::add);
     unverified = Values.identitySet();
-    List<Object> loaded = entities(entry -> true);
-    unverified.addAll(loaded);
+    unverified.addAll(entities(entry -> true));
     boolean mayDefer = !HibernateIntegrator.hasFailed();
     if (!mayDefer) {
       computed.clear();
@@ -153,7 +175,6 @@ final class SessionRefresh implements Serializable {
         refreshedBefore |= unverified.size() > BUDGET;
         verify(merges(entities(entry -> true), entity -> true), passed, false);
       }
-      UnsavedEntities.tell(call -> loaded.forEach(entity -> call.add(session, entity)));
       AfterCall afterCall = rolledBack.replaceAndTrack(arguments);
       return returned -> {
         unlockAfterTransaction();

@@ -16,8 +16,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Reports an entity that one locked call has changed since it was loaded, or since the end of the
- * transaction that loaded or wrote it. In doubt, it forgets the entity. Confined to one thread.
+ * Reports a change that Hibernate drops, because the locked call has no persistence context: one to
+ * an entity since it was loaded, or since the end of the transaction that loaded or wrote it. In
+ * doubt, it forgets the entity. Confined to one thread.
  */
 final class UnsavedEntities implements TransactionSynchronization, AfterCall {
   private static final ThreadLocal<@Nullable UnsavedEntities> CURRENT = new ThreadLocal<>();
@@ -60,7 +61,7 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
   }
 
   /** Passes an event to the thread's calls. Returns false, which to Hibernate means no veto. */
-  static boolean tell(Consumer<UnsavedEntities> event) {
+  private static boolean tell(Consumer<UnsavedEntities> event) {
     for (UnsavedEntities call = CURRENT.get(); call != null; call = call.outer) {
       String transaction = TransactionSynchronizationManager.getCurrentTransactionName();
       if (transaction != null && transaction.replace('$', '.').endsWith(call.ownTransaction)) {
@@ -92,7 +93,7 @@ final class UnsavedEntities implements TransactionSynchronization, AfterCall {
     }
   }
 
-  void add(SessionImplementor session, Object entity) {
+  private void add(SessionImplementor session, Object entity) {
     if (entities().containsKey(entity)
         || (entities().size() < SessionRefresh.BUDGET && CURRENT.get() == this)) {
       entities().put(entity, new WatchedEntity(session, entity));

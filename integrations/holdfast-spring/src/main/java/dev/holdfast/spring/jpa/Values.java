@@ -12,6 +12,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.hibernate.Hibernate;
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
+import org.hibernate.engine.spi.CascadeStyle;
+import org.hibernate.engine.spi.CascadingActions;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.EntityKey;
 import org.hibernate.engine.spi.PersistenceContext;
@@ -155,6 +157,16 @@ final class Values {
     }
     EntityEntry entry = session.getPersistenceContextInternal().getEntry(entity);
     return entry == null || !entry.isExistsInDatabase();
+  }
+
+  /** Whether a flush inserts the entity because an association with this cascade refers to it. */
+  boolean isInsertedBy(CascadeStyle cascade, @Nullable Object entity) {
+    return cascade.doCascade(CascadingActions.PERSIST_ON_FLUSH) && isUnsaved(entity);
+  }
+
+  /** Whether a flush deletes the entity because such an association no longer refers to it. */
+  boolean isOrphanedBy(CascadeStyle cascade, @Nullable Object entity) {
+    return cascade.hasOrphanDelete() && entity != null && session.contains(entity);
   }
 
   /**

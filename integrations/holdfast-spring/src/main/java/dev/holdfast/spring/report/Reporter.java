@@ -81,6 +81,17 @@ public final class Reporter {
     }
   }
 
+  /** Whether the application has declared the place safe. */
+  public boolean isExempt(String place) {
+    return strict.isExempt(place);
+  }
+
+  /** Returns the failure for a mistake that is refused with or without strict mode. */
+  public LockedDeclarationException refusal(Warning warning, String place, Object... details) {
+    String text = warning.format(place, details);
+    return new LockedDeclarationException(join(text, StrictMode.exemptionAdvice(place)));
+  }
+
   /**
    * Reports a mistake that the caller's transaction takes part in. A helper may lock for many
    * transactions, so each of them is reported, and can be exempted.

@@ -292,6 +292,12 @@ public enum Warning {
       "{0} has changed the entity {1} outside a transaction, and has not saved it through its"
           + " thread''s EntityManager under the lock. Add @Transactional to a @Locked method, or"
           + " inTransaction to a HoldfastTemplate call"),
+  DISCARDED_CHANGE(
+      new Rule("jpa.PersistenceContexts", ONCE_PER_PLACE, LOGS_UNLESS_EXEMPT),
+      "{0} has {1} under a lock, but no read-write transaction has stored that under the lock. The"
+          + " change was discarded, because a later transaction would store it without the lock."
+          + " Add @Transactional to a @Locked method, or inTransaction to a HoldfastTemplate call."
+          + " With getLock, call a @Transactional method of another bean before the unlock"),
   DETACHED_ARGUMENT(
       new Rule("jpa.PersistenceContexts", ONCE_PER_DETAILS, FAILS),
       "{0} receives a {1} that is not managed and has no @Version. If it was loaded before the"

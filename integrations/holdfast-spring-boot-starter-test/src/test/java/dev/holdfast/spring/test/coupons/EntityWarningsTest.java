@@ -213,8 +213,7 @@ class EntityWarningsTest {
         service::locked,
         service::fenced,
         work -> holdfast.lock("coupon").run(work),
-        work -> holdfast.lock("coupon").fenced().run(work),
-        work -> inView(() -> service.locked(work)));
+        work -> holdfast.lock("coupon").fenced().run(work));
   }
 
   private void inView(Runnable request) {
@@ -244,6 +243,8 @@ class EntityWarningsTest {
     for (Consumer<Runnable> call : calls()) {
       restock();
       assertFails(() -> call.accept(() -> make(mistake)), UNSAVED);
+      restock();
+      inView(() -> assertFails(() -> call.accept(() -> make(mistake)), UNSAVED));
     }
   }
 
@@ -254,6 +255,29 @@ class EntityWarningsTest {
       restock();
       call.accept(() -> run(twin));
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"CHANGE_IN_READ_ONLY_SERVICE", "MODIFYING"})
+  void correctProgram_passesInAnOpenView(Twin twin) {
+    for (Consumer<Runnable> call : calls()) {
+      restock();
+      inView(() -> call.accept(() -> run(twin)));
+    }
+  }
+
+  /** A coupon is always dirty, so the statement's transaction flushes the old stock over it. */
+  @ParameterizedTest
+  @EnumSource(names = {"CHANGE_IN_READ_ONLY_SERVICE", "MODIFYING"})
+  void changeThatAnOpenViewWouldFlushLater_fails(Twin twin) {
+    inView(
+        () -> {
+          assertFails(() -> service.locked(() -> run(twin)), UNSAVED);
+          service.write(this::find);
+        });
+    assertThat(find().stock).isEqualTo(10);
   }
 
   @Test
@@ -356,7 +380,10 @@ class EntityWarningsTest {
     var statistics = factory.unwrap(SessionFactory.class).getStatistics();
     statistics.clear();
     inView(() -> assertFails(() -> service.locked(() -> make(Mistake.REFERENCE)), UNSAVED));
-    assertThat(statistics.getPrepareStatementCount()).isOne();
+    assertThat(statistics.getEntityFetchCount()).isZero();
+    assertThat(statistics.getCollectionFetchCount()).isZero();
+    // The second statement looks whether the row already has the change.
+    assertThat(statistics.getPrepareStatementCount()).isEqualTo(2);
   }
 
   @Test

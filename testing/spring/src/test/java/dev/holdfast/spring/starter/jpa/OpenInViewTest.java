@@ -2,7 +2,9 @@ package dev.holdfast.spring.starter.jpa;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.starter.jpa.Model.Wallet;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.Banner;
@@ -70,14 +73,41 @@ class OpenInViewTest {
     public void deposit(int id) {
       entities.find(Wallet.class, id).balance++;
     }
+
+    /** Unrelated to the lock, but it flushes the request's persistence context. */
+    @Transactional
+    public void audit() {}
   }
 
   @RestController
   static class Controller {
     private final Wallets wallets;
+    private final HoldfastTemplate holdfast;
 
-    Controller(Wallets wallets) {
+    Controller(Wallets wallets, HoldfastTemplate holdfast) {
       this.wallets = wallets;
+      this.holdfast = holdfast;
+    }
+
+    @PostMapping("/wallets/{id}/unsaved-deposits")
+    String depositWithoutATransaction(@PathVariable("id") int id) {
+      Lock first = holdfast.getLock("wallet").fenced();
+      Lock second = holdfast.getLock("ledger").fenced();
+      try {
+        first.lock();
+        second.lock();
+        try {
+          wallets.findById(id).balance++;
+        } finally {
+          second.unlock();
+          first.unlock();
+        }
+        return "accepted";
+      } catch (LockedDeclarationException refused) {
+        return "refused";
+      } finally {
+        wallets.audit();
+      }
     }
 
     @PostMapping("/wallets/{id}/deposits")
@@ -91,7 +121,7 @@ class OpenInViewTest {
   }
 
   @Test
-  void concurrentDeposits_areAllCounted() throws Exception {
+  void concurrentDeposits_areAllCounted_orRefused() throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(THREADS);
     try (RedisServer redis = RedisServer.start();
         DatabaseServer postgres = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
@@ -104,7 +134,7 @@ class OpenInViewTest {
       List<Future<HttpResponse<String>>> responses = new ArrayList<>();
       List<String> expected = new ArrayList<>();
       for (int i = 1; i <= DEPOSITS; i++) {
-        HttpRequest request = deposit(i % 2 == 0 ? first : second);
+        HttpRequest request = post(i % 2 == 0 ? first : second, "deposits");
         responses.add(
             threads.submit(() -> client.send(request, HttpResponse.BodyHandlers.ofString())));
         expected.add("Ann " + i);
@@ -116,6 +146,19 @@ class OpenInViewTest {
       assertThat(database.queryForObject("SELECT balance FROM wallet", Integer.class))
           .isEqualTo(DEPOSITS);
       assertThat(bodies).containsExactlyInAnyOrderElementsOf(expected);
+
+      // The refusal skips the second unlock. If that lock leaked, later requests would hang.
+      responses.clear();
+      for (int i = 0; i < 40; i++) {
+        HttpRequest request = post(i % 2 == 0 ? first : second, "unsaved-deposits");
+        responses.add(
+            threads.submit(() -> client.send(request, HttpResponse.BodyHandlers.ofString())));
+      }
+      for (Future<HttpResponse<String>> response : responses) {
+        assertThat(response.get().body()).isEqualTo("refused");
+      }
+      assertThat(database.queryForObject("SELECT balance FROM wallet", Integer.class))
+          .isEqualTo(DEPOSITS);
     } finally {
       threads.shutdownNow();
     }
@@ -130,15 +173,17 @@ class OpenInViewTest {
             "--spring.autoconfigure.exclude=",
             "--server.address=127.0.0.1",
             "--server.port=0",
+            "--holdfast.fencing.template=true",
+            "--holdfast.jdbc.initialize-schema=always",
             "--spring.data.redis.host=" + redis.host(),
             "--spring.data.redis.port=" + redis.port(),
             "--spring.datasource.url=" + database.jdbcUrl(),
             "--spring.jpa.hibernate.ddl-auto=" + ddlAuto);
   }
 
-  private static HttpRequest deposit(ConfigurableApplicationContext instance) {
+  private static HttpRequest post(ConfigurableApplicationContext instance, String resource) {
     String port = instance.getEnvironment().getRequiredProperty("local.server.port");
-    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/wallets/1/deposits"))
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/wallets/1/" + resource))
         .POST(HttpRequest.BodyPublishers.noBody())
         .build();
   }

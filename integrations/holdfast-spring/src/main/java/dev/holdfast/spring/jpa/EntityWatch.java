@@ -1,0 +1,54 @@
+package dev.holdfast.spring.jpa;
+
+import java.lang.ref.WeakReference;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the unsaved changes that were made since one lock was acquired. A watch covers the
+ * persistence contexts that were bound to the thread when it began, and only while they are still
+ * bound: a hold can outlast its request, and must neither retain that context nor affect the next.
+ * Confined to the thread. This class loads without any JPA library.
+ */
+public final class EntityWatch {
+
+  private final List<WeakReference<Object>> managers;
+  private final Thread thread = Thread.currentThread();
+  private final Runnable onAbandoned;
+
+  EntityWatch(Collection<?> managers, Runnable onAbandoned) {
+    this.managers = managers.stream().map(WeakReference<Object>::new).toList();
+    this.onAbandoned = onAbandoned;
+  }
+
+  /** Whether {@link #discard} may find a change. Runs no SQL. */
+  public boolean hasChanges() {
+    return BoundContexts.hasChanges(this);
+  }
+
+  /**
+   * Discards the changes that no open transaction will flush.
+   *
+   * @return a description of one of them, such as "changed the entity Order"; null if there is none
+   */
+  public @Nullable String discard(boolean lockIsLost) {
+    return BoundContexts.discardChanges(this, lockIsLost);
+  }
+
+  /** Stops watching. */
+  public void end() {
+    BoundContexts.end(this);
+  }
+
+  boolean covers(Object manager) {
+    return managers.stream().anyMatch(it -> it.refersTo(manager));
+  }
+
+  @SuppressWarnings("ReferenceEquality") // A thread has no other identity.
+  void abandon() {
+    if (Thread.currentThread() == thread) {
+      onAbandoned.run();
+    }
+  }
+}
