@@ -248,8 +248,8 @@ public final class StoreChoice {
           withCredentials(url.strip()),
           bundle == null ? null : bundles.getObject().getBundle(bundle.strip()));
     }
-    rejectEmptyUrl();
     Store store = applicationRedis();
+    rejectEmptyUrl(store);
     rejectIf(
         store.ssl() == null
             && !store.url().matches("(?is)\\s*(rediss|valkeys).*")
@@ -261,11 +261,14 @@ public final class StoreChoice {
   }
 
   /**
-   * Unlike other properties, an empty address does not count as unset. An instance whose variable
-   * was left empty would use the application's Redis, and not exclude the instances that have it.
+   * An empty property may select a Redis that the application has named, but not a private one on
+   * localhost. An empty variable is a deployment's mistake: other instances may have the address.
    */
-  private void rejectEmptyUrl() {
-    if (Binder.get(environment).bind("holdfast.url", String.class).isBound()) {
+  private void rejectEmptyUrl(Store fallback) {
+    String variable = environment.getProperty("HOLDFAST_URL");
+    if ((variable != null && variable.isBlank())
+        || (Binder.get(environment).bind("holdfast.url", String.class).isBound()
+            && defaultsToLocalhost(fallback))) {
       throw new HoldfastConfigurationException(
           StoreOrigin.named(environment, "holdfast.url") + " is empty.",
           "Set it to the address of the lock store, such as redis://HOST:6379. To use the Redis of"

@@ -10,6 +10,7 @@ import dev.holdfast.spring.boot.RedisDetails;
 import dev.holdfast.spring.boot.TestContexts;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +21,7 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /** Tests the precedence of the sources that configure the lock store. */
 class StoreChoiceTest {
@@ -131,13 +133,31 @@ class StoreChoiceTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "${NOT_SET:}", "${NOT_SET: }"})
-  void emptyUrl_doesNotSelectTheApplicationsRedis(String url) {
-    OFFLINE
-        .withPropertyValues("holdfast.url=" + url, "spring.data.redis.host=h")
+  void emptyUrl_selectsOnlyARedisThatTheApplicationHasNamed(String url) {
+    ApplicationContextRunner empty = OFFLINE.withPropertyValues("holdfast.url=" + url);
+    empty
+        .withPropertyValues("spring.data.redis.host=h")
+        .run(context -> assertThat(store(context).url()).isEqualTo("redis://h:6379"));
+    empty
+        .withPropertyValues("spring.data.redis.port=6380")
         .run(
             context ->
                 assertThatThrownBy(() -> store(context))
                     .hasMessageMatching("(?s)holdfast.url.* is empty.*"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", " "})
+  void emptyVariable_selectsNoOtherStore(String value) {
+    var variables =
+        new SystemEnvironmentPropertySource("systemEnvironment", Map.of("HOLDFAST_URL", value));
+    OFFLINE
+        .withInitializer(it -> it.getEnvironment().getPropertySources().addFirst(variables))
+        .withPropertyValues("spring.data.redis.host=h")
+        .run(
+            context ->
+                assertThatThrownBy(() -> store(context))
+                    .hasMessageContainingAll("HOLDFAST_URL", "is empty"));
   }
 
   @ParameterizedTest
