@@ -26,9 +26,10 @@ import java.util.concurrent.CompletableFuture;
  * resource rejects any token below the highest one that it has accepted.
  *
  * <p><b>Lifetime.</b> The client renews a lease in the background until {@link #close()}, until the
- * session is lost, or until the client is closed. A lease with a lease time ends after that time at
- * the latest. Validity is computed from the monotonic clock on every call, so the first {@link
- * #isHeld()} after a pause is accurate without network traffic.
+ * session is lost, or until a {@linkplain LockClient#close closing client} gives up waiting for it.
+ * A lease with a lease time ends after that time at the latest. Validity is computed from the
+ * monotonic clock on every call, so the first {@link #isHeld()} after a pause is accurate without
+ * network traffic.
  *
  * <p><b>Threads.</b> Any thread may use and close a lease. Actions before {@link #close()}
  * happen-before actions after a later acquisition of the same lock through the same client. Across
@@ -139,8 +140,8 @@ public interface Lease extends AutoCloseable {
    * replaces the delay, and {@link #close()} releases immediately.
    *
    * <p>After the delay, {@link #isHeld()} is false and the lease counts as released, not lost. The
-   * timer runs in the client, so the lease also ends when the client is closed, or within the
-   * session TTL if the process dies.
+   * timer runs in the client, so the lease also ends within the session TTL after the client has
+   * closed or the process has died.
    *
    * @param time the delay from now, not negative
    * @return false if the lease had already ended; then nothing is changed

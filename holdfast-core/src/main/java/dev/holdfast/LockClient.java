@@ -430,19 +430,20 @@ public interface LockClient extends AutoCloseable {
   }
 
   /**
-   * Releases everything and disconnects: waiting calls fail with {@link ClientClosedException}, and
-   * the session is closed, so that other clients need not wait for it to expire. Leases that were
-   * held count as released, <b>even if their holders are still working</b>; {@link #shutdown} waits
-   * for them. Blocks at most about 3 seconds when the store does not respond; not interruptible.
-   * Later calls return at once.
+   * Closes the client, and never frees a lock under which another thread may be working.
    *
-   * <p>When it returns, the client's threads have ended. It waits at most a second for one that is
-   * blocked in a callback or a driver, and never for the calling thread.
+   * <p>The locks that the calling thread owns through {@code lock()} are released at once. The rest
+   * is as in {@link #shutdown}, with {@link LockClientBuilder#shutdownGrace}: other threads' locks
+   * and the workers of partitions are awaited, and what remains is left to expire. Waiting calls
+   * fail with {@link ClientClosedException}. An idle client closes at once, or within about 4
+   * seconds if the store does not respond. Not interruptible. On a closed client, it does nothing.
    *
-   * <p>While the JVM is exiting, holders may still be working. At that point this method releases
-   * only the locks that the calling thread owns, and then behaves like {@link #shutdown}. This does
-   * not apply if the client's {@linkplain LockClientBuilder#shutdownHook shutdown hook} is
-   * disabled.
+   * <p><b>Close leases, permits and elections first.</b> One that the calling thread has acquired
+   * may have been passed to another thread, so it is neither released nor awaited. It stays held
+   * until it is closed, or the timeout ends. The client then finishes closing in the background.
+   *
+   * <p>In all other cases, the client's threads end before it returns. It waits at most a second
+   * for one that is blocked in a callback or a driver, and never for the calling thread.
    */
   @Override
   void close();

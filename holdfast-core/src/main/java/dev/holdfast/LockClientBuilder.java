@@ -226,8 +226,8 @@ public final class LockClientBuilder {
   }
 
   /**
-   * How long the shutdown hook waits for holders to finish. A lease that is still in use after that
-   * is reported lost and left to expire. Default 20 seconds.
+   * How long {@link LockClient#close} and the shutdown hook wait for holders to finish. A lease
+   * that is still in use after that is reported lost and left to expire. Default 20 seconds.
    *
    * @param grace not negative
    * @return this builder

@@ -11,9 +11,9 @@ import java.util.concurrent.CompletableFuture;
  * the same assumptions and limits as for a {@link Lease}. There is no fencing token, because
  * holders run concurrently.
  *
- * <p><b>Lifetime.</b> The client renews permits until they are released, the session is lost, the
- * client is closed, or their lease time ends. Lost permits are available to others; releasing them
- * only reports the loss.
+ * <p><b>Lifetime.</b> The client renews permits until they are released, the session is lost, a
+ * {@linkplain LockClient#close closing client} gives up waiting for them, or their lease time ends.
+ * Lost permits are available to others; releasing them only reports the loss.
  *
  * <p><b>Releasing.</b> {@link #close()} is idempotent, for try-with-resources. {@link #release()}
  * and {@link #release(int)} throw if the permits were already released.

@@ -3,11 +3,10 @@ package dev.holdfast.engine;
 import dev.holdfast.engine.latch.LatchRegistry;
 import dev.holdfast.engine.partition.Members;
 import dev.holdfast.engine.queue.AcquireSpec;
-import dev.holdfast.engine.queue.ClosingReleases;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.engine.queue.LocalQueue;
-import dev.holdfast.engine.session.AsyncReleases;
+import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.ClosingTasks;
 import dev.holdfast.engine.session.SessionManager;
 import dev.holdfast.engine.time.SystemTime;
@@ -34,14 +33,13 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Terminates a client: immediately with {@link #close}, or after its holders have finished with
- * {@link #shutdown}.
+ * Terminates a client after its holders have finished. A lease that is still in use is never
+ * released: it is left to expire.
  *
  * <pre>
- * OPEN           --shutdown-->                                DRAINING
- * DRAINING       --holders finished, or timeout elapsed-->    CLOSED
- * OPEN, DRAINING --close-->                                   CLOSED
- * CLOSED         --disconnected-->                            TERMINATED
+ * OPEN     --close or shutdown-->                      DRAINING
+ * DRAINING --holders finished, or timeout elapsed-->   CLOSED
+ * CLOSED   --disconnected-->                           TERMINATED
  * </pre>
  *
  * <p>Runs on application threads and the shutdown hook. Several may drain at once; the one that
@@ -57,6 +55,9 @@ final class ClientLifecycle {
   private static final long MAX_THREADS_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
   static final long MIN_THREADS_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /** The timeout of one call, its end, and whether the call is {@code close()}. */
+  private record Call(long timeoutNanos, long deadlineNanos, boolean closing) {}
+
   // Not the client's clock: an injected one may not advance, and the JVM must exit regardless.
   private final TimeSource time = new SystemTime();
   private final ClientComponents components;
@@ -64,10 +65,10 @@ final class ClientLifecycle {
   private final LatchRegistry latches;
   private final List<SessionManager> sessionManagers;
   private final ClosingTasks closingTasks;
-  private final AsyncReleases asyncReleases;
   private final GrantCache grantCache;
   private final Members groupMembers;
   private final AtomicReference<@Nullable Drain> draining = new AtomicReference<>();
+  private final AtomicBoolean drainsInBackground = new AtomicBoolean();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
   // The leases left to expire at shutdown. Written by the thread that set {@code closed}.
@@ -79,7 +80,6 @@ final class ClientLifecycle {
       LatchRegistry latches,
       List<SessionManager> sessionManagers,
       ClosingTasks closingTasks,
-      AsyncReleases asyncReleases,
       GrantCache grantCache,
       Members groupMembers) {
     this.components = components;
@@ -87,7 +87,6 @@ final class ClientLifecycle {
     this.latches = latches;
     this.sessionManagers = sessionManagers;
     this.closingTasks = closingTasks;
-    this.asyncReleases = asyncReleases;
     this.grantCache = grantCache;
     this.groupMembers = groupMembers;
     if (components.options().shutdownHook()) {
@@ -121,66 +120,92 @@ final class ClientLifecycle {
     if (closed.get()) {
       return;
     }
-    if ((components.options().shutdownHook() || draining.get() != null)
-        && ShutdownHook.jvmExiting()) {
-      startDrain().releaseCurrentThreadLocks();
-      shutdown(components.options().shutdownTimeout());
-    } else if (closed.compareAndSet(false, true)) {
-      closingTasks.run();
-      long closeDeadlineNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
-      ClosingReleases releases = new ClosingReleases(queues, components.context().time().nanos());
-      List<CompletableFuture<?>> pending = new ArrayList<>(latches.close());
-      sendQueuedCalls();
-      await("removing minimum holds", releases.flushMinimumHolds(), closeDeadlineNanos);
-      await("confirming releases", asyncReleases.allPending(), closeDeadlineNanos);
-      // Close the sessions right after sending the releases, to free any lock that was not
-      // released.
-      List<CompletableFuture<?>> sessions = releases.closeSessions();
-      sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
-      await("ending sessions", sessions, time.nanos() + CLOSE_TIMEOUT_NANOS);
-      pending.addAll(releases.finish());
-      disconnect(pending, closeDeadlineNanos, closeDeadlineNanos);
-    }
+    long timeoutNanos = Waits.checkedNanos(components.options().shutdownTimeout());
+    long deadlineNanos = time.nanos() + timeoutNanos;
+    Drain drain = startDrain();
+    drain.addCloser();
+    terminate(drain, new Call(timeoutNanos, deadlineNanos, /* closing= */ true));
   }
 
   void shutdown(Duration timeout) {
     long timeoutNanos = Waits.checkedNanos(timeout);
-    long deadlineNanos = time.nanos() + timeoutNanos;
-    Drain drain = startDrain();
-    if (!poll(drain::advanceAndCheckDrained, deadlineNanos - timeoutNanos / 2)) {
-      // Half of the timeout has passed. Until now, every thread could acquire locks while a
-      // Lease handle was open, because any thread may be working under that handle. Admit only
-      // holders from here on, so that no new work starts just before the deadline.
-      drain.admitHoldersOnly();
-    }
-    boolean drainedInTime = poll(drain::advanceAndCheckDrained, deadlineNanos);
-    if (!drainedInTime || drain.inUse().isEmpty() || !ShutdownHook.jvmExiting()) {
-      finish(drain, deadlineNanos);
+    terminate(
+        startDrain(), new Call(timeoutNanos, time.nanos() + timeoutNanos, /* closing= */ false));
+  }
+
+  private void terminate(Drain drain, Call call) {
+    BooleanSupplier drained =
+        call.closing() ? drain::advanceAndCheckOthersDrained : drain::advanceAndCheckDrained;
+    boolean timeLeft =
+        awaitHolders(drain, drained, call) && call.deadlineNanos() - time.nanos() > 0;
+    List<EngineLease> ofClosers = call.closing() ? drain.leasesOfClosers() : List.of();
+    if (!timeLeft || (ofClosers.isEmpty() && !outlastsExit(drain))) {
+      finish(drain, call);
       return;
     }
-    // The remaining leases will probably never be released, so they must not delay the exit. Keep
-    // renewing them while other shutdown hooks run, because those hooks may be waiting for work
-    // that the leases protect.
+    // The remaining leases may never be released while this thread waits, so they must not delay
+    // it. Keep renewing them, because they may protect work on other threads, such as the work for
+    // which another shutdown hook waits.
     awaitReleases(drain, time.nanos() + CLOSE_TIMEOUT_NANOS);
-    Thread drainThread =
-        new Thread(
-            () -> {
-              poll(() -> drain.advanceAndCheckDrained() && drain.inUse().isEmpty(), deadlineNanos);
-              finish(drain, deadlineNanos);
-            },
-            "holdfast-drain");
-    drainThread.setDaemon(true);
-    drainThread.start();
+    if (drainsInBackground.compareAndSet(false, true)) {
+      warnOfOpenLeases(ofClosers);
+      Runnable rest =
+          () -> {
+            awaitHolders(drain, () -> drain.advanceAndCheckDrained() && !outlastsExit(drain), call);
+            finish(drain, call);
+          };
+      Thread drainThread = new Thread(rest, "holdfast-drain");
+      drainThread.setDaemon(true);
+      drainThread.start();
+    }
+  }
+
+  private static boolean outlastsExit(Drain drain) {
+    return ShutdownHook.jvmExiting() && !drain.inUse().isEmpty();
+  }
+
+  private boolean awaitHolders(Drain drain, BooleanSupplier drained, Call call) {
+    if (poll(drained, call.deadlineNanos() - call.timeoutNanos() / 2)) {
+      return true;
+    }
+    // Half of the timeout has passed. Until now, every thread could acquire locks while a
+    // Lease handle was open, because any thread may be working under that handle. Admit only
+    // holders from here on, so that no new work starts just before the deadline.
+    drain.admitHoldersOnly();
+    return poll(drained, call.deadlineNanos());
+  }
+
+  private void warnOfOpenLeases(List<EngineLease> inUse) {
+    if (!inUse.isEmpty()) {
+      LOGGER.log(
+          Level.WARNING,
+          "The lock client of {0} closes with {1}. It releases no lease under which a thread may be"
+              + " working. Close leases, permits and elections before their client.",
+          store(),
+          describe(inUse));
+    }
+  }
+
+  private static String describe(List<EngineLease> inUse) {
+    return inUse.size()
+        + (inUse.size() == 1 ? " lease in use: '" : " leases in use, such as '")
+        + inUse.get(0).queue().resource().name()
+        + "'";
   }
 
   private Drain startDrain() {
     grantCache.disable();
     groupMembers.drain();
-    return Objects.requireNonNull(
-        draining.updateAndGet(existing -> existing == null ? new Drain(queues) : existing));
+    Drain drain =
+        Objects.requireNonNull(
+            draining.updateAndGet(
+                existing -> existing == null ? new Drain(queues, groupMembers) : existing));
+    drain.checkProgramEnd();
+    return drain;
   }
 
-  private void finish(Drain drain, long deadlineNanos) {
+  private void finish(Drain drain, Call call) {
+    long deadlineNanos = call.deadlineNanos();
     if (!closed.compareAndSet(false, true)) {
       long timeoutNanos = Math.max(0, deadlineNanos - time.nanos());
       Blocking.await(
@@ -193,8 +218,10 @@ final class ClientLifecycle {
     // A lease may have been granted since the last check. No more are granted from here on.
     poll(drain::advanceAndCheckDrained, deadlineNanos);
     long closeDeadlineNanos = time.nanos() + CLOSE_TIMEOUT_NANOS;
-    // Outlasting a failover spares the other clients a pause of one TTL.
-    long spareNanos = Math.min(deadlineNanos - time.nanos(), FAILOVER_WAIT_MAX_NANOS);
+    // Outlasting a failover spares the other clients a pause of one TTL, but is too slow for a
+    // close() after which the program goes on.
+    long failoverNanos = call.closing() && !ShutdownHook.jvmExiting() ? 0 : FAILOVER_WAIT_MAX_NANOS;
+    long spareNanos = Math.min(deadlineNanos - time.nanos(), failoverNanos);
     long leaveByNanos = Math.max(closeDeadlineNanos, time.nanos() + spareNanos);
     awaitReleases(drain, closeDeadlineNanos);
     List<EngineLease> inUse = drain.inUse();
@@ -202,14 +229,21 @@ final class ClientLifecycle {
       awaitFailover(drain::allReleasesConfirmed, leaveByNanos);
     }
     // Close the sessions only if they hold nothing. Closing a session frees all its locks, even a
-    // revoked one whose holder has not stopped working yet.
-    if (inUse.isEmpty() && drain.allReleasesConfirmed()) {
+    // revoked one whose holder has not stopped working yet. That also completes slow releases,
+    // which close() promises.
+    if (inUse.isEmpty() && (drain.allReleasesConfirmed() || (call.closing() && !holdsGrants()))) {
       sessionManagers.forEach(sessionManager -> pending.add(sessionManager.close()));
       disconnect(pending, closeDeadlineNanos, leaveByNanos);
     } else {
       abandon(inUse, pending);
       disconnect(pending, closeDeadlineNanos, time.nanos());
     }
+  }
+
+  private boolean holdsGrants() {
+    return sessionManagers.stream()
+        .flatMap(each -> each.opened().stream())
+        .anyMatch(ClientSession::holdsGrants);
   }
 
   private void awaitFailover(BooleanSupplier done, long untilNanos) {
@@ -248,12 +282,7 @@ final class ClientLifecycle {
         Level.WARNING,
         "The lock client of {0} shuts down with {1}; they are left to expire within {2}",
         store(),
-        inUse.isEmpty()
-            ? "unconfirmed releases"
-            : inUse.size()
-                + (inUse.size() == 1 ? " lease in use: '" : " leases in use, such as '")
-                + inUse.get(0).queue().resource().name()
-                + "'",
+        inUse.isEmpty() ? "unconfirmed releases" : describe(inUse),
         DurationText.of(components.sessionTtl()));
     if (components.options().shutdownHook() && ShutdownHook.jvmExiting()) {
       // The logging framework's own hook has usually closed its handlers by now.

@@ -1,5 +1,6 @@
 package dev.holdfast.engine;
 
+import dev.holdfast.engine.partition.Members;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LocalQueue;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -24,19 +26,34 @@ import java.util.stream.Stream;
 final class Drain {
 
   private final Collection<LocalQueue> queues;
+  private final Members groupMembers;
+  // The threads that have called close(), and so need no further lock. Replaced under this
+  // object's monitor. By identity, for the same reason as in admissionFilter().
+  private volatile Set<Thread> closers = threadSet();
   // The handles that were open when the shutdown began. While one of them is open, any thread may
   // acquire other locks. A handle that is opened later lets only its own acquiring thread do so;
   // otherwise a client under load would never become idle. Written by any draining thread, but only
   // to clear it.
   private volatile List<EngineLease> initialHandles;
-  // Whether the JVM is exiting because its last non-daemon thread has ended.
-  private final boolean programEnded;
+  // Whether the JVM is exiting because its last non-daemon thread has ended. Written by any
+  // draining thread, but only to set it.
+  private volatile boolean programEnded;
 
-  Drain(Collection<LocalQueue> queues) {
+  Drain(Collection<LocalQueue> queues, Members groupMembers) {
     this.queues = queues;
-    List<EngineLease> inUse = inUse();
-    this.initialHandles = inUse.stream().filter(lease -> lease.spec().owner() == null).toList();
-    this.programEnded = !inUse.isEmpty() && ShutdownHook.programEnded();
+    this.groupMembers = groupMembers;
+    this.initialHandles = leases().filter(lease -> lease.spec().owner() == null).toList();
+  }
+
+  /** Called by each draining thread, because the program may end during an earlier drain. */
+  void checkProgramEnd() {
+    if (leases().findAny().isPresent() && ShutdownHook.programEnded()) {
+      programEnded = true;
+    }
+  }
+
+  private static Set<Thread> threadSet() {
+    return Collections.newSetFromMap(new IdentityHashMap<>());
   }
 
   private Stream<EngineLease> leases() {
@@ -51,14 +68,14 @@ final class Drain {
   /**
    * Returns a filter that accepts acquisitions which may be nested in a critical section. It
    * accepts every acquisition from a thread that holds a lease. Because any thread may be working
-   * under a handle, it also accepts an acquisition if a handle is open on a different resource. The
-   * filter acquires no mutex.
+   * under a handle, it also accepts an acquisition if a handle is open on a different resource. It
+   * accepts nothing from a thread that has called {@code close()}, and acquires no mutex.
    */
   BiPredicate<ResourceId, AcquireSpec> admissionFilter() {
     Set<EngineLease> activeLeases =
         leases().filter(lease -> !lease.isAwaitingOtherLocks()).collect(Collectors.toSet());
     // By identity: a thread's hashCode may be application code, and this runs under a mutex.
-    Set<Thread> holders = Collections.newSetFromMap(new IdentityHashMap<>());
+    Set<Thread> holders = threadSet();
     activeLeases.forEach(lease -> holders.add(lease.spec().caller()));
     List<ResourceId> openHandleResources =
         initialHandles.stream()
@@ -66,8 +83,9 @@ final class Drain {
             .map(lease -> lease.queue().resource())
             .toList();
     return (resource, spec) ->
-        holders.contains(spec.caller())
-            || openHandleResources.stream().anyMatch(held -> !held.equals(resource));
+        !closers.contains(spec.caller())
+            && (holders.contains(spec.caller())
+                || openHandleResources.stream().anyMatch(held -> !held.equals(resource)));
   }
 
   /**
@@ -78,15 +96,41 @@ final class Drain {
    *     released by its holder
    */
   boolean advanceAndCheckDrained() {
-    BiPredicate<ResourceId, AcquireSpec> admission = admissionFilter();
-    queues.forEach(
-        queue -> queue.rejectWaitersUnless(spec -> admission.test(queue.resource(), spec)));
+    return advanceAndCheckDrained(lease -> true);
+  }
+
+  /** Like {@link #advanceAndCheckDrained()}, but does not wait for {@link #leasesOfClosers}. */
+  boolean advanceAndCheckOthersDrained() {
+    return advanceAndCheckDrained(endsWithCloser().negate());
+  }
+
+  /**
+   * The open handles that threads had acquired before they called {@code close()}. Such a thread
+   * may close them later, or never, or have passed them to other threads.
+   */
+  List<EngineLease> leasesOfClosers() {
+    return leases().filter(endsWithCloser()).toList();
+  }
+
+  private Predicate<EngineLease> endsWithCloser() {
+    Set<Thread> closing = closers;
+    Set<String> memberLocks = groupMembers.memberLocksOfWorkers(closing);
+    return lease ->
+        !lease.isAwaitingOtherLocks()
+            && (closing.contains(lease.spec().caller())
+                || memberLocks.contains(lease.queue().resource().name()));
+  }
+
+  private boolean advanceAndCheckDrained(Predicate<EngineLease> awaited) {
+    rejectWaiters();
     Map<Thread, Boolean> stoppedThreads = new HashMap<>();
     boolean releaseExpected = false;
     for (EngineLease lease : inUse()) {
       Thread owner = lease.spec().owner();
       if (!stoppedThreads.computeIfAbsent(lease.spec().caller(), this::hasStopped)) {
-        releaseExpected |= owner == null || (owner.isAlive() && owner != Thread.currentThread());
+        releaseExpected |=
+            awaited.test(lease)
+                && (owner == null || (owner.isAlive() && owner != Thread.currentThread()));
       } else if (owner != null && !owner.isAlive()) {
         // Release only the locks of terminated threads. A handle, or a lock whose owner called
         // System.exit, may still protect work on other threads.
@@ -94,6 +138,12 @@ final class Drain {
       }
     }
     return !releaseExpected;
+  }
+
+  private void rejectWaiters() {
+    BiPredicate<ResourceId, AcquireSpec> admission = admissionFilter();
+    queues.forEach(
+        queue -> queue.rejectWaitersUnless(spec -> admission.test(queue.resource(), spec)));
   }
 
   /** Whether a thread is stuck in {@code System.exit}, or has ended along with the program. */
@@ -106,11 +156,25 @@ final class Drain {
     initialHandles = List.of();
   }
 
-  /** Releases the locks that the calling thread owns. */
-  void releaseCurrentThreadLocks() {
-    leases()
-        .filter(lease -> lease.spec().owner() == Thread.currentThread())
-        .forEach(Drain::release);
+  /**
+   * Records that the calling thread closes the client, and releases its locks and those of
+   * terminated threads. Its handles stay held, because it may have passed them to other threads.
+   */
+  void addCloser() {
+    synchronized (this) {
+      Set<Thread> next = threadSet();
+      next.addAll(closers);
+      next.add(Thread.currentThread());
+      closers = next;
+    }
+    // First, or a release would hand its lock to a waiter, whose work would then be awaited.
+    rejectWaiters();
+    for (EngineLease lease : inUse()) {
+      Thread owner = lease.spec().owner();
+      if (owner != null && (owner == Thread.currentThread() || !owner.isAlive())) {
+        release(lease);
+      }
+    }
   }
 
   /** Whether the store has confirmed every release and withdrawal. */

@@ -145,7 +145,6 @@ final class HoldfastClient
             latches,
             sessionManagers,
             closingTasks,
-            asyncReleases,
             grantCache,
             groupMembers);
     closingTasks.add(

@@ -234,9 +234,8 @@ public interface StoreSession {
   CompletionStage<Void> close();
 
   /**
-   * Returns whether every grant reports waiters because the session cannot know of them, although
-   * {@link #closeHolding} can free its locks in one step. A client that closes with many locks then
-   * leaves them to that method. Must not block.
+   * Returns whether every grant reports waiters because the session cannot know of them. Activity
+   * reports then do not count that as contention. Must not block.
    *
    * @return false by default
    */

@@ -27,8 +27,8 @@ class ActivityReportTest {
 
   @AfterEach
   void close() {
-    time.run(client::close);
-    time.run(other::close);
+    time.run(() -> client.shutdown(Duration.ZERO));
+    time.run(() -> other.shutdown(Duration.ZERO));
   }
 
   private List<String> reportsAfter(int seconds) {

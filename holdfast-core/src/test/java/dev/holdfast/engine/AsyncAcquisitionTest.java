@@ -50,7 +50,14 @@ class AsyncAcquisitionTest {
   void granted_dependentActionsRunOnTheCallbackExecutor() throws Exception {
     Lease otherLease = otherClient.lock("a").acquire();
     CompletableFuture<String> threadName =
-        client.lock("a").acquireAsync().thenApply(lease -> Thread.currentThread().getName());
+        client
+            .lock("a")
+            .acquireAsync()
+            .thenApply(
+                lease -> {
+                  lease.close();
+                  return Thread.currentThread().getName();
+                });
 
     otherLease.close();
 

@@ -71,7 +71,8 @@ class ClientStatusTest {
   @Test
   void closedClient_hasEmptyStatus() throws Exception {
     LockClient client = LockClient.connect("memory://ClientStatusTest-closed");
-    Lease lease = client.lock("a").acquire(TIMEOUT);
+    assertThat(client.lock("a").tryLock()).isTrue();
+    Lease lease = client.lock("a").currentLease().orElseThrow();
     client.close();
 
     assertThat(client.status()).isEqualTo(new ClientStatus(List.of(), List.of(), List.of()));

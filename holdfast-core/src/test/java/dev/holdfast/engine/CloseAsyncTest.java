@@ -38,7 +38,7 @@ class CloseAsyncTest {
 
   @AfterEach
   void close() {
-    time.run(client::close);
+    time.run(() -> client.shutdown(Duration.ZERO));
   }
 
   private Throwable failure(CompletableFuture<Void> closed) {

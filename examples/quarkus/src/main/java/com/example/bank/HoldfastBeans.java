@@ -21,7 +21,7 @@ class HoldfastBeans {
     return LockClient.builder(url).shutdownHook(false).connect();
   }
 
-  /** Runs after the requests have drained. Unlike close(), it releases no lock that is in use. */
+  /** Runs after the requests have drained. */
   void shutDown(@Disposes LockClient locks) {
     locks.shutdown(Duration.ofSeconds(5));
   }

@@ -131,6 +131,14 @@ final class Member implements Partitions, Membership.Listener {
     return slots.stream().map(Slot::run).filter(Objects::nonNull);
   }
 
+  boolean hasWorkerOn(Predicate<Thread> threads) {
+    return runs().map(WorkerRun::thread).anyMatch(threads);
+  }
+
+  String memberLock() {
+    return MemberNote.memberLock(context.group());
+  }
+
   /** Begins to leave. Any thread may call this, and it never blocks. */
   void drain() {
     context.loop().execute(this::beginLeaving);
@@ -200,7 +208,7 @@ final class Member implements Partitions, Membership.Listener {
   @Override
   public void close() {
     drain();
-    if (runs().anyMatch(run -> run.thread() == Thread.currentThread())) {
+    if (hasWorkerOn(thread -> thread == Thread.currentThread())) {
       return;
     }
     Duration limit = context.stopTimeout().plus(CLOSE_MARGIN);

@@ -5,6 +5,7 @@ import dev.holdfast.engine.session.ClosingTasks;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /** The members that one client runs, which end with it. Thread-safe; no method blocks. */
 public final class Members {
@@ -37,6 +38,16 @@ public final class Members {
   public void drain() {
     draining = true;
     running.forEach(Member::drain);
+  }
+
+  /**
+   * The member locks whose entries stay until one of these threads has returned from its worker.
+   */
+  public Set<String> memberLocksOfWorkers(Set<Thread> threads) {
+    return running.stream()
+        .filter(member -> member.hasWorkerOn(threads::contains))
+        .map(Member::memberLock)
+        .collect(Collectors.toSet());
   }
 
   /** The status of each member that has not left. */

@@ -426,16 +426,6 @@ public final class EngineLease {
   }
 
   /**
-   * Ends the lease without a store call; closing the session releases it in the store. Called under
-   * the queue's mutex.
-   */
-  void releaseWithSession() {
-    request.deferRelease();
-    release();
-    request.modeState().remove(this);
-  }
-
-  /**
    * Stops counting this lease as a user of the grant; returns true if no other lease uses the
    * grant. Idempotent. Called under the queue's mutex.
    */

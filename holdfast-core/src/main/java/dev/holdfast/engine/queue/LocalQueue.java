@@ -8,14 +8,11 @@ import dev.holdfast.engine.session.OutageTracker;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.StoreLease.OwnRequest;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -40,10 +37,6 @@ import org.jspecify.annotations.Nullable;
  * Under it, only the mutexes of the session's helpers are taken, and those never take this one.
  */
 public final class LocalQueue {
-  private static final AtomicReferenceFieldUpdater<LocalQueue, @Nullable StoreRequest>
-      CLAIMABLE_RELEASE =
-          AtomicReferenceFieldUpdater.newUpdater(
-              LocalQueue.class, StoreRequest.class, "claimableRelease");
 
   private final QueueServices client;
   private final ResourceId resource;
@@ -60,12 +53,6 @@ public final class LocalQueue {
   private Set<MinimumHold> minimumHolds = Set.of();
   // Guarded by mutex.
   private boolean retired;
-
-  // The held request, if a closing client may release it without the mutex: see claimRelease().
-  // Written atomically: a transition sets it, and the next transition or claimRelease() clears it.
-  private volatile @Nullable StoreRequest claimableRelease;
-  // Guarded by mutex: whether the last transition set claimableRelease.
-  private boolean releaseClaimOffered;
 
   // A hint that needs no lock: true while the previous holder is still waking the current holder
   // after a handoff.
@@ -160,13 +147,7 @@ public final class LocalQueue {
     T result;
     mutex.lock();
     try {
-      if (releaseClaimOffered && CLAIMABLE_RELEASE.getAndSet(this, null) == null) {
-        // A closing client has claimed the release since the last transition.
-        Objects.requireNonNull(lockState().exclusive().current()).releaseWithSession();
-      }
-      releaseClaimOffered = false;
       result = transition.apply(effects);
-      offerReleaseClaim();
       if (!retired && openRequests == 0 && lockState().idle()) {
         retired = true;
         effects.add(() -> client.retire(this));
@@ -176,30 +157,6 @@ public final class LocalQueue {
     }
     effects.run();
     return result;
-  }
-
-  /** Enables {@link #claimRelease} if the only state is one uncontended exclusive lease. */
-  private void offerReleaseClaim() {
-    EngineLease lease = lockState().exclusive().current();
-    if (lease != null
-        && !lease.hasLeaseTime()
-        && lease.request().canDeferRelease()
-        && openRequests == 1
-        && lockState().waiterCount() == 0) {
-      releaseClaimOffered = true;
-      CLAIMABLE_RELEASE.lazySet(this, lease.request());
-    }
-  }
-
-  /**
-   * The lock-free fast path of a closing client: makes the caller responsible for releasing a
-   * valid, uncontended exclusive lease. Returns the lease's request, or null if there is no such
-   * lease. The lease ends with its session or before the next transition, whichever comes first.
-   */
-  @Nullable StoreRequest claimRelease(long nowNanos) {
-    StoreRequest request = claimableRelease;
-    boolean valid = request != null && request.remainingNanos(nowNanos) > 0;
-    return valid && CLAIMABLE_RELEASE.compareAndSet(this, request, null) ? request : null;
   }
 
   <T extends @Nullable Object> T read(Supplier<T> reader) {
@@ -502,33 +459,8 @@ public final class LocalQueue {
     transition(effects -> lockState().rejectWaitersUnless(admitted, effects));
   }
 
-  /** Fails the waiters and releases the leases, because the client is closing. */
-  void close(ClosingReleases releases) {
-    transition(
-        effects -> {
-          lockState().close(releases, effects);
-          if (!minimumHolds.isEmpty()) {
-            releases.addMinimumHoldsOf(this);
-          }
-        });
-  }
-
-  /**
-   * Sends the releases that were delayed for a minimum hold time.
-   *
-   * @return the releases that must complete before the session closes: the delayed ones, and those
-   *     that first remove a minimum hold
-   */
-  public List<CompletableFuture<ReleaseOutcome>> flushMinimumHolds() {
-    return transitionAndGet(
-        effects -> {
-          List<CompletableFuture<ReleaseOutcome>> releases = new ArrayList<>();
-          for (MinimumHold minimum : List.copyOf(minimumHolds)) {
-            if (minimum.endDelay(effects) || !minimum.isCommitted()) {
-              releases.add(minimum.released());
-            }
-          }
-          return releases;
-        });
+  /** Sends the releases that were delayed for a minimum hold time. */
+  public void flushMinimumHolds() {
+    transition(effects -> List.copyOf(minimumHolds).forEach(minimum -> minimum.endDelay(effects)));
   }
 }

@@ -235,18 +235,4 @@ final class LockState {
       shared.rejectWaitersUnless(admitted, effects);
     }
   }
-
-  /** Fails all waiters before releasing the leases, so that no lease is handed off. */
-  void close(ClosingReleases releases, Effects effects) {
-    releaseCachedGrant(effects);
-    exclusive.failAllWaiters(releases, effects);
-    EngineLease writer = exclusive.current();
-    if (writer != null) {
-      releases.release(writer, effects);
-    }
-    if (shared != null) {
-      shared.failAllWaiters(releases, effects);
-      shared.leases().toList().forEach(lease -> releases.release(lease, effects));
-    }
-  }
 }

@@ -111,10 +111,6 @@ public final class MinimumHold {
     return committed && !discarded;
   }
 
-  CompletableFuture<ReleaseOutcome> released() {
-    return request.released();
-  }
-
   private CompletableFuture<HoldAnswer> replace(
       EngineLease lease, Duration minimumHoldTime, Effects effects) {
     long nowNanos = queue.client().nanos();
@@ -185,13 +181,11 @@ public final class MinimumHold {
     return true;
   }
 
-  /** Sends a delayed release now; false if there is none. */
-  boolean endDelay(Effects effects) {
-    if (delayedRelease == null) {
-      return false;
+  /** Sends a delayed release now, if there is one. */
+  void endDelay(Effects effects) {
+    if (delayedRelease != null) {
+      delayedRelease.cancel();
+      request.withdraw(effects);
     }
-    delayedRelease.cancel();
-    request.withdraw(effects);
-    return true;
   }
 }

@@ -363,15 +363,6 @@ abstract class ModeState {
     }
   }
 
-  /** Fails all waiters and withdraws their requests. */
-  final void failAllWaiters(ClosingReleases releases, Effects effects) {
-    if (waiters.isEmpty()) {
-      return;
-    }
-    waiters.requests().forEach(request -> releases.add(request.released()));
-    rejectWaitersUnless(spec -> false, effects);
-  }
-
   final HoldfastException closedFailure() {
     return queue.client().closedFailure(queue.resource().name());
   }

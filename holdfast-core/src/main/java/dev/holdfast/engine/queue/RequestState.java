@@ -17,8 +17,6 @@ enum RequestState {
   SHRINKING,
   /** Withdrawn. The release is sent as soon as no other call is in flight. */
   RELEASING,
-  /** Released locally by a closing client. Closing the session releases it in the store. */
-  CLOSING,
   DONE;
 
   boolean isWaiting() {

@@ -237,7 +237,7 @@ final class StoreRequest extends RequestDriver {
           finish(ReleaseOutcome.RELEASED, effects);
         }
       }
-      case AWAITING_RENEWAL, GRANTED, CLOSING, DONE -> {}
+      case AWAITING_RENEWAL, GRANTED, DONE -> {}
     }
   }
 
@@ -477,30 +477,6 @@ final class StoreRequest extends RequestDriver {
    */
   <T> CompletableFuture<T> submit(Priority priority, Supplier<CompletionStage<T>> call) {
     return flowControl().calls().submit(priority, call);
-  }
-
-  /** Whether the release may be left to the end of the session. */
-  boolean canDeferRelease() {
-    // A lock with waiters must be released individually, so that they are notified. Semaphores are
-    // always excluded, because stores do not report their waiters. A non-null releaseState
-    // indicates a minimum hold time or a downgrade.
-    return state == RequestState.GRANTED
-        && idle()
-        && leaseCount <= 1
-        && releaseState == null
-        && (!budget.waiterReported() || session().store().assumesWaiters())
-        && resource().kind() == ResourceKind.LOCK;
-  }
-
-  void deferRelease() {
-    state = RequestState.CLOSING;
-  }
-
-  /** Completes a deferred release. */
-  void onSessionClosed(ReleaseOutcome outcome, Effects effects) {
-    if (state == RequestState.CLOSING) {
-      finish(outcome, effects);
-    }
   }
 
   private void onReleased(ReleaseAnswer answer, Effects effects) {

@@ -136,10 +136,6 @@ final class WaitList {
     return coalesced.size();
   }
 
-  Stream<StoreRequest> requests() {
-    return Stream.concat(dedicated.keySet().stream(), Stream.ofNullable(coalescedRequest));
-  }
-
   /** The request that serves a waiter; null if there is none. */
   @Nullable StoreRequest requestOf(Waiter waiter) {
     StoreRequest match = waiter.dedicatedRequest();

@@ -1,7 +1,6 @@
 package dev.holdfast.engine.session;
 
 import dev.holdfast.spi.ResourceId;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -58,11 +57,6 @@ public final class AsyncReleases {
    */
   public @Nullable CompletableFuture<?> pendingFor(ResourceId resource) {
     return byResource.get(resource);
-  }
-
-  /** One future for each pending release. */
-  public List<CompletableFuture<?>> allPending() {
-    return pending.stream().<CompletableFuture<?>>map(Release::completedInTime).toList();
   }
 
   private void stopAwaiting(Release release, boolean completed) {

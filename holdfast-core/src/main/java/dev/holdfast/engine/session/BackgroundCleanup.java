@@ -4,7 +4,6 @@ import dev.holdfast.engine.flow.CallQueue;
 import dev.holdfast.engine.flow.Priority;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
-import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.StoreSession;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -12,7 +11,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 
 /**
  * A session's best-effort cleanup calls. They are not retried: after a failure the store repeats
@@ -84,22 +82,13 @@ final class BackgroundCleanup {
     var unused = toSuccessFlag(store.close());
   }
 
-  /** Ends a closing client's session; completes with whether the store has confirmed. */
-  CompletableFuture<Boolean> close() {
-    return closeAfterReleases(store::close);
-  }
-
-  /** Like {@link #close}, and also releases the given requests, which still hold their locks. */
-  CompletableFuture<Boolean> closeAndRelease(Iterable<Known> unreleased) {
-    return closeAfterReleases(() -> store.closeHolding(unreleased));
-  }
-
   /**
-   * Queues the close behind the pending releases, so that those are sent first and their waiters
-   * are notified.
+   * Ends a closing client's session; completes with whether the store has confirmed. The call is
+   * queued behind the pending releases, so that those are sent first and their waiters are
+   * notified.
    */
-  private CompletableFuture<Boolean> closeAfterReleases(Supplier<CompletionStage<Void>> close) {
-    return toSuccessFlag(calls.submit(Priority.BACKGROUND, close));
+  CompletableFuture<Boolean> close() {
+    return toSuccessFlag(calls.submit(Priority.BACKGROUND, store::close));
   }
 
   private CompletableFuture<Boolean> toSuccessFlag(CompletionStage<Void> closing) {

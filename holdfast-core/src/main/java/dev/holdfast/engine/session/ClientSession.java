@@ -175,6 +175,11 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
     return finalState.get() == null ? clock.remainingNanos(nowNanos) : 0;
   }
 
+  /** The time until the last renewal runs out, even if the session has ended. May be negative. */
+  public long untilExpiryNanos(long nowNanos) {
+    return clock.remainingNanos(nowNanos);
+  }
+
   /**
    * Whether the session may have expired, because a renewal is overdue or the machine was
    * suspended. If so, starts a renewal; new leases must be withheld until it succeeds.
@@ -300,24 +305,10 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
   }
 
   /**
-   * Closes the session, which also releases the given locks in the store. The caller then calls
-   * {@link #endRequests}.
-   *
-   * @return completes with whether the store has confirmed
-   */
-  public CompletableFuture<Boolean> closeAndRelease(Iterable<Known> unreleased) {
-    if (!finalState.compareAndSet(null, FinalState.CLOSED)) {
-      return CompletableFuture.completedFuture(false);
-    }
-    stop();
-    return cleanup.closeAndRelease(unreleased);
-  }
-
-  /**
    * Ends the requests that remain after closing, as if the store had reported the session gone.
    * Their responses no longer matter.
    */
-  public void endRequests() {
+  private void endRequests() {
     members.notifyLost(LossReason.STORE_SAID);
   }
 
@@ -467,6 +458,11 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
   public List<Known> known() {
     verifications.incrementAndGet();
     return members.trackedRequests();
+  }
+
+  /** Whether a request is granted and not being released, even if its lease was revoked. */
+  public boolean holdsGrants() {
+    return members.trackedRequests().stream().anyMatch(Known::held);
   }
 
   /** How often the store has listed the requests. It rises before any request is read. */

@@ -16,6 +16,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class Blocking {
 
+  private static final long FIRST_POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private Blocking() {}
@@ -100,12 +101,14 @@ public final class Blocking {
   public static boolean poll(
       BooleanSupplier condition, CompletableFuture<?> abort, long deadlineNanos, TimeSource time) {
     Signal aborted = Signal.of(abort);
+    long pauseNanos = FIRST_POLL_NANOS;
     while (!condition.getAsBoolean()) {
       long remainingNanos = deadlineNanos - time.nanos();
       if (remainingNanos <= 0
-          || awaitUninterruptibly(aborted, Math.min(POLL_NANOS, remainingNanos), time)) {
+          || awaitUninterruptibly(aborted, Math.min(pauseNanos, remainingNanos), time)) {
         return false;
       }
+      pauseNanos = Math.min(POLL_NANOS, 2 * pauseNanos);
     }
     return true;
   }

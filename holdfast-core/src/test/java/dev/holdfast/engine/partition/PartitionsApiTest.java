@@ -87,7 +87,7 @@ class PartitionsApiTest {
   }
 
   @Test
-  void closingTheClient_interruptsTheWorker() throws Exception {
+  void endOfTheShutdownTimeout_interruptsTheWorker() throws Exception {
     CountDownLatch ended = new CountDownLatch(1);
     Partitions member =
         client
@@ -103,7 +103,7 @@ class PartitionsApiTest {
                 });
     started.await();
 
-    client.close();
+    client.shutdown(Duration.ZERO);
 
     ended.await();
     member.close();

@@ -10,7 +10,6 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.flow.Backlog;
 import dev.holdfast.engine.flow.ErrorDetailLimiters;
 import dev.holdfast.engine.flow.ShardFlowControl;
-import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.ClientSession;
@@ -59,13 +58,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the state transitions of a lock request, against a store whose responses the test controls.
  *
- * <p>A closing client <i>claims</i> a lease's release in order to perform it by closing the
- * session. After a system suspend, leases and new grants are not valid until the session has been
+ * <p>After a system suspend, leases and new grants are not valid until the session has been
  * renewed.
  */
 class StoreRequestTest {
@@ -181,45 +178,6 @@ class StoreRequestTest {
   }
 
   @Test
-  void releaseClaimedByClosingClient_endsTheLeaseBeforeTheStoreConfirms() {
-    EngineLease lease = acquire();
-    assertThat(queue.claimRelease(time.nanos())).isSameAs(lease.request());
-    assertThat(queue.claimRelease(time.nanos())).isNull();
-    List<Boolean> heldAtStoreCall = new ArrayList<>();
-
-    var unused =
-        lease
-            .request()
-            .session()
-            .closeAndRelease(
-                () -> {
-                  heldAtStoreCall.add(lease.held(time.nanos()));
-                  return List.<Known>of().iterator();
-                });
-    CompletableFuture<ReleaseOutcome> release = queue.release(lease);
-    queue.transition(effects -> lease.request().onSessionClosed(ReleaseOutcome.RELEASED, effects));
-
-    assertThat(heldAtStoreCall).containsExactly(false);
-    assertThat(release).isCompletedWithValue(ReleaseOutcome.RELEASED);
-    assertThat(lease.lossReason()).isNull();
-    assertThat(store.released).isEmpty();
-  }
-
-  @Test
-  void releaseClaimedByClosingClient_preventsReentry() {
-    queue.addWaiter(
-        Waiter.forCurrentThread(
-            AcquireSpec.of(Request.ALL, Waits.NANOS_MAX, time.nanos(), LockOptions.NONE, true)));
-    ThreadHold hold = queue.hold(Thread.currentThread(), LockMode.WRITE);
-    assertThat(queue.reenter(hold, LockMode.WRITE)).isTrue();
-    assertThat(queue.claimRelease(time.nanos())).isNotNull();
-
-    assertThat(queue.reenter(hold, LockMode.WRITE)).isFalse();
-    assertThat(queue.reenter(hold, LockMode.READ)).isFalse();
-    assertThat(queue.holdCount(Thread.currentThread(), LockMode.WRITE)).isEqualTo(2);
-  }
-
-  @Test
   void queueWithSingleLease_discardsLockState_andRebuildsItOnDemand() {
     EngineLease lease = acquire();
     LockState before = queue.read(queue::lockState);
@@ -234,22 +192,6 @@ class StoreRequestTest {
 
     assertThat(queue.release(lease)).isCompletedWithValue(ReleaseOutcome.HANDED_OFF);
     assertThat(queue.exclusiveLease()).isSameAs(next.lease());
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"expired", "leaseTime", "released", "remoteWaiter", "localWaiter"})
-  void releaseOfEndedTimedOrContendedLease_cannotBeClaimedByClosingClient(String reason) {
-    EngineLease lease = acquire();
-    long nowNanos = time.nanos();
-    switch (reason) {
-      case "expired" -> nowNanos += TTL.toNanos();
-      case "leaseTime" -> queue.transition(effects -> lease.startLeaseTime(TTL, new Effects()));
-      case "released" -> queue.release(lease).join();
-      case "remoteWaiter" -> store.listener.onOthersWait(lease.request().id());
-      default -> queue.addWaiter(Waiter.withCallback(lease.spec(), () -> {}));
-    }
-
-    assertThat(queue.claimRelease(nowNanos)).isNull();
   }
 
   @Test

@@ -35,13 +35,16 @@ class ForcedEndTest extends SafetyFixture {
   }
 
   @Test
-  void close_endsLeasesWaitersAndTheSession() {
-    Lease lease = acquire(lock);
-    CompletableFuture<Lease> waiter = lock.acquireAsync(WAIT);
+  void close_endsItsThreadsLocks_waitersAndTheSession() {
+    assertThat(lock.tryLock()).isTrue();
+    Lease lease = lock.currentLease().orElseThrow();
+    Lease busy = acquire(rival.lock("busy"));
+    CompletableFuture<Lease> waiter = client.lock("busy").acquireAsync(WAIT);
     client.close();
     assertThat(lease.isHeld()).isFalse();
     assertFailed(waiter, ClientClosedException.class);
-    assertThat(space.sessions()).isEmpty();
+    assertThat(busy.isHeld()).isTrue();
+    assertThat(space.sessions()).as("only the rival's").hasSize(1);
   }
 
   @Test

@@ -58,7 +58,7 @@ abstract class SafetyFixture {
   void closeClients() {
     links.forEach(ScriptedStore::heal);
     runRetries();
-    clients.forEach(LockClient::close);
+    clients.forEach(each -> each.shutdown(Duration.ZERO));
     space.close();
   }
 

@@ -52,6 +52,7 @@ class LockObservationsTest {
     LockObservations observations = new LockObservations(registry, "memory");
     Lease lease = observations.tryAcquire(client.lock("k"), Duration.ZERO).orElseThrow();
     assertThat(observations.tryAcquire(client.lock("k"), Duration.ZERO)).isEmpty();
+    lease.close();
     client.close();
     assertThatThrownBy(() -> observations.tryAcquire(client.lock("k"), Duration.ZERO))
         .isInstanceOf(ClientClosedException.class);

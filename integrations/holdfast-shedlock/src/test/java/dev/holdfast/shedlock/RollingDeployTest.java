@@ -167,7 +167,7 @@ class RollingDeployTest {
   void leaseEndsWhileTheOldProviderIsSlow_theJobDoesNotRun() {
     LockProvider slow =
         configuration -> {
-          client.close();
+          client.shutdown(Duration.ZERO);
           return old.lock(configuration);
         };
 

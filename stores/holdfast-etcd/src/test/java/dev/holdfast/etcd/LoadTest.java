@@ -54,7 +54,7 @@ class LoadTest {
     nanosPerByte = 0;
     try (server;
         proxy) {
-      clients.forEach(LockClient::close);
+      clients.forEach(each -> each.shutdown(Duration.ZERO));
     }
   }
 
@@ -138,8 +138,9 @@ class LoadTest {
   @Tag("full")
   void manyHandoffsOverSlowLink_doNotStarveRenewals() throws Exception {
     LockClient holderClient = clientWithLongTimeouts(server.port());
-    assertThat(allOf(listOf(1500, i -> holderClient.lock("k" + i).acquireAsync(WAIT))))
-        .succeedsWithin(WAIT);
+    List<CompletableFuture<Lease>> held =
+        listOf(1500, i -> holderClient.lock("k" + i).acquireAsync(WAIT));
+    assertThat(allOf(held)).succeedsWithin(WAIT);
     LockClient waiterClient = client(proxy.port(), "ttl=15s");
     Lease unrelatedLease = waiterClient.lock("bystander").acquire(WAIT);
     List<CompletableFuture<Lease>> waits =
@@ -150,6 +151,10 @@ class LoadTest {
     long requestsBefore = transactionCount();
     // At most 50 kB per second.
     nanosPerByte = 20_000;
+    held.forEach(
+        lease -> {
+          var unused = lease.join().closeAsync();
+        });
     holderClient.close();
     assertThat(allOf(waits)).succeedsWithin(WAIT);
     assertThat(unrelatedLease.isHeld()).isTrue();

@@ -314,8 +314,8 @@ class ProgressTest {
     // With the default timeouts, which bound the close.
     LockClient client =
         database.closeLater(LockClient.connect(database.tables().uriThrough(proxy.port())));
+    List<CompletableFuture<Lease>> leases = new ArrayList<>();
     for (int batch = 0; batch < 40; batch++) {
-      List<CompletableFuture<Lease>> leases = new ArrayList<>();
       for (int i = 0; i < 500; i++) {
         leases.add(client.lock(batch + "-" + i).acquireAsync().toCompletableFuture());
       }
@@ -323,6 +323,10 @@ class ProgressTest {
     }
     proxy.delay(Direction.TO_SERVER, Duration.ofMillis(1));
 
+    leases.forEach(
+        lease -> {
+          var unused = lease.join().closeAsync();
+        });
     client.close();
 
     assertThat(database.count(database.sessionTable())).isZero();

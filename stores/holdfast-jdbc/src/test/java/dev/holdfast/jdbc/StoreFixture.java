@@ -22,6 +22,7 @@ import dev.holdfast.testing.server.SharedServers;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -301,7 +302,12 @@ final class StoreFixture implements AutoCloseable {
     AssertionError failure = new AssertionError("A resource of the test was not closed");
     while (!resources.isEmpty()) {
       try {
-        resources.pop().close();
+        AutoCloseable resource = resources.pop();
+        if (resource instanceof LockClient client) {
+          // Tests leave locks held, for which close() would wait.
+          client.shutdown(Duration.ZERO);
+        }
+        resource.close();
       } catch (Exception | AssertionError e) {
         failure.addSuppressed(e);
       }

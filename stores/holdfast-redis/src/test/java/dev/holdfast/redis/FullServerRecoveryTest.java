@@ -54,12 +54,17 @@ class FullServerRecoveryTest {
         RawRedis raw = server.raw()) {
       long limit;
       try (LockClient client = lenientBuilder(server.uri()).connect()) {
-        IntStream.range(0, LOCKS)
-            .mapToObj(i -> client.lock(PADDING + i).acquireAsync())
-            .toList()
-            .forEach(lease -> assertThat(lease).succeedsWithin(WAIT_TIMEOUT));
+        var leases =
+            IntStream.range(0, LOCKS)
+                .mapToObj(i -> client.lock(PADDING + i).acquireAsync())
+                .toList();
+        leases.forEach(lease -> assertThat(lease).succeedsWithin(WAIT_TIMEOUT));
         limit = reduceMemoryLimit(raw);
         assertFull(client);
+        leases.forEach(
+            lease -> {
+              var unused = lease.join().closeAsync();
+            });
       }
       assertThat(keyCount(raw)).isLessThan(PERMANENT_KEYS);
       assertThat(usedMemory(raw)).isLessThan(limit);

@@ -13,6 +13,7 @@ import dev.holdfast.LockListener;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -130,7 +131,7 @@ final class RestartFixture implements AutoCloseable {
 
   @Override
   public void close() {
-    clients.forEach(LockClient::close);
+    clients.forEach(each -> each.shutdown(Duration.ZERO));
     proxy.close();
     server.close();
   }

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -42,6 +43,11 @@ class BurstTest extends ServerFixture {
     assertThat(held).allMatch(lease -> lease.join().isHeld());
     assertThat(requestNodeCount()).isEqualTo(count + 500);
     long total = bytes.get();
+    Stream.concat(held.stream(), duringStall.stream())
+        .forEach(
+            lease -> {
+              var unused = lease.join().closeAsync();
+            });
     client.close();
     await(() -> requestNodeCount() == 0);
     return total;
@@ -67,6 +73,13 @@ class BurstTest extends ServerFixture {
     assertThat(granted).isBetween(8000, 10_000);
     assertThat(requestNodeCount()).isEqualTo(1 + granted);
     assertThat(unrelatedLease.isHeld()).isTrue();
+    unrelatedLease.close();
+    waits.stream()
+        .filter(wait -> !wait.isCompletedExceptionally())
+        .forEach(
+            lease -> {
+              var unused = lease.join().closeAsync();
+            });
     client.close();
     await(() -> requestNodeCount() == 0);
   }
@@ -79,7 +92,8 @@ class BurstTest extends ServerFixture {
   @Tag("full")
   void manyHandoffsOverSlowLink_doNotStarveRenewals() throws Exception {
     LockClient first = client();
-    assertThat(all(acquire(first, "k", 2000))).succeedsWithin(LONG_WAIT);
+    List<CompletableFuture<Lease>> held = acquire(first, "k", 2000);
+    assertThat(all(held)).succeedsWithin(LONG_WAIT);
     TcpProxy proxy = proxy();
     LockClient second = closeAfterTest(LockClient.connect(address(proxy.port()) + "?ttl=15s"));
     Lease unrelatedLease = second.lock("bystander").acquire(WAIT);
@@ -92,6 +106,10 @@ class BurstTest extends ServerFixture {
         chunk -> {
           LockSupport.parkNanos(chunk.length * 20_000L);
           return chunk;
+        });
+    held.forEach(
+        lease -> {
+          var unused = lease.join().closeAsync();
         });
     first.close();
     assertThat(all(waits)).succeedsWithin(LONG_WAIT);

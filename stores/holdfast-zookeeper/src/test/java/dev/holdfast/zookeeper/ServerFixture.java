@@ -43,6 +43,10 @@ public abstract class ServerFixture {
   final void closeAll() throws Exception {
     try (server) {
       for (AutoCloseable each : opened) {
+        if (each instanceof LockClient client) {
+          // Many tests leave leases open, which close() would keep renewing.
+          client.shutdown(Duration.ZERO);
+        }
         each.close();
       }
     }

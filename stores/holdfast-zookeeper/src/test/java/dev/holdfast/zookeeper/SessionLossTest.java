@@ -144,6 +144,7 @@ class SessionLossTest extends ServerFixture {
     awaitChildren(path("k0"), 1);
     assertThat(children(path("denied"))).hasSize(1);
     await(() -> server.getSessionTracker().globalSessions().size() == 2);
+    leases.forEach(lease -> lease.join().close());
     first.close();
     second.close();
     await(() -> server.getSessionTracker().globalSessions().isEmpty());

@@ -94,7 +94,7 @@ final class CommandSupervisor {
     try {
       exitCode = supervise();
     } catch (InterruptedException | RuntimeException | Error failure) {
-      command.abort(); // The caller closes the client, which releases the lock.
+      command.abort(); // The caller then releases the lock.
       throw failure;
     } finally {
       supervisionEnded.countDown();

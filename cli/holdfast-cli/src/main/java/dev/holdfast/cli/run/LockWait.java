@@ -70,6 +70,8 @@ final class LockWait {
         progress.report(inspected.view(), nowNanos);
       } else if (event instanceof RunEvent.Signalled s && s.signal().abortsLockWait()) {
         request.cancel(false); // The library releases a lock granted during the cancellation.
+        var unusedRelease =
+            request.thenCompose(Lease::closeAsync); // One that was granted before it.
         return new Stopped(ExitCode.ofSignal(s.signal().number()));
       }
     }

@@ -109,7 +109,12 @@ public final class Run {
     LockWait.Result result = new LockWait(events, notices).await(lock, options, client.store());
     if (result instanceof LockWait.Granted granted) {
       store.retainFor(options.atLeast());
-      return supervise(granted.lease(), client, launcher);
+      try {
+        return supervise(granted.lease(), client, launcher);
+      } finally {
+        // If the command could not start, or was aborted. Closing the client awaits the release.
+        var unused = granted.lease().closeAsync();
+      }
     } else if (result instanceof LockWait.Stopped stopped) {
       return stopped.exitCode();
     }

@@ -215,7 +215,7 @@ class RollingDeployTest {
     FutureTask<Boolean> waiter = new FutureTask<>(lock::lock, true);
     startWaitingForTheOldLock(waiter);
 
-    client.close();
+    client.shutdown(Duration.ZERO);
     oldHolder.unlock();
 
     assertThatThrownBy(waiter::get).hasCauseInstanceOf(CannotAcquireLockException.class);
@@ -227,7 +227,7 @@ class RollingDeployTest {
     LockRegistry old = DATABASE.oldRegistry();
     LockRegistry slow =
         lockKey -> {
-          client.close();
+          client.shutdown(Duration.ZERO);
           return old.obtain(lockKey);
         };
 

@@ -23,9 +23,9 @@ import org.springframework.scheduling.TaskScheduler;
 import org.springframework.util.ClassUtils;
 
 /**
- * Shuts a {@link LockClient} bean down gracefully just before Spring closes it, because closing
- * alone would release locks that are still in use. Also orders the destruction of beans, so that
- * this happens after the work that Spring waits for, and before the database is closed.
+ * Shuts a {@link LockClient} bean down just before Spring closes it, so that it waits only for the
+ * rest of the shutdown timeout. Also orders the destruction of beans, so that this happens after
+ * the work that Spring waits for, and before the database is closed.
  */
 public final class ClientShutdown
     implements DestructionAwareBeanPostProcessor, ApplicationListener<ContextClosedEvent> {

@@ -131,7 +131,7 @@ public final class PartitionMembers
     members.forEach(ManagedMember::abandon);
     synchronized (this) {
       if (privateClient != null) {
-        privateClient.close();
+        privateClient.shutdown(calls.timeoutLeft());
       }
     }
   }

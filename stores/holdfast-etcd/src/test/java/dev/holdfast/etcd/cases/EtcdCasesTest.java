@@ -77,7 +77,7 @@ class EtcdCasesTest {
     List<CompletableFuture<Void>> closing = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       LockClient client = LockClient.connect(server.uri() + "?ttl=1s");
-      client.lock("k" + i).acquire(WAIT);
+      client.lock("k" + i).acquire(WAIT).close();
       long pause = ThreadLocalRandom.current().nextLong(1_200);
       closing.add(
           CompletableFuture.runAsync(

@@ -59,7 +59,7 @@ class PredecessorWatchTest {
           leases.get(4).get(30, TimeUnit.SECONDS).close();
         }
       } finally {
-        clients.forEach(LockClient::close);
+        clients.forEach(each -> each.shutdown(Duration.ZERO));
       }
     }
   }

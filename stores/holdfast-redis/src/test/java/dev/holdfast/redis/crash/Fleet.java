@@ -115,6 +115,6 @@ final class Fleet implements AutoCloseable {
 
   @Override
   public void close() {
-    clients.forEach(LockClient::close);
+    clients.forEach(each -> each.shutdown(Duration.ZERO));
   }
 }

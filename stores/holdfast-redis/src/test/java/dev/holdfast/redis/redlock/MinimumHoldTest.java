@@ -53,8 +53,10 @@ class MinimumHoldTest {
     long token;
     try (LockClient client = nodes.connect(OPTIONS)) {
       client.lock("free").acquire(WAIT).close();
-      token = client.lock("job").atLeast(HOUR).acquire(WAIT).fencingToken();
-      awaitMinimumHoldOnAllNodes();
+      try (Lease lease = client.lock("job").atLeast(HOUR).acquire(WAIT)) {
+        token = lease.fencingToken();
+        awaitMinimumHoldOnAllNodes();
+      }
     }
     assertThat(nodes.command(1, "SET", KEY, "theirs", "NX", "PX", "1000")).isEqualTo("null");
     assertThat(nodes.value(1, KEY)).isEqualTo(nodes.value(2, KEY));

@@ -37,14 +37,15 @@ final class CloseContract {
   }
 
   @Test
-  void close_releasesAllLeases_andWaitersAcquire() throws Exception {
+  void close_releasesTheLocksOfItsThread_andWaitersAcquire() throws Exception {
     DistributedLock waiterLock = fixture.client().lock(fixture.name());
     LockClient closing = fixture.client();
-    List<Lease> leases = new ArrayList<>();
-    leases.add(closing.lock(fixture.name()).acquire(LONG_WAIT));
+    List<DistributedLock> locks = new ArrayList<>(List.of(closing.lock(fixture.name())));
     for (int i = 0; i < 20; i++) {
-      leases.add(closing.lock(fixture.name() + "-" + i).acquire(LONG_WAIT));
+      locks.add(closing.lock(fixture.name() + "-" + i));
     }
+    locks.forEach(DistributedLock::lock);
+    List<Lease> leases = locks.stream().map(lock -> lock.currentLease().orElseThrow()).toList();
     AtomicInteger lossNotifications = new AtomicInteger();
     leases.forEach(lease -> lease.onLost(lossNotifications::incrementAndGet));
     TestThread waiter = fixture.thread();
@@ -53,10 +54,28 @@ final class CloseContract {
     closing.close();
     assertThat(acquired.get(5, TimeUnit.SECONDS)).isTrue();
     assertThat(leases).noneMatch(Lease::isHeld);
-    leases.forEach(Lease::close);
+    locks.forEach(DistributedLock::unlock);
     assertThat(lossNotifications).hasValue(0);
     waiter.run(waiterLock::unlock);
     fixture.awaitEmptyStore();
+  }
+
+  @Test
+  void close_leavesTheLockOfAWorkingThreadToExpire() throws Exception {
+    LockClient closing =
+        fixture.client(
+            options -> options.sessionTtl(ContractFixture.SHORT_TTL).shutdownGrace(Duration.ZERO));
+    DistributedLock lock = closing.lock(fixture.name());
+    TestThread worker = fixture.thread();
+    worker.run(lock::lock);
+    Lease lease = worker.submit(() -> lock.currentLease().orElseThrow()).get(20, TimeUnit.SECONDS);
+    DistributedLock rival = fixture.client().lock(fixture.name());
+    long validUntilNanos = System.nanoTime() + lease.remaining().toNanos();
+
+    closing.close();
+
+    rival.acquire(LONG_WAIT).close();
+    assertThat(System.nanoTime() - validUntilNanos).isPositive();
   }
 
   @Test
@@ -103,9 +122,9 @@ final class CloseContract {
   void close_whileTheStoreIsUnreachable_returnsInBoundedTime() throws Exception {
     FaultyNetwork network = fixture.network();
     LockClient client = fixture.client(network);
-    client.lock(fixture.name()).acquire(LONG_WAIT);
-    network.store().disconnect();
     TestThread closing = fixture.thread();
+    closing.run(client.lock(fixture.name())::lock);
+    network.store().disconnect();
     CompletableFuture<Boolean> closed = closing.start(client::close);
     assertThat(closed.get(Waits.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
   }

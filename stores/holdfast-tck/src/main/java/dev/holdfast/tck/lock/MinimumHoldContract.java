@@ -255,6 +255,7 @@ final class MinimumHoldContract {
     assertThat(holder().minimumHoldUntil()).isPresent();
     assertThat(holder().minimumHoldOnly()).isFalse();
     assertThat(operatorLock.inspect().queue()).isEmpty();
+    lease.close();
     client.close();
     CompletableFuture<Lease> next = operatorLock.acquireAsync(WAIT);
     fixture.awaitQueue(1);

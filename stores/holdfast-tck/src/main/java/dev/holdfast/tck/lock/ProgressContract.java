@@ -173,7 +173,7 @@ final class ProgressContract {
     LockClient healthy = fixture.client();
     FaultyNetwork network = fixture.network();
     LockClient cutOff = lastingClient(network.uri());
-    inBatches(blocked, name -> cutOff.lock(name).acquireAsync(LONG_WAIT));
+    blocked.forEach(name -> cutOff.lock(name).lock());
     network.store().disconnect();
     List<CompletableFuture<Lease>> waiters = new ArrayList<>();
 

@@ -187,7 +187,7 @@ final class ShutdownContract {
   }
 
   @Test
-  void close_endsAShutdown_andReleasesImmediately() throws Exception {
+  void close_byTheLastHolder_endsAShutdown() throws Exception {
     client.lock(name).lock();
     CompletableFuture<Boolean> shutdown = beginShutdown(client);
     assertHeldUntilClosed(client, name);

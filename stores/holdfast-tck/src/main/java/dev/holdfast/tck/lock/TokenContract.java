@@ -1,9 +1,11 @@
 package dev.holdfast.tck.lock;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.fixture.ContractExtension;
@@ -73,5 +75,6 @@ final class TokenContract {
     try (Lease next = fixture.client().lock(fixture.name()).acquire(LONG_WAIT)) {
       assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());
     }
+    assertThatThrownBy(lease::close).isInstanceOf(LockLostException.class);
   }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.tck.readwrite;
 
-import static dev.holdfast.tck.fixture.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -184,17 +183,19 @@ final class ReadWriteContract {
   }
 
   @Test
-  void closedClient_releasesItsReadLocks() throws Exception {
+  void closedClient_releasesItsThreadsReadLock_andKeepsAHandleUntilItIsClosed() throws Exception {
     // The TTL is longer than the test waits, so expiry cannot free the lock.
     LockClient closingClient = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
-    fixture.thread().run(closingClient.readWriteLock(fixture.name()).readLock()::lock);
     Lease handle =
         closingClient.readWriteLock(fixture.name()).readLock().acquireAsync(LONG_WAIT).get();
+    closingClient.readWriteLock(fixture.name()).readLock().lock();
     CompletableFuture<Lease> writer =
         fixture.track(otherClientLock.writeLock().acquireAsync(LONG_WAIT));
     fixture.awaitQueue(1);
     closingClient.close();
+    assertThat(handle.isHeld()).isTrue();
+    assertThat(writer).isNotDone();
+    handle.close();
     writer.get(10, TimeUnit.SECONDS).close();
-    await("the handle to be released").until(() -> !handle.isHeld());
   }
 }

@@ -209,16 +209,18 @@ final class PermitsAcquireContract {
   }
 
   @Test
-  void closedClient_releasesItsPermits() throws Exception {
+  void closedClient_keepsItsPermitsUntilTheyAreReleased() throws Exception {
     // The TTL is longer than the test waits, so expiry cannot free the permits.
     LockClient closingClient = fixture.client(options -> options.sessionTtl(Duration.ofMinutes(1)));
-    Permits closedPermits = closingClient.semaphore(fixture.name()).acquire(3);
+    Permits openPermits = closingClient.semaphore(fixture.name()).acquire(3);
     CompletableFuture<Permits> waiting =
         fixture.track(otherClientSemaphore.acquireAsync(2, LONG_WAIT));
     awaitQueue(1);
     closingClient.close();
+    assertThat(openPermits.isHeld()).isTrue();
+    assertThat(waiting).isNotDone();
+    openPermits.close();
     waiting.get(10, TimeUnit.SECONDS).close();
-    await("the permits to be released").until(() -> !closedPermits.isHeld());
   }
 
   @Test

@@ -5,6 +5,7 @@ import dev.holdfast.LockClient;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /** A client that holds locks until it is closed or killed. Not thread-safe. */
@@ -37,9 +38,15 @@ final class HoldingClient {
     return growth;
   }
 
-  /** Closes the client, and returns how many nanoseconds that took. */
+  /** Closes the leases and the client, and returns how many nanoseconds that took. */
   long close() {
     long start = System.nanoTime();
+    for (int first = 0; first < leases.size(); first += IN_FLIGHT_MAX) {
+      leases.subList(first, Math.min(leases.size(), first + IN_FLIGHT_MAX)).stream()
+          .map(Lease::closeAsync)
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
     client.close();
     return System.nanoTime() - start;
   }

@@ -25,7 +25,7 @@ public final class ManyLocksRun {
    *
    * @param timeUntilFree the time until another client had acquired an evenly spread sample of the
    *     locks
-   * @param timeToClose the time until {@code close()} returned
+   * @param timeToClose the time until all leases and their client were closed
    * @param keysLeft how many more keys Redis had than before the locks were acquired
    * @param timeToKeyCount the time until {@code keysLeft} was counted: when it reached zero, or at
    *     the timeout

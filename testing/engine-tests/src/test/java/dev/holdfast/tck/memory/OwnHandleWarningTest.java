@@ -52,8 +52,9 @@ class OwnHandleWarningTest {
     lock.acquire(LONG).close();
 
     assertThat(closing).succeedsWithin(LONG);
-    assertThat(lock.tryAcquire(Duration.ZERO)).isPresent();
-    assertThat(lock.tryAcquire(Duration.ZERO)).isEmpty();
+    try (Lease unused = lock.tryAcquire(Duration.ZERO).orElseThrow()) {
+      assertThat(lock.tryAcquire(Duration.ZERO)).isEmpty();
+    }
     assertThat(log.messages()).isEmpty();
   }
 

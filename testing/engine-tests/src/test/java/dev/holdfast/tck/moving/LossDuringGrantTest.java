@@ -47,7 +47,7 @@ class LossDuringGrantTest {
 
   @AfterEach
   void close() {
-    List.of(moving, onlyPrevious, onlyNext).forEach(LockClient::close);
+    List.of(moving, onlyPrevious, onlyNext).forEach(client -> client.shutdown(Duration.ZERO));
     previous.close();
     next.close();
   }

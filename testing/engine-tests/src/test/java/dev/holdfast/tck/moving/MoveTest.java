@@ -46,7 +46,7 @@ class MoveTest {
 
   @AfterEach
   void close() {
-    clients.forEach(LockClient::close);
+    clients.forEach(client -> client.shutdown(Duration.ZERO));
     stores.forEach(MemoryUnderTest::close);
   }
 

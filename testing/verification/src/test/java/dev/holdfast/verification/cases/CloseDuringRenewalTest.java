@@ -32,7 +32,7 @@ class CloseDuringRenewalTest {
         for (int j = 0; j < CONCURRENT_CLIENTS; j++) {
           String name = "k" + (i + j);
           LockClient client = LockClient.builder(uri).sessionTtl(Duration.ofSeconds(1)).connect();
-          client.lock(name).acquire(TestTimeouts.LONG);
+          client.lock(name).acquire(TestTimeouts.LONG).close();
           Duration delay = Duration.ofMillis(ThreadLocalRandom.current().nextLong(1_200));
           closing.add(fixture.start(() -> closeAfter(delay, client)));
         }

@@ -66,7 +66,7 @@ class MixedSweepTest implements UsesReleases {
         LockClient older = olderVersion.connect(uri(server));
         LockClient current = LockClient.connect(uri(server))) {
       for (int i = 0; i < 1100; i++) {
-        var unused = current.lock("k" + i).acquire(ZERO);
+        assertThat(current.lock("k" + i).tryLock()).isTrue();
       }
       Future<Lease> queued = older.lock("k0").acquireAsync();
       await().until(() -> current.lock("k0").inspect().queue().size() == 1);

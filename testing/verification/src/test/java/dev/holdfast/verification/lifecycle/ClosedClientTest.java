@@ -71,11 +71,13 @@ class ClosedClientTest {
     CompletableFuture<Boolean> blocked = new CompletableFuture<>();
     Lease first = client.lock("a").acquire(WAIT);
     Lease second = client.lock("b").acquire(WAIT);
-    CompletableFuture<Void> closed = client.lock("b").acquireAsync(WAIT).thenRun(client::close);
+    CompletableFuture<Void> closed =
+        client.lock("b").acquireAsync(WAIT).thenAccept(Lease::close).thenRun(client::close);
     CompletableFuture<Void> waitingForClose =
         client
             .lock("a")
             .acquireAsync(WAIT)
+            .thenAccept(Lease::close)
             .thenRun(
                 () -> {
                   blocked.complete(true);

@@ -275,7 +275,12 @@ public final class RedisFixture implements AutoCloseable {
     List<Exception> failures = new ArrayList<>();
     while (!resources.isEmpty()) {
       try {
-        resources.pop().close();
+        AutoCloseable resource = resources.pop();
+        if (resource instanceof LockClient client) {
+          // Tests leave locks held, for which close() would wait.
+          client.shutdown(Duration.ZERO);
+        }
+        resource.close();
       } catch (Exception e) {
         failures.add(e);
       }

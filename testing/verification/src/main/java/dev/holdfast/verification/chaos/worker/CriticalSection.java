@@ -35,6 +35,7 @@ final class CriticalSection {
   private final LoggedRequest request;
   private final HeldLease held;
   private final PlantedBug plantedBug;
+  private boolean releasedEarly;
 
   CriticalSection(
       Worker worker, GuardedCounter counter, Random random, LoggedRequest request, HeldLease held) {
@@ -64,7 +65,7 @@ final class CriticalSection {
     while (valid && claimed.isPresent() && !claimed.get().isCleared()) {
       // Each step lasts half a TTL. If a bug releases the lease early, the step then overlaps the
       // next holder's work, and the checker detects it.
-      valid = runStep(() -> claimed.get().awaitCleared(worker.options().ttl().toNanos() / 2));
+      valid = runStep(() -> workAt(claimed.get()));
     }
     for (int i = random.nextInt(3); valid && i >= 0; i--) {
       valid = runStep(this::work);
@@ -89,6 +90,14 @@ final class CriticalSection {
     work.run();
     request.logWork(held, deadlineNanos);
     return true;
+  }
+
+  private void workAt(Breakpoint breakpoint) {
+    if (plantedBug == PlantedBug.CLOSE_ON_TERM && worker.awaitSigterm()) {
+      held.release().run();
+      releasedEarly = true;
+    }
+    breakpoint.awaitCleared(worker.options().ttl().toNanos() / 2);
   }
 
   private void work() {
@@ -138,7 +147,9 @@ final class CriticalSection {
     long releaseNanos = worker.log().now();
     ReleaseStatus outcome = ReleaseStatus.RELEASED;
     try {
-      held.release().run();
+      if (!releasedEarly) {
+        held.release().run();
+      }
     } catch (LockLostException e) {
       // The DEAF bug ignores the loss.
       outcome = plantedBug == PlantedBug.DEAF ? ReleaseStatus.RELEASED : ReleaseStatus.LOST;

@@ -33,7 +33,7 @@ public enum PlantedBug {
   /** A multi-lock acquires only one of its locks. */
   PARTIAL_MULTI,
 
-  /** SIGTERM closes the client at once, which releases leases while their holders work. */
+  /** SIGTERM closes a lease at once, while its holder works. */
   CLOSE_ON_TERM,
 
   /** All writes carry the same token, so the guard accepts the write of a paused holder. */

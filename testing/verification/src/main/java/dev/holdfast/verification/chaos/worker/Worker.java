@@ -62,7 +62,6 @@ public final class Worker {
         LockClient.builder(options.uri())
             .sessionTtl(options.ttl())
             .clientName(options.clientName())
-            .shutdownHook(options.plantedBug() != PlantedBug.CLOSE_ON_TERM)
             .listener(
                 new LockListener() {
                   @Override
@@ -130,9 +129,6 @@ public final class Worker {
    */
   private void finishWorkOnSigterm(List<Thread> threads) {
     sigtermReceived.countDown();
-    if (options.plantedBug() == PlantedBug.CLOSE_ON_TERM) {
-      client.close();
-    }
     out.println("terminating");
     if (joinAll(threads)) {
       log.close();
