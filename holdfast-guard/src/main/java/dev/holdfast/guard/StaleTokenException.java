@@ -1,6 +1,8 @@
 package dev.holdfast.guard;
 
 import dev.holdfast.HoldfastException;
+import dev.holdfast.store.support.LeaseTimes;
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -47,16 +49,43 @@ public final class StaleTokenException extends HoldfastException {
    */
   public StaleTokenException(
       String resource, String guard, long token, long acceptedToken, @Nullable String advice) {
+    this(resource, guard, token, acceptedToken, advice, "");
+  }
+
+  private StaleTokenException(
+      String resource,
+      String guard,
+      long token,
+      long acceptedToken,
+      @Nullable String advice,
+      String cause) {
     super(
-        ("Stale token %d for '%s': %s has accepted %d from a later lease. Roll back any open"
+        ("Stale token %d for '%s': %s has accepted %d from a later lease%s. Roll back any open"
                 + " transaction, and stop this work.%s")
-            .formatted(token, resource, guard, acceptedToken, advice == null ? "" : " " + advice),
+            .formatted(
+                token, resource, guard, acceptedToken, cause, advice == null ? "" : " " + advice),
         resource,
         guard,
         null);
     this.token = token;
     this.acceptedToken = acceptedToken;
     this.advice = advice;
+  }
+
+  /**
+   * Creates the exception for a lease that its lease time has ended.
+   *
+   * @param resource the name of the guarded resource
+   * @param guard the place where the resource's highest token is stored, for the message
+   * @param token the rejected token
+   * @param acceptedToken the higher token that was accepted before
+   * @param leaseTime the time that has run out
+   * @return the exception, which has no {@link #advice}
+   */
+  public static StaleTokenException afterLeaseTime(
+      String resource, String guard, long token, long acceptedToken, Duration leaseTime) {
+    String cause = ", after this one's " + LeaseTimes.clause(leaseTime);
+    return new StaleTokenException(resource, guard, token, acceptedToken, null, cause);
   }
 
   /**

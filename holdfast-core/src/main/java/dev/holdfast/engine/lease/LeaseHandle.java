@@ -252,6 +252,11 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   }
 
   @Override
+  public Optional<Duration> expiredLeaseTime() {
+    return lease.expiredLeaseTime();
+  }
+
+  @Override
   public void limitKeeping(Duration time) {
     LeaseKeeper.limit(lease, time);
   }

@@ -8,6 +8,8 @@ import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Token;
+import dev.holdfast.store.support.LeaseTimes;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -84,14 +86,16 @@ public final class LossFailures {
         view.flatMap(snapshot -> findOtherHolder(lease, snapshot));
     LossReason reason = otherHolder.isPresent() ? LossReason.TAKEN : knownReason;
     String holder = otherHolder.map(next -> ": " + next.party()).orElse("");
+    Optional<Duration> leaseTime = lease.expiredLeaseTime();
     return new LockLostException(
         LeaseRelease.messagePrefix(resource)
             + ": the lease was lost: "
             + describe(reason, holder)
+            + LeaseTimes.sentence(leaseTime)
             + ". Work since then was not protected, unless a guard fenced it; check it"
-            + (knownReason != LossReason.EXPIRED
-                ? ""
-                : lease.hasLeaseTime() ? LEASE_TIME_ADVICE : CONNECTION_ADVICE)
+            + (leaseTime.isPresent()
+                ? LEASE_TIME_ADVICE
+                : knownReason == LossReason.EXPIRED ? CONNECTION_ADVICE : "")
             + ".",
         resource.name(),
         client.store(),
@@ -123,13 +127,16 @@ public final class LossFailures {
 
   /** Builds the exception for a thread that tries to reenter a lock whose lease it has lost. */
   public static LockLostException ofThreadHold(
-      LeaseServices client, ResourceId resource, LossReason reason) {
+      LeaseServices client, EngineLease lease, LossReason reason) {
+    ResourceId resource = lease.queue().resource();
     return new LockLostException(
         "Lock '"
             + resource.name()
             + "' was held by this thread and has been lost ("
             + reason
-            + "). The enclosing block is no longer protected; the next attempt acquires a new lease.",
+            + ")"
+            + LeaseTimes.sentence(lease.expiredLeaseTime())
+            + ". The enclosing block is no longer protected; the next attempt acquires a new lease.",
         resource.name(),
         client.store(),
         reason);

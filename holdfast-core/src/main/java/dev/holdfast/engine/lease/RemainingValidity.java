@@ -5,6 +5,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.store.support.LeaseTimes;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -45,7 +46,7 @@ public final class RemainingValidity {
               + name
               + "': "
               + (remaining.isZero()
-                  ? describeEnd(lease)
+                  ? describeEnd(lease) + LeaseTimes.sentence(lease.expiredLeaseTime())
                   : DurationText.of(remaining)
                       + " is left and "
                       + DurationText.of(atLeast)

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import dev.holdfast.engine.session.LimitedLog;
 import dev.holdfast.spi.StoreLease;
+import dev.holdfast.store.support.LeaseTimes;
 import dev.holdfast.store.support.ManagedLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -134,6 +135,11 @@ public record UncloseableLease(Lease lease, String howToRelease)
   @Override
   public void keepFor(Duration time) {
     ((ManagedLease) lease).keepFor(time);
+  }
+
+  @Override
+  public Optional<Duration> expiredLeaseTime() {
+    return LeaseTimes.expired(lease, name());
   }
 
   @Override

@@ -173,7 +173,7 @@ public final class ThreadOwnership {
   public LockLostException lossFailure(ThreadHold hold) {
     LossReason reason = hold.lease().lossReason();
     return LossFailures.ofThreadHold(
-        client, resource, reason == null ? LossReason.EXPIRED : reason);
+        client, hold.lease(), reason == null ? LossReason.EXPIRED : reason);
   }
 
   private ReentrantWaitException upgradeFailure() {

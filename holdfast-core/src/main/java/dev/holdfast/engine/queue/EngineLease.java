@@ -421,6 +421,27 @@ public final class EngineLease {
     }
   }
 
+  /** The lease time, if that has ended the lease, even if its timer has not run yet. */
+  public Optional<Duration> expiredLeaseTime() {
+    LeaseTimers current = timers;
+    // In this order, because lose() records the cause before it changes the state.
+    return current != null && ((isOpen() && leaseTimeEndedFirst()) || current.causedLoss())
+        ? Optional.of(current.requested())
+        : Optional.empty();
+  }
+
+  /** After a long pause, the session may have expired before the lease time did. */
+  private boolean leaseTimeEndedFirst() {
+    long nowNanos = queue().context().time().nanos();
+    long untilDeadlineNanos = untilDeadlineNanos(nowNanos);
+    return untilDeadlineNanos <= 0 && untilDeadlineNanos <= request.untilExpiryNanos(nowNanos);
+  }
+
+  /** Records the lease time with which the holder has extended the lease. */
+  void onExtendedBy(Duration leaseTime) {
+    timers().setRequested(leaseTime);
+  }
+
   public boolean hasLeaseTimeEnded(long nowNanos) {
     return untilDeadlineNanos(nowNanos) <= 0;
   }
@@ -446,6 +467,10 @@ public final class EngineLease {
 
   /** Called under the queue's mutex. */
   void lose(LossReason reason, Effects effects) {
+    boolean revoked = reason == LossReason.REVOKED || reason == LossReason.REVOKED_BY_FORCE;
+    if (!revoked && leaseTimeEndedFirst()) {
+      timers().markCausedLoss();
+    }
     lossReason = reason;
     List<Runnable> registered = listeners;
     end(State.LOST);

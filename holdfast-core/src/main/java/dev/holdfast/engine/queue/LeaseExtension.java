@@ -43,6 +43,20 @@ public final class LeaseExtension {
 
   /** Sends nothing if the lease is renewed, or already lasts that long. Does not block. */
   public static LeaseExtension start(EngineLease lease, Duration leaseTime) {
+    boolean needed = lease.endsBefore(lease.queue().client().nanos(), leaseTime);
+    LeaseExtension extension = startStep(lease, leaseTime);
+    var unused =
+        extension.result.thenAccept(
+            answer -> {
+              if (needed && answer == HoldAnswer.STORED && lease.isOpen()) {
+                lease.onExtendedBy(leaseTime);
+              }
+            });
+    return extension;
+  }
+
+  /** Like {@link #start}, for a time that the holder has not chosen, and that no message states. */
+  static LeaseExtension startStep(EngineLease lease, Duration leaseTime) {
     QueueServices client = lease.queue().client();
     return new LeaseExtension(
         lease,

@@ -116,7 +116,7 @@ public final class LeaseKeeper {
 
   private void extend(Duration time) {
     var unused =
-        LeaseExtension.start(lease, time)
+        LeaseExtension.startStep(lease, time)
             .result()
             .whenComplete(
                 (answer, failure) ->

@@ -17,6 +17,11 @@ final class LeaseTimers {
   private volatile long deadlineNanos;
   private volatile boolean hasDeadline;
 
+  // For messages, which read them without the mutex: the lease time that the holder asked for last,
+  // and whether it has caused the loss.
+  private volatile Duration requested = Duration.ZERO;
+  private volatile boolean causedLoss;
+
   private Duration leaseTime = Duration.ZERO;
   private boolean extended;
   private @Nullable LeaseKeeper keeper;
@@ -33,6 +38,7 @@ final class LeaseTimers {
 
   void setDeadline(long atNanos, Duration leaseTime) {
     this.leaseTime = leaseTime;
+    requested = leaseTime;
     deadlineNanos = atNanos;
     hasDeadline = true;
   }
@@ -40,6 +46,22 @@ final class LeaseTimers {
   void extendTo(long atNanos) {
     deadlineNanos = atNanos;
     extended = true;
+  }
+
+  Duration requested() {
+    return requested;
+  }
+
+  void setRequested(Duration time) {
+    requested = time;
+  }
+
+  boolean causedLoss() {
+    return causedLoss;
+  }
+
+  void markCausedLoss() {
+    causedLoss = true;
   }
 
   boolean isExtended() {

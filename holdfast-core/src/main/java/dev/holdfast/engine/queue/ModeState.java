@@ -235,16 +235,15 @@ abstract class ModeState {
    * Handles a grant from the store. If the response took longer than the lease lasts, the grant is
    * released and a new request is sent for the waiters that have time left. The new request's lease
    * time starts only when it is granted, so that a persistently slow store cannot starve the
-   * caller. If a dead connection has used up the lease time, the other waiters get that request
-   * too.
+   * caller. If the request had a lease time, the other waiters get that request too: a refusal
+   * would report a free lock as busy, and hide a lease time that is too short.
    */
   final void onGranted(StoreRequest request, Effects effects) {
     if (!EngineLease.isExpiredOnArrival(request, queue.client().nanos())) {
       deliverGrant(request, effects);
       return;
     }
-    boolean repeatsAll =
-        request.leaseTimeStartsAtFirstSend() && queue.client().retryPolicy().repeatsExpiredGrant();
+    boolean repeatsAll = request.leaseTimeStartsAtFirstSend();
     if (repeatsAll) {
       // A request that cannot wait must not overtake the release.
       var unused = queue.client().asyncReleases().add(queue.resource(), request.released());

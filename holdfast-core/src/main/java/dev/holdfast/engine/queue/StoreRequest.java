@@ -147,11 +147,18 @@ final class StoreRequest extends RequestDriver {
 
   /** The shorter of the session's and the record's validity. Needs no mutex. */
   long remainingNanos(long nowNanos) {
+    return Math.min(session().remainingNanos(nowNanos), recordRemainingNanos(nowNanos));
+  }
+
+  /** Like {@link #remainingNanos}, but still tells when the validity ended once the session has. */
+  long untilExpiryNanos(long nowNanos) {
+    return Math.min(session().untilExpiryNanos(nowNanos), recordRemainingNanos(nowNanos));
+  }
+
+  private long recordRemainingNanos(long nowNanos) {
     long recordTtlNanos = queue.client().recordTtlNanos();
     // The record's validity has a safety margin of 2%.
-    long recordRemainingNanos =
-        recordRefreshedNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
-    return Math.min(session().remainingNanos(nowNanos), recordRemainingNanos);
+    return recordRefreshedNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
   }
 
   boolean handoffAllowed(int handoffs, long nowNanos) {

@@ -72,6 +72,11 @@ final class PermitsHandle implements Permits, KeepableLease {
   }
 
   @Override
+  public Optional<Duration> expiredLeaseTime() {
+    return lease.expiredLeaseTime();
+  }
+
+  @Override
   public void limitKeeping(Duration time) {
     LeaseKeeper.limit(lease, time);
   }

@@ -96,11 +96,6 @@ public record RetryPolicy(LockStore store) {
     return store.isSwitchingServers();
   }
 
-  /** Whether a grant that has expired on arrival is requested again, even without wait time. */
-  public boolean repeatsExpiredGrant() {
-    return isReplacing();
-  }
-
   /** How long after its start a call that has just failed is repeated. */
   public long repeatNanos(Limit limit) {
     long usualNanos = limit == Limit.ONLY_ON_NEW_CONNECTION ? 0 : timeoutNanos();

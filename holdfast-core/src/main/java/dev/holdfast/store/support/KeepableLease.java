@@ -1,10 +1,11 @@
 package dev.holdfast.store.support;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
- * Lets an integration keep a lock or permits beyond their lease time. Neither method blocks, or
- * affects a lease that is renewed or has ended.
+ * Lets an integration keep a lock or permits beyond their lease time. No method blocks, or affects
+ * a lease that is renewed or has ended.
  */
 public interface KeepableLease {
 
@@ -17,4 +18,7 @@ public interface KeepableLease {
 
   /** Prevents every call of {@link #keepFor} from reaching beyond this time from now. */
   void limitKeeping(Duration time);
+
+  /** The lease time, if that has ended the lease. Empty after a release or any other loss. */
+  Optional<Duration> expiredLeaseTime();
 }

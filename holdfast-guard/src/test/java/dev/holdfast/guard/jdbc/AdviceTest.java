@@ -76,6 +76,18 @@ class AdviceTest {
   }
 
   @Test
+  void leaseTime_isStatedOnlyIfItHasEndedTheLease() throws Exception {
+    accept("a", AHEAD);
+    try (Lease valid = client.lock("a").leaseTime(WAIT).acquire(WAIT)) {
+      assertThat(check(valid)).hasMessageNotContaining("lease time");
+    }
+    Lease expired = client.lock("a").leaseTime(Duration.ofMillis(3)).acquire(WAIT);
+    client.lock("a").acquire(WAIT).close();
+
+    assertThat(check(expired)).hasMessageContaining("lease time of 3ms had run out");
+  }
+
+  @Test
   void afterTheRaise_onlyANewLeaseIsNeeded() throws Exception {
     accept("a", AHEAD);
     try (Lease lease = client.lock("a").acquire(WAIT)) {

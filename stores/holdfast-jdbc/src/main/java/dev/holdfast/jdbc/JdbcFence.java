@@ -15,6 +15,7 @@ import dev.holdfast.sql.SqlRunner;
 import dev.holdfast.sql.SqlTransactions;
 import dev.holdfast.sql.Trait;
 import dev.holdfast.sql.TransactionMark.Seen;
+import dev.holdfast.store.support.LeaseTimes;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -278,9 +279,10 @@ public final class JdbcFence implements AutoCloseable {
         .map(
             lease ->
                 lease
-                    .lossReason()
-                    .map(reason -> "was lost (" + reason + ")")
-                    .orElse("was released or has expired"))
+                        .lossReason()
+                        .map(reason -> "was lost (" + reason + ")")
+                        .orElse("was released or has expired")
+                    + LeaseTimes.clauseOf(lost).map(clause -> " after its " + clause).orElse(""))
         .map(
             end -> {
               LockLostException reworded =

@@ -11,6 +11,7 @@ import dev.holdfast.guard.fence.protocol.ReplicaWait;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.sql.LockRow;
+import dev.holdfast.store.support.LeaseTimes;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -242,13 +243,22 @@ public abstract class FencedCall extends Claim {
     String message =
         "%s could not use lock '%s' within %s: %s"
             .formatted(methodName, lease.name(), DurationText.of(maxWait), reason);
-    return reject(new LockNotAcquiredException(message, lease.name(), store, null));
+    return rejectAsNotAcquired(message);
   }
 
   @Override
   public RuntimeException rejectAsRetryable(String reason) {
     String message = "%s could not use lock '%s': %s".formatted(methodName, lease.name(), reason);
-    return reject(new LockNotAcquiredException(message, lease.name(), store, null));
+    return rejectAsNotAcquired(message);
+  }
+
+  private RuntimeException rejectAsNotAcquired(String message) {
+    String explained =
+        message
+            + LeaseTimes.expired(lease, lease.name())
+                .map(time -> ". The lock's " + LeaseTimes.clause(time))
+                .orElse("");
+    return reject(new LockNotAcquiredException(explained, lease.name(), store, null));
   }
 
   /**

@@ -8,7 +8,9 @@ import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.StoreLease.Confirmation;
 import dev.holdfast.spi.Token;
 import dev.holdfast.store.support.Blocking;
+import dev.holdfast.store.support.LeaseTimes;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -37,6 +39,11 @@ public final class Rejections {
   public static StaleTokenException explain(
       Lease lease, long accepted, GuardTable table, Connection connection) {
     String guard = "table " + table.name;
+    Optional<Duration> leaseTime = LeaseTimes.expired(lease, lease.name());
+    if (leaseTime.isPresent()) {
+      return StaleTokenException.afterLeaseTime(
+          lease.name(), guard, lease.fencingToken(), accepted, leaseTime.get());
+    }
     Confirmation store;
     try {
       store = confirm(lease).orElse(null);

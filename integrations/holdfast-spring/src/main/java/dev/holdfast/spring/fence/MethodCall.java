@@ -17,12 +17,14 @@ import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.support.ThreadTransaction;
+import dev.holdfast.store.support.LeaseTimes;
 import java.security.ProtectionDomain;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
@@ -155,8 +157,16 @@ final class MethodCall extends FencedCall {
    * committed anything, because that call's caller may use the type to decide whether to retry.
    */
   private RuntimeException lossException(String lockName, Throwable cause) {
+    return lossException(lockName, cause, LeaseTimes.clauseOf(cause));
+  }
+
+  private RuntimeException lossException(
+      String lockName, Throwable cause, Optional<String> leaseTime) {
     CallOutcome whole = wholeOutcome();
-    String subject = subjectOfLoss();
+    String subject =
+        leaseTime
+            .map(clause -> subjectOfLoss().replaceFirst(",$", "") + ", after the " + clause + ",")
+            .orElseGet(this::subjectOfLoss);
     return whole.mayHaveCommitted()
         ? new PartialCommitException(subject, lockName, store, cause)
         : FencedRollbackException.withOutcome(
@@ -198,7 +208,8 @@ final class MethodCall extends FencedCall {
       }
     }
     if (failure instanceof FencedRollbackException inner && outcome.mayHaveCommitted()) {
-      return lossException(inner.lockName(), Objects.requireNonNull(inner.getCause()));
+      return lossException(
+          inner.lockName(), Objects.requireNonNull(inner.getCause()), LeaseTimes.clauseOf(inner));
     }
     if (failure instanceof FencedRollbackException early
         && rejection != null
@@ -222,7 +233,8 @@ final class MethodCall extends FencedCall {
       // If the lease is no longer held, report the failure as a lost lock. Its likely cause is that
       // the database ended the session while this process was paused.
       if (!outcome.mayHaveCommitted() && !lease.isHeld()) {
-        return lossException(lease.name(), failure);
+        return lossException(
+            lease.name(), failure, LeaseTimes.expired(lease, lease.name()).map(LeaseTimes::clause));
       }
     }
     return failure;

@@ -2,6 +2,7 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
+import dev.holdfast.store.support.LeaseTimes;
 import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;
 import java.util.stream.Stream;
@@ -46,7 +47,9 @@ public final class CommitsUnderLock {
       // The lease's own message is meant for work that has yet to start.
       String message =
           isKnownLost(lease)
-              ? "Lock '%s' was lost (%s)".formatted(lost.lockName(), lost.reason())
+              ? "Lock '%s' was lost (%s)%s"
+                  .formatted(
+                      lost.lockName(), lost.reason(), LeaseTimes.sentence(lease, lost.lockName()))
               : lost.getMessage();
       throw withMessage(lost, message, warning(lease));
     }

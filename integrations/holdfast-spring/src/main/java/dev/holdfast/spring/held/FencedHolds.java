@@ -9,6 +9,7 @@ import dev.holdfast.spring.fence.HoldFence;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.support.WebRequests;
+import dev.holdfast.store.support.LeaseTimes;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -267,12 +268,13 @@ public final class FencedHolds implements HeldLocks.Scope {
     LockId id = entry.key.id;
     LossReason reason = entry.lease.lossReason().orElse(LossReason.EXPIRED);
     String message =
-        ("Lock '%s' %s since %s locked it. Thread %s commits nothing, and gets no new fencing"
+        ("Lock '%s' %s since %s locked it%s. Thread %s commits nothing, and gets no new fencing"
                 + " token, until that code unlocks%s")
             .formatted(
                 id.name(),
                 RecentLosses.describe(reason),
                 entry.place,
+                LeaseTimes.sentence(entry.lease, id.name()),
                 Thread.currentThread().getName(),
                 CommitsUnderLock.warning(entry.lease));
     return new LockLostException(message, id.name(), id.client().store(), reason);

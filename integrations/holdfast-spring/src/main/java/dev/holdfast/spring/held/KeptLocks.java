@@ -9,6 +9,7 @@ import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.Hold;
 import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.spring.support.ThreadTransaction;
+import dev.holdfast.store.support.LeaseTimes;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -192,7 +193,8 @@ public final class KeptLocks implements HeldLocks.Scope {
       String message = lost.getMessage();
       if (CommitsUnderLock.isKnownLost(lease)) {
         // The lease's own message is meant for work that has yet to start.
-        String advice = ExplicitHolds.hasLeaseTimeEnded(lease) ? LEASE_TIME_ADVICE : "";
+        String leaseTime = LeaseTimes.sentence(lease, lost.lockName());
+        String advice = leaseTime.isEmpty() ? "" : leaseTime + LEASE_TIME_ADVICE;
         message =
             "Lock '%s' was lost (%s) before the commit, so its transaction is rolled back%s"
                 .formatted(lost.lockName(), lost.reason(), advice);

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.store.support.LeaseTimes;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -60,12 +61,12 @@ public final class RecentLosses {
   void checkFencedCall(LockId key) {
     Loss loss = losses.get(key);
     if (loss != null && !loss.observed) {
-      throw failure(loss.lost, loss.reason, FENCED_CALL_ADVICE);
+      throw failure(loss.lost, loss.lease, loss.reason, FENCED_CALL_ADVICE);
     }
   }
 
   public static LockLostException failure(LockId lost, Lease lease, LossReason reason) {
-    return failure(lost, reason, CommitsUnderLock.warning(lease));
+    return failure(lost, lease, reason, CommitsUnderLock.warning(lease));
   }
 
   static String describe(LossReason reason) {
@@ -73,10 +74,15 @@ public final class RecentLosses {
     return reason == LossReason.EXPIRED ? "may have expired" : "was lost (" + reason + ")";
   }
 
-  private static LockLostException failure(LockId lost, LossReason reason, String advice) {
+  private static LockLostException failure(
+      LockId lost, Lease lease, LossReason reason, String advice) {
     String message =
         "Lock '%s' %s before thread %s unlocked it, so its work may be unprotected%s"
-            .formatted(lost.name(), describe(reason), Thread.currentThread().getName(), advice);
+            .formatted(
+                lost.name(),
+                describe(reason),
+                Thread.currentThread().getName(),
+                LeaseTimes.sentence(lease, lost.name()) + advice);
     return new LockLostException(message, lost.name(), lost.client().store(), reason);
   }
 }

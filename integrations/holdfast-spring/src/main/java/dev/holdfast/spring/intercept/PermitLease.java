@@ -74,6 +74,13 @@ record PermitLease(Permits permit, long acquiredNanos)
   }
 
   @Override
+  public Optional<Duration> expiredLeaseTime() {
+    return permit instanceof KeepableLease keepable
+        ? keepable.expiredLeaseTime()
+        : Optional.empty();
+  }
+
+  @Override
   public void limitKeeping(Duration time) {
     if (permit instanceof KeepableLease keepable) {
       keepable.limitKeeping(time);

@@ -19,6 +19,7 @@ import dev.holdfast.sql.LockRow;
 import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.store.codec.KeyValueCodec;
 import dev.holdfast.store.support.Blocking;
+import dev.holdfast.store.support.LeaseTimes;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -164,8 +165,8 @@ public final class LeaseFence implements LockRow {
   @Override
   public LockLostException lost() {
     return new LockLostException(
-        "Lease of '%s' was lost: its row in %s no longer shows its grant. Stop this work."
-            .formatted(lease.name(), table()),
+        "Lease of '%s' was lost: its row in %s no longer shows its grant%s. Stop this work."
+            .formatted(lease.name(), table(), LeaseTimes.sentence(lease, lease.name())),
         lease.name(),
         "table " + table(),
         LossReason.STORE_SAID);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests late grants: the store grants a lock immediately, but its response takes longer than the
@@ -101,11 +102,35 @@ class LateGrantTest {
     assertThat(client.status().held()).isEmpty();
   }
 
+  private void assertAcquired(CompletableFuture<?> pending) {
+    assertThat(time.runUntil(pending::isDone, RESPONSE_DELAY.multipliedBy(2))).isTrue();
+    assertThat(pending).succeedsWithin(Duration.ZERO);
+    assertThat(client.status().held())
+        .isNotEmpty()
+        .allMatch(held -> held.remaining().compareTo(LEASE_TIME.dividedBy(2)) > 0);
+    time.advance(LEASE_TIME);
+    assertThat(client.status().held()).isEmpty();
+  }
+
   @ParameterizedTest
   @EnumSource
-  void lateGrant_withZeroWait_isNotAcquired(Primitive primitive) {
+  void lateGrant_withZeroWait_isRequestedAgain(Primitive primitive) {
     delayResponses(1);
-    assertNotAcquired(acquire(primitive, Duration.ZERO));
+    assertAcquired(acquire(primitive, Duration.ZERO));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1000})
+  void lateGrant_ofALockThatIsBusyByThen_isNotAcquired(int waitMillis) {
+    delayResponses(1);
+    CompletableFuture<?> pending = acquire(Primitive.FAIR, Duration.ofMillis(waitMillis));
+    time.advance(LEASE_TIME.plusMillis(100));
+    CompletableFuture<Lease> rival = client.lock("k").fair().acquireAsync(LONG);
+
+    assertThat(time.runUntil(pending::isDone, LONG)).isTrue();
+    assertThat(rival).isCompleted();
+    var unused = rival.join().closeAsync();
+    assertNotAcquired(pending);
   }
 
   /**
@@ -114,13 +139,13 @@ class LateGrantTest {
    */
   @ParameterizedTest
   @EnumSource(mode = Mode.EXCLUDE, names = "MULTI_LOCK")
-  void lateGrant_afterTheWaitTimedOut_isNotAcquired(Primitive primitive) {
+  void lateGrant_afterTheWaitTimedOut_isRequestedAgain(Primitive primitive) {
     delayResponses(1);
-    assertNotAcquired(acquire(primitive, LEASE_TIME));
+    assertAcquired(acquire(primitive, LEASE_TIME));
   }
 
   @Test
-  void tryLock_returnsFalse() throws Exception {
+  void tryLock_doesNotReportAFreeLockAsBusy() throws Exception {
     delayResponses(1);
     FutureTask<Boolean> tryLockResult =
         new FutureTask<>(() -> lock.tryLock(Duration.ZERO, LEASE_TIME));
@@ -128,7 +153,7 @@ class LateGrantTest {
     caller.start();
     await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
     time.advance(RESPONSE_DELAY);
-    assertThat(tryLockResult.get()).isFalse();
+    assertThat(tryLockResult.get()).isTrue();
   }
 
   @ParameterizedTest
@@ -136,22 +161,16 @@ class LateGrantTest {
   void lateGrant_withWaitTimeLeft_isRetried_andAcquiredAlthoughTheStoreStaysSlow(
       Primitive primitive) {
     delayResponses(100);
-    CompletableFuture<?> pending = acquire(primitive, LONG);
-    assertThat(time.runUntil(pending::isDone, RESPONSE_DELAY.multipliedBy(2))).isTrue();
-    assertThat(client.status().held())
-        .isNotEmpty()
-        .allMatch(held -> held.remaining().compareTo(LEASE_TIME.dividedBy(2)) > 0);
-    time.advance(LEASE_TIME);
-    assertThat(client.status().held()).isEmpty();
+    assertAcquired(acquire(primitive, LONG));
   }
 
   @Test
-  void localWaiterWithTimeLeft_acquiresAfterTheFirstTimesOut() {
+  void localWaiterWithTimeLeft_acquiresAfterTheFirst() {
     delayResponses(1);
     CompletableFuture<Lease> shortWait = lock.acquireAsync(LEASE_TIME);
     CompletableFuture<Lease> longWait = lock.acquireAsync(LONG);
-    assertThat(time.runUntil(longWait::isDone, RESPONSE_DELAY)).isTrue();
+    assertThat(time.runUntil(longWait::isDone, LONG)).isTrue();
     assertThat(longWait.join().isHeld()).isTrue();
-    assertNotAcquired(shortWait);
+    assertThat(shortWait.join().isHeld()).isFalse();
   }
 }
