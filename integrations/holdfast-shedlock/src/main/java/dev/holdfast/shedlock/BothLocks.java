@@ -2,6 +2,7 @@ package dev.holdfast.shedlock;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -89,7 +90,7 @@ final class BothLocks implements SimpleLock {
       }
     } catch (UnsupportedOperationException holdAtLeastUnsupported) {
       // This lease does not support a minimum hold time, so there is none to remove.
-    } catch (HoldfastException failure) {
+    } catch (HoldfastException | LockLostException failure) {
       LOGGER.log(
           Level.WARNING,
           "The job ''{0}'' did not run, and its lock may remain for lockAtLeastFor: {1}",

@@ -212,7 +212,7 @@ class RollingDeployTest {
   @Test
   void leaseLost_refusesExtension_andUnlockReleasesTheOldLock() {
     SimpleLock lock = both.lock(job(LONG, Duration.ZERO)).orElseThrow();
-    client.close();
+    client.shutdown(Duration.ZERO);
 
     assertThat(lock.extend(LONGER, Duration.ZERO)).isEmpty();
     lock.unlock();
@@ -224,7 +224,7 @@ class RollingDeployTest {
   void afterARefusedExtension_theOtherLockIsKeptUntilTheJobEnds() {
     Duration atMost = Duration.ofSeconds(2);
     SimpleLock lock = both.lock(job(LONG, Duration.ZERO)).orElseThrow();
-    client.close();
+    client.shutdown(Duration.ZERO);
 
     assertThat(lock.extend(atMost, Duration.ZERO)).isEmpty();
 

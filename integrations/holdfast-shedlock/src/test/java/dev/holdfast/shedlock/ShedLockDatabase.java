@@ -16,7 +16,7 @@ final class ShedLockDatabase extends MigrationDatabase<LockClient> {
   final JdbcTemplate sql;
 
   ShedLockDatabase() {
-    super("shedlock", LockClient::connect, LockClient::close);
+    super("shedlock", LockClient::connect, client -> client.shutdown(Duration.ZERO));
     pool.setJdbcUrl(jdbcUrl());
     sql = new JdbcTemplate(pool);
     sql.execute(

@@ -137,7 +137,7 @@ class StoreFailuresTest {
           }
         };
     SimpleLock both = provider.alsoLocking(job -> Optional.of(old)).lock(job()).orElseThrow();
-    client.close();
+    client.shutdown(Duration.ZERO);
 
     assertThat(both.extend(Duration.ofMillis(30), Duration.ZERO)).isEmpty();
     assertThat(both.extend(LONG, Duration.ZERO)).isEmpty();

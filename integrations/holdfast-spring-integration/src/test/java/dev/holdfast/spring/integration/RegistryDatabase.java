@@ -20,7 +20,7 @@ final class RegistryDatabase extends MigrationDatabase<LockClient> {
   final JdbcTemplate sql;
 
   RegistryDatabase() {
-    super("int_lock", LockClient::connect, LockClient::close);
+    super("int_lock", LockClient::connect, client -> client.shutdown(Duration.ZERO));
     pool.setJdbcUrl(jdbcUrl());
     sql = new JdbcTemplate(pool);
     new ResourceDatabasePopulator(
