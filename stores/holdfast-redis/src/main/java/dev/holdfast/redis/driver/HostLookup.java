@@ -16,6 +16,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,8 +33,8 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Resolves all addresses of a host with the driver's resolver, which is Netty's DNS client if
- * present and otherwise the JVM's resolver. The latter blocks, so lookups run on dedicated threads,
- * at most one per endpoint.
+ * present, and failing that with the JVM's resolver. The latter blocks, so lookups run on dedicated
+ * threads, at most one per endpoint.
  */
 final class HostLookup {
 
@@ -85,9 +86,7 @@ final class HostLookup {
       AddressResolver<?> resolver, InetSocketAddress name, Duration timeout) {
     try {
       Set<InetSocketAddress> found = new LinkedHashSet<>();
-      for (SocketAddress resolved :
-          Blocking.get(resolver.resolveAll(name), timeout.toNanos(), TimeUnit.NANOSECONDS)) {
-        InetAddress address = ((InetSocketAddress) resolved).getAddress();
+      for (InetAddress address : lookUp(resolver, name, timeout)) {
         // TLS must verify the configured name, and not an alias that the resolver substituted.
         found.add(
             new InetSocketAddress(HostNames.attach(name.getHostString(), address), name.getPort()));
@@ -98,8 +97,22 @@ final class HostLookup {
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
       throw new ConnectionDownException("the client is closed");
-    } catch (ExecutionException failure) {
-      throw new CompletionException(failure);
+    } catch (UnknownHostException unknown) {
+      throw new CompletionException(unknown);
+    }
+  }
+
+  /** Netty's client comes first, because the JVM's cache ignores a failover's new DNS record. */
+  private static List<InetAddress> lookUp(
+      AddressResolver<?> resolver, InetSocketAddress name, Duration timeout)
+      throws InterruptedException, TimeoutException, UnknownHostException {
+    try {
+      List<? extends SocketAddress> found =
+          Blocking.get(resolver.resolveAll(name), timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return found.stream().map(it -> ((InetSocketAddress) it).getAddress()).toList();
+    } catch (ExecutionException notInDns) {
+      // The JVM has further sources, such as the system's name services and jdk.net.hosts.file.
+      return List.of(InetAddress.getAllByName(name.getHostString()));
     }
   }
 
