@@ -235,7 +235,8 @@ class ConcurrentWritersTest {
   private static DataSource pool(StoreFixture database, String isolationLevel) {
     HikariDataSource pool = database.closeLater(new HikariDataSource());
     pool.setJdbcUrl(database.server().jdbcUrl());
-    pool.setMinimumIdle(0);
+    // With fewer, Hikari adds none for a waiter while another connection is briefly idle.
+    pool.setMinimumIdle(3);
     pool.setTransactionIsolation("TRANSACTION_" + isolationLevel);
     return pool;
   }
