@@ -148,13 +148,12 @@ final class ProgressContract {
   @Test
   @Tag("slow")
   void close_leavesNoneOfManyLocksHeld() throws Exception {
-    // Above 1,000 locks, the client leaves their release to the close of its session.
     List<String> names = names("held", 1_050);
     LockClient other = lastingClient(fixture.store().uri());
     // A simulated link would bypass the store's own way to close a session that holds locks.
     try (NetworkLink link = fixture.store().openLink().orElse(null)) {
       LockClient closing = lastingClient(link == null ? fixture.store().uri() : link.uri());
-      inBatches(names, name -> closing.lock(name).acquireAsync(LONG_WAIT));
+      names.forEach(name -> closing.lock(name).lock());
       if (link != null) {
         // The close now has time for only a few round trips.
         link.delay(Duration.ofMillis(100));
