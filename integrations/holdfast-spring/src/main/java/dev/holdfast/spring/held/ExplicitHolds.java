@@ -283,6 +283,22 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   }
 
   /**
+   * Ends an expired hold and throws, if that discards a change. Code that only asks about its
+   * cooldown would otherwise go on to save an entity that has lost its change.
+   */
+  public static void failIfExpiredWithChanges(LockNames names) {
+    ExplicitHolds holds = current();
+    for (LockId key : names.ids()) {
+      if (holds != null && holds.isLost(key)) {
+        Lease lease = holds.lease(key);
+        if (hasLeaseTimeEnded(lease) && holds.hasChanges(key)) {
+          throw RecentLosses.failure(key, lease, holds.endLostOnUse(key));
+        }
+      }
+    }
+  }
+
+  /**
    * Ends the holds of a lost lock, so that the caller acquires it again instead of reentering it.
    *
    * @throws LockLostException once, unless the lease time has run out and no change is discarded. A

@@ -28,7 +28,7 @@ record LockedEntities(Hold hold, @Nullable EntityWatch watch, AfterCall endRefre
   void afterReturn(@Nullable Object result) {
     boolean succeeded = false;
     try {
-      String change = isRunning(result) ? null : discard();
+      String change = isRunning(result) && !isLost() ? null : discard();
       if (change != null) {
         hold.members().forEach(CommitsUnderLock::requireHeld);
         throw refusal(change);

@@ -113,6 +113,7 @@ record OwnHolds(TemplateLock lock, LockNames names) {
             || names.lock().isLocked();
     if (!locked) {
       // Code that tests isLocked() && isHeldByCurrentThread() now skips its unlock.
+      ExplicitHolds.failIfExpiredWithChanges(names);
       ExplicitHolds.observeLosses(names);
     }
     return locked;

@@ -44,6 +44,9 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
    */
   private static final Duration MIN_WAIT_IN_TRANSACTION = Duration.ofSeconds(50);
 
+  /** The task of an asynchronous request may still be running when that request times out. */
+  private static final Duration GRACE_AFTER_REQUEST = Duration.ofSeconds(30);
+
   private static final Caller UNKNOWN_CALLER = new Caller(TemplateCall.class, "execute");
 
   @Override
@@ -145,9 +148,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
     try (ThreadScope scope = new ThreadScope(call, acquired)) {
       // The refresh reads, so the fence must begin first.
       Map<LockId, Grant> grants = scope.hold.grants();
-      // An unlock that throws can skip the next one. A lock without a lease time would then leak.
-      Runnable onAbandoned =
-          call.options().lease().isEmpty() ? () -> holdsOf(lock).endAll() : () -> {};
+      Runnable onAbandoned = afterSkippedUnlock(lock, call, acquired);
       FencedHolds.add(
           call,
           lock,
@@ -158,6 +159,23 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
             return entities;
           });
     }
+  }
+
+  /** An unlock that throws can skip the next one. A lock without a lease time would then leak. */
+  @SuppressWarnings("ReferenceEquality") // A thread has no other identity.
+  private Runnable afterSkippedUnlock(
+      TemplateLock lock, LockedCall call, @Nullable Lease acquired) {
+    if (acquired == null || call.options().lease().isPresent()) {
+      return () -> {};
+    }
+    Thread holder = Thread.currentThread();
+    return () -> {
+      if (Thread.currentThread() == holder) {
+        holdsOf(lock).endAll();
+      } else {
+        var unused = acquired.closeAfter(GRACE_AFTER_REQUEST);
+      }
+    };
   }
 
   @Override

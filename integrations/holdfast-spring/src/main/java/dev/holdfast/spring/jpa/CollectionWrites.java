@@ -12,10 +12,11 @@ import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.collection.spi.PersistentIdentifierBag;
 import org.hibernate.engine.spi.CascadeStyle;
 import org.hibernate.persister.collection.CollectionPersister;
+import org.hibernate.type.ListType;
 
 /**
  * The elements that the next flush would store or delete because of one collection. The inverse
- * side of an association has no rows of its own, so only its cascades and orphans count.
+ * side of an association usually has no columns of its own, so only its cascades and orphans count.
  */
 @SuppressWarnings("removal") // The successors of the Type getters, still in 7, offer no Type.
 record CollectionWrites(List<Element> added, List<Element> removed) {
@@ -35,14 +36,22 @@ record CollectionWrites(List<Element> added, List<Element> removed) {
     List<Element> current = current(collection, rows);
     List<Element> snapshot = snapshot(collection, rows);
     List<Element> removed = minus(snapshot, current);
-    if (!persister.isInverse()) {
-      return new CollectionWrites(copies(minus(current, snapshot), rows), removed);
-    }
-    // Not the difference from the snapshot, which can include additions that were queued.
+    List<Element> added = hasColumns(rows) ? minus(current, snapshot) : new ArrayList<>();
     CascadeStyle cascade = persister.getAttributeMapping().getAttributeMetadata().getCascadeStyle();
-    return new CollectionWrites(
-        current.stream().filter(it -> values.isInsertedBy(cascade, it.value())).toList(),
-        removed.stream().filter(it -> values.isOrphanedBy(cascade, it.value())).toList());
+    if (persister.isInverse()) {
+      // The snapshot can include additions that were queued before the collection was loaded.
+      minus(current, added).stream()
+          .filter(it -> values.isInsertedBy(cascade, it.value()))
+          .forEach(added::add);
+    }
+    removed.removeIf(it -> !hasColumns(rows) && !values.isOrphanedBy(cascade, it.value()));
+    return new CollectionWrites(copies(added, rows), removed);
+  }
+
+  /** False for the inverse side of an association, unless it has an order column. */
+  private static boolean hasColumns(CollectionRows rows) {
+    return !rows.persister().isInverse()
+        || rows.persister().getCollectionType() instanceof ListType;
   }
 
   boolean exceeds(CollectionWrites earlier) {
@@ -73,7 +82,7 @@ record CollectionWrites(List<Element> added, List<Element> removed) {
       copies(restored, rows).forEach(it -> CollectionRows.add(collection, it.index(), it.value()));
     }
     // The flag alone would make a flush rewrite a bag, and increment the owner's version.
-    if (!rows.persister().isInverse() && !of(collection, rows).exceeds(NONE)) {
+    if (hasColumns(rows) && !of(collection, rows).exceeds(NONE)) {
       collection.clearDirty();
     }
   }
@@ -93,7 +102,7 @@ record CollectionWrites(List<Element> added, List<Element> removed) {
 
   /** An inverse collection's element is the same at any position. */
   private static List<Element> comparable(List<Element> elements, CollectionRows rows) {
-    return !rows.persister().isInverse()
+    return hasColumns(rows)
         ? elements
         : elements.stream()
             .map(

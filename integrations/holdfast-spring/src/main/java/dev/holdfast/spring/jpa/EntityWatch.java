@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 public final class EntityWatch {
 
   private final List<WeakReference<Object>> managers;
-  private final Thread thread = Thread.currentThread();
   private final Runnable onAbandoned;
 
   EntityWatch(Collection<?> managers, Runnable onAbandoned) {
@@ -45,10 +44,8 @@ public final class EntityWatch {
     return managers.stream().anyMatch(it -> it.refersTo(manager));
   }
 
-  @SuppressWarnings("ReferenceEquality") // A thread has no other identity.
+  /** Called on the thread that closes the context. */
   void abandon() {
-    if (Thread.currentThread() == thread) {
-      onAbandoned.run();
-    }
+    onAbandoned.run();
   }
 }

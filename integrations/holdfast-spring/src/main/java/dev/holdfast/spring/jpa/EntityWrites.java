@@ -1,5 +1,8 @@
 package dev.holdfast.spring.jpa;
 
+import java.sql.Blob;
+import java.sql.Clob;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,11 +28,10 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
   /**
    * The writes at one time. It does not refer to its entity.
    *
-   * @param attributes copies of the values that differed from the loaded ones, by index
+   * @param attributes those that differed from their loaded values, by index
    * @param collections by role
    */
-  record Pending(
-      Map<Integer, @Nullable Object> attributes, Map<String, CollectionWrites> collections) {
+  record Pending(Map<Integer, Change> attributes, Map<String, CollectionWrites> collections) {
     static final Pending NONE = new Pending(Map.of(), Map.of());
 
     boolean isEmpty() {
@@ -40,6 +42,9 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
       return collections.getOrDefault(role, CollectionWrites.NONE);
     }
   }
+
+  /** An attribute's loaded value, and a copy of the value that it had instead. */
+  record Change(@Nullable Object loaded, @Nullable Object value) {}
 
   private interface CollectionAction {
     void run(String role, PersistentCollection<?> collection, CollectionRows rows);
@@ -54,7 +59,7 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
       // A flush can leave an association's loaded value out of date, so keep each difference.
       if (loaded[i] != current[i]
           && (type(i).isAssociationType() || isWritten(i, loaded[i], current[i]))) {
-        pending.attributes.put(i, copy(i, current[i]));
+        pending.attributes.put(i, new Change(loaded[i], copy(i, current[i])));
       }
     }
     forEachCollection(
@@ -69,27 +74,51 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
   }
 
   boolean exceeds(Pending earlier) {
-    return !attributesChangedSince(earlier).isEmpty()
+    return hasNewValues(earlier)
         || pending().collections.entrySet().stream()
             .anyMatch(it -> it.getValue().exceeds(earlier.of(it.getKey())));
   }
 
-  List<Integer> attributesChangedSince(Pending earlier) {
+  /** Ignores an empty collection or map that a getter has put in place of null. */
+  boolean hasNewValues(Pending earlier) {
+    return attributesChangedSince(earlier).stream()
+        .anyMatch(i -> earlierValue(i, earlier) != null || !isEmpty(value(i)));
+  }
+
+  private static boolean isEmpty(@Nullable Object value) {
+    return (value instanceof Collection<?> elements && elements.isEmpty())
+        || (value instanceof Map<?, ?> map && map.isEmpty());
+  }
+
+  private List<Integer> attributesChangedSince(Pending earlier) {
     return pending().attributes.keySet().stream()
+        .filter(this::isComparable)
         .filter(i -> isWritten(i, earlierValue(i, earlier), value(i)))
-        // A value that differs from its own copy always looks changed.
-        .filter(i -> !isWritten(i, copy(i, value(i)), value(i)))
         .toList();
+  }
+
+  /** False if the value always looks changed, as when a getter wraps a collection. */
+  private boolean isComparable(int i) {
+    Object copy = copy(i, value(i));
+    return type(i).isCollectionType() ? copy == value(i) : !isWritten(i, copy, value(i));
   }
 
   /** Marks the changed attributes whose new values the row already has as flushed. */
   void acceptStored(Object[] row, Pending earlier) {
     for (int i : attributesChangedSince(earlier)) {
-      if (!type(i).isCollectionType() && values.same(type(i), row[i], value(i))) {
+      if (!type(i).isCollectionType() && isStored(i, row[i])) {
         loaded()[i] = copy(i, value(i));
         resetTracker();
       }
     }
+  }
+
+  private boolean isStored(int i, @Nullable Object column) {
+    Object value = value(i);
+    return values.same(type(i), column, value)
+        || (!(value instanceof Blob || value instanceof Clob)
+            && !values.same(type(i), column, loaded()[i])
+            && Rounding.explainsDifference(value, column));
   }
 
   void revertAttributes(Pending earlier) {
@@ -108,9 +137,10 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
 
   /** Hibernate writes what a bytecode-enhanced entity has tracked, without comparing it. */
   private void resetTracker() {
-    if (instance instanceof SelfDirtinessTracker tracker
-        && attributesChangedSince(Pending.NONE).isEmpty()) {
+    if (instance instanceof SelfDirtinessTracker tracker) {
       tracker.$$_hibernate_clearDirtyAttributes();
+      attributesChangedSince(Pending.NONE)
+          .forEach(i -> tracker.$$_hibernate_trackChange(persister().getPropertyNames()[i]));
     }
   }
 
@@ -119,6 +149,14 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
       return;
     }
     var context = values.session.getPersistenceContextInternal();
+    Object[] loaded = entry.getLoadedState();
+    for (int i = 0; loaded != null && i < loaded.length; i++) {
+      // A getter may wrap the collection that Hibernate has given the entity.
+      if (loaded[i] instanceof PersistentCollection
+          && !(attributes[i] instanceof PersistentCollection)) {
+        attributes[i] = loaded[i];
+      }
+    }
     for (Object value : Values.associations(persister().getPropertyTypes(), attributes)) {
       if ((value.getClass().isArray() ? context.getCollectionHolder(value) : value)
               instanceof PersistentCollection<?> collection
@@ -162,11 +200,10 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
       return false;
     } else if (type instanceof CollectionType collection) {
       var mappings = values.session.getFactory().getMappingMetamodel();
-      List<Object> elements = Values.flatten(now).skip(1).toList();
       return mappings.getCollectionDescriptor(collection.getRole()).isInverse()
           ? (old != null && cascade.hasOrphanDelete())
-              || elements.stream().anyMatch(it -> values.isInsertedBy(cascade, it))
-          : old != null || !elements.isEmpty();
+              || Values.flatten(now).skip(1).anyMatch(it -> values.isInsertedBy(cascade, it))
+          : old != null || !isEmpty(now);
     }
     return !values.same(type, old, now)
         && (updatable
@@ -175,7 +212,30 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
   }
 
   private @Nullable Object earlierValue(int i, Pending earlier) {
-    return earlier.attributes.containsKey(i) ? earlier.attributes.get(i) : loaded()[i];
+    Change change = earlier.attributes.get(i);
+    return change == null ? loaded()[i] : rebase(type(i), change, loaded()[i]);
+  }
+
+  /** An inner lock's refresh may since have updated the other parts of a changed embeddable. */
+  private @Nullable Object rebase(Type type, Change change, @Nullable Object loaded) {
+    if (change.loaded == loaded || Values.isUnfetched(change.loaded)) {
+      return change.value;
+    }
+    if (type instanceof ComponentType embeddable && change.value != null) {
+      Object[] old = Values.parts(embeddable, change.loaded);
+      Object[] parts = Values.parts(embeddable, change.value);
+      Object[] now = Values.parts(embeddable, loaded);
+      for (int i = 0; i < embeddable.getSubtypes().length; i++) {
+        parts[i] = rebase(embeddable.getSubtypes()[i], new Change(old[i], parts[i]), now[i]);
+      }
+      return embeddable.replacePropertyValues(
+          values.copy(type, change.value), parts, values.session);
+    }
+    boolean unchanged =
+        type.isCollectionType()
+            ? change.loaded == change.value
+            : values.same(type, change.loaded, change.value);
+    return unchanged ? loaded : change.value;
   }
 
   private @Nullable Object copy(int i, @Nullable Object value) {

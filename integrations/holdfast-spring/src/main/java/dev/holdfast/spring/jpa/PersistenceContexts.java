@@ -83,8 +83,8 @@ public final class PersistenceContexts {
    * Starts to watch the thread's persistence contexts for changes. Call this after the refresh.
    *
    * @param suspendsTransaction as for {@link #refresh}
-   * @param onAbandoned runs if a context is closed before the watch has ended, and after it has
-   *     discarded a change
+   * @param onAbandoned runs on the closing thread if a context is closed before the watch has
+   *     ended, and after it has discarded a change
    * @return null if the thread has no persistence context
    */
   public static @Nullable EntityWatch watch(boolean suspendsTransaction, Runnable onAbandoned) {

@@ -11,6 +11,7 @@ import org.hibernate.FlushMode;
 import org.hibernate.Hibernate;
 import org.hibernate.SessionEventListener;
 import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.SelfDirtinessTracker;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.engine.spi.Status;
 import org.jspecify.annotations.Nullable;
@@ -31,9 +32,10 @@ final class SessionWrites implements SessionEventListener {
    * as {@code @PostLoad} have caused.
    *
    * @param entities weak, because a job may detach the entities that it has finished with
-   * @param actions the number of scheduled inserts and deletes
+   * @param actions the number of writes that cannot be reverted
+   * @param hasEarlier whether a change from before the lock is still pending
    */
-  private record Baseline(Map<EntityEntry, Pending> entities, int actions) {
+  private record Baseline(Map<EntityEntry, Pending> entities, int actions, boolean hasEarlier) {
     Pending of(EntityWrites entity) {
       return entities.getOrDefault(entity.entry(), Pending.NONE);
     }
@@ -84,7 +86,7 @@ final class SessionWrites implements SessionEventListener {
   /** Called after a flush or a clear, which leaves no change of the application. */
   void afterReset() {
     if (!watches.isEmpty()) {
-      Baseline reset = new Baseline(pendingByEntry(), actions());
+      Baseline reset = new Baseline(pendingByEntry(), actions(), false);
       watches.replaceAll((watch, outdated) -> reset);
       latest = reset;
     }
@@ -112,19 +114,22 @@ final class SessionWrites implements SessionEventListener {
     }
     String change = describe(touched, baseline);
     hasDiscarded |= change != null;
-    if (!revert(touched, baseline)) {
+    if (!revert(touched, baseline, lost)) {
       session.clear();
     }
     return change;
   }
 
   /** Returns false if a change remains, such as a scheduled insert. */
-  private boolean revert(List<EntityWrites> touched, Baseline baseline) {
+  private boolean revert(List<EntityWrites> touched, Baseline baseline, boolean lost) {
     try {
       touched.forEach(it -> it.revertAttributes(baseline.of(it)));
       // After the attributes, on which the hash codes of a Set's elements may depend.
       touched.forEach(it -> it.revertCollections(baseline.of(it)));
-      return describe(touched, baseline) == null;
+      // After a loss, Hibernate must agree, because some types cannot be compared with their
+      // copies.
+      return describe(touched, baseline) == null
+          && (!lost || baseline.hasEarlier || !session.isDirty());
     } catch (RuntimeException irreversible) {
       return false;
     }
@@ -134,9 +139,7 @@ final class SessionWrites implements SessionEventListener {
   private void acceptStored(List<EntityWrites> touched, Baseline baseline) {
     List<EntityWrites> changed = new ArrayList<>(touched);
     // A stale entity can equal its row because the previous holder made the same change.
-    changed.removeIf(
-        it ->
-            mayBeStale.test(it.instance()) || it.attributesChangedSince(baseline.of(it)).isEmpty());
+    changed.removeIf(it -> mayBeStale.test(it.instance()) || !it.hasNewValues(baseline.of(it)));
     if (changed.isEmpty()) {
       return;
     }
@@ -167,7 +170,7 @@ final class SessionWrites implements SessionEventListener {
         return "changed the entity " + entity.instance().getClass().getSimpleName();
       }
     }
-    return actions() > baseline.actions ? "persisted or removed an entity" : null;
+    return actions() > baseline.actions ? "persisted, removed or changed an entity" : null;
   }
 
   /**
@@ -183,12 +186,24 @@ final class SessionWrites implements SessionEventListener {
 
   private Baseline baseline() {
     // The transaction's flush or rollback will replace the baseline.
-    return new Baseline(isLeftToTransaction() ? new WeakHashMap<>(2) : pendingByEntry(), actions());
+    Map<EntityEntry, Pending> pending =
+        isLeftToTransaction() ? new WeakHashMap<>(2) : pendingByEntry();
+    int actions = actions();
+    return new Baseline(pending, actions, !pending.isEmpty() || actions > 0);
   }
 
+  /** Counts the scheduled inserts and deletes, and the enhanced references that were written to. */
   private int actions() {
     var queue = session.getActionQueue();
-    return queue.numberOfInsertions() + queue.numberOfDeletions();
+    int actions = queue.numberOfInsertions() + queue.numberOfDeletions();
+    for (var managed : session.getPersistenceContextInternal().reentrantSafeEntityEntries()) {
+      if (managed.getKey() instanceof SelfDirtinessTracker tracker
+          && !Hibernate.isInitialized(tracker)
+          && tracker.$$_hibernate_hasDirtyAttributes()) {
+        actions++;
+      }
+    }
+    return actions;
   }
 
   private Map<EntityEntry, Pending> pendingByEntry() {

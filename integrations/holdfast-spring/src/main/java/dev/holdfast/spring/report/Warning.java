@@ -297,7 +297,8 @@ public enum Warning {
       "{0} has {1} under a lock, but no read-write transaction has stored that under the lock. The"
           + " change was discarded, because a later transaction would store it without the lock."
           + " Add @Transactional to a @Locked method, or inTransaction to a HoldfastTemplate call."
-          + " With getLock, call a @Transactional method of another bean before the unlock"),
+          + " With getLock, call a @Transactional method of another bean before the unlock."
+          + " An exemption can lose updates, unless the entity has a @Version or is never saved"),
   DETACHED_ARGUMENT(
       new Rule("jpa.PersistenceContexts", ONCE_PER_DETAILS, FAILS),
       "{0} receives a {1} that is not managed and has no @Version. If it was loaded before the"

@@ -4,21 +4,28 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
+import jakarta.persistence.EntityManager;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** With open-in-view, an entity that changed under a lock is stored under it, or not at all. */
@@ -298,6 +305,43 @@ class UnsavedChangeTest extends FencedLockFixture {
     assertRequestStores(1, cooldown("a", transaction(deposit)), under(get("a")));
     assertRequestStores(
         0, cooldown("a", deposit), failing(LockLostException.class, get("a")::lock));
+    assertThat(get("a").isHeldByCurrentThread()).isFalse();
+  }
+
+  @Test
+  void questionAboutAnExpiredHold_throws_onlyIfItDiscardsAChange() {
+    Runnable ask = () -> assertThat(get("a").isLocked()).isFalse();
+
+    assertRequestStores(1, cooldown("a", this::read), ask, deposit);
+    assertRequestStores(
+        0, cooldown("a", this::read), deposit, failing(LockLostException.class, ask));
+    ask.run();
+  }
+
+  @Test
+  void runningFuture_keepsNoChangeAfterALoss() {
+    Supplier<CompletionStage<String>> work =
+        () -> {
+          steps(deposit, losing("a")).run();
+          return new CompletableFuture<>();
+        };
+
+    assertRequestStores(0, failing(LockLostException.class, () -> accounts().stage(work)));
+  }
+
+  /** As with a controller that returns a Callable. */
+  @Test
+  @Tag("full")
+  void skippedUnlock_endsTheRenewal_ifAnotherThreadClosesTheView() throws Exception {
+    EntityManager view = factory.createEntityManager();
+    TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(view));
+    steps(get("a")::lock, get("b")::lock, deposit, refused(get("b")::unlock)).run();
+    TransactionSynchronizationManager.unbindResource(factory);
+
+    onOtherThread(Executors.callable(view::close));
+
+    locked("a").run();
+    await().atMost(Duration.ofMinutes(1)).until(() -> !isLocked("a"));
     assertThat(get("a").isHeldByCurrentThread()).isFalse();
   }
 

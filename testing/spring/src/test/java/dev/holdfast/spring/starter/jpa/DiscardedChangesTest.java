@@ -11,6 +11,7 @@ import dev.holdfast.spring.starter.jpa.Model.Note;
 import dev.holdfast.spring.starter.jpa.Model.Options;
 import dev.holdfast.spring.starter.jpa.Model.Owner;
 import java.math.BigDecimal;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -266,6 +267,30 @@ class DiscardedChangesTest extends ShopFixture {
   void workThatLeavesNothingToWrite_passes(Harmless work) {
     service.withoutTransaction(() -> run(work));
     assertThat(rows()).isEqualTo(rowsAfterATransaction());
+  }
+
+  @Test
+  void updateStatement_whoseValueTheColumnRounds_passes() {
+    Instant now = Instant.parse("2020-01-01T00:00:00.123456789Z");
+    service.withoutTransaction(
+        () -> {
+          var wallet = wallet();
+          shop.externalJdbc.update("UPDATE wallet SET touched = ?", now);
+          wallet.touched = now;
+        });
+    assertThat(rows()).isEqualTo(rowsAfterATransaction());
+  }
+
+  @Test
+  void innerLocksRefresh_isNoChangeOfTheOuterCall() {
+    wallet().address.street = "Low";
+    service.withoutTransaction(
+        () -> {
+          shop.execute("UPDATE wallet SET city = 'Bath'");
+          service.programmaticWith("", unused -> {});
+        });
+    shop.transaction(() -> {});
+    assertThat(shop.queryColumn("SELECT street || city FROM wallet")).containsExactly("LowBath");
   }
 
   @Test

@@ -1,6 +1,10 @@
 package dev.holdfast.spring.starter.jpa;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import com.zaxxer.hikari.HikariDataSource;
+import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.EnableLocked;
 import dev.holdfast.spring.Locked;
@@ -165,6 +169,12 @@ final class Shop implements AutoCloseable {
     TransactionTemplate readOnly = new TransactionTemplate(transactions.getTransactionManager());
     readOnly.setReadOnly(true);
     readOnly.executeWithoutResult(status -> work.run());
+  }
+
+  /** Returns once the holder knows of the loss. */
+  void revoke(Lease lease) {
+    assertThat(context.getBean(LockClient.class).lock(lease.name()).forceUnlock()).isTrue();
+    await().until(() -> !lease.isHeld());
   }
 
   void execute(String... sql) {
