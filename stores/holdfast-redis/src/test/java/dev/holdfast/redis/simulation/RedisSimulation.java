@@ -190,8 +190,11 @@ final class RedisSimulation implements AutoCloseable {
   @Override
   public void close() {
     // Closing a client blocks, so each client closes on its own thread while this thread advances
-    // virtual time.
-    List<Thread> closing = clients.stream().map(each -> new Thread(each.locks()::close)).toList();
+    // virtual time. Tests leave leases open, for which close() would wait in real time.
+    List<Thread> closing =
+        clients.stream()
+            .map(each -> new Thread(() -> each.locks().shutdown(Duration.ZERO)))
+            .toList();
     closing.forEach(Thread::start);
     while (closing.stream().anyMatch(Thread::isAlive)) {
       synchronized (time) {
