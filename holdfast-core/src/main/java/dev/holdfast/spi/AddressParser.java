@@ -197,7 +197,8 @@ final class AddressParser {
                 .formatted(Secrets.optionName(name, options.keySet())));
       }
       if (syntax.namesDatabase(name)) {
-        database = Objects.requireNonNull(options.remove(name));
+        String named = Objects.requireNonNull(options.remove(name));
+        database = named.isEmpty() ? database : named;
       }
     }
     return database;

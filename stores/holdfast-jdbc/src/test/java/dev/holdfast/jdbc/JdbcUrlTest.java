@@ -29,6 +29,7 @@ class JdbcUrlTest {
         "a+b%41?user=app&password=x",
         "shop?user=first&password=x&user=last",
         "shop?tcpKeepAlive&user=app&password=x",
+        "shop?user=app&password=x&database=",
         "shop?user=app&password=x&dbname=one&database=two"
       })
   void url_meansWhatItMeansToItsDriver(String rest) throws SQLException {
