@@ -434,9 +434,10 @@ public interface LockClient extends AutoCloseable {
    *
    * <p>The locks that the calling thread owns through {@code lock()} are released at once. The rest
    * is as in {@link #shutdown}, with {@link LockClientBuilder#shutdownGrace}: other threads' locks
-   * and the workers of partitions are awaited, and what remains is left to expire. Waiting calls
-   * fail with {@link ClientClosedException}. An idle client closes at once, or within about 4
-   * seconds if the store does not respond. Not interruptible. On a closed client, it does nothing.
+   * and the workers of partitions are awaited, and what remains is left to expire. Calls that wait
+   * for a lock fail with {@link ClientClosedException}. An idle client closes at once, or within
+   * about 4 seconds if the store does not respond. Not interruptible. On a closed client, it does
+   * nothing.
    *
    * <p><b>Close leases, permits and elections first.</b> One that the calling thread has acquired
    * may have been passed to another thread, so it is neither released nor awaited. It stays held

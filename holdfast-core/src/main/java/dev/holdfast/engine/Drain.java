@@ -90,7 +90,8 @@ final class Drain {
 
   /**
    * Runs one step of the shutdown. Rejects the waiters that fail the {@link #admissionFilter}. If
-   * the program has ended, also releases the locks of terminated threads.
+   * the program has ended or the client is being closed, also releases the locks of terminated
+   * threads.
    *
    * @return true if there is nothing left to wait for: no remaining lease is expected to be
    *     released by its holder
@@ -127,7 +128,9 @@ final class Drain {
     boolean releaseExpected = false;
     for (EngineLease lease : inUse()) {
       Thread owner = lease.spec().owner();
-      if (!stoppedThreads.computeIfAbsent(lease.spec().caller(), this::hasStopped)) {
+      if (owner != null && !owner.isAlive() && !closers.isEmpty()) {
+        release(lease);
+      } else if (!stoppedThreads.computeIfAbsent(lease.spec().caller(), this::hasStopped)) {
         releaseExpected |=
             awaited.test(lease)
                 && (owner == null || (owner.isAlive() && owner != Thread.currentThread()));
@@ -157,8 +160,8 @@ final class Drain {
   }
 
   /**
-   * Records that the calling thread closes the client, and releases its locks and those of
-   * terminated threads. Its handles stay held, because it may have passed them to other threads.
+   * Records that the calling thread closes the client, and releases the leases that it owns. Its
+   * other handles stay held, because it may have passed them to other threads.
    */
   void addCloser() {
     synchronized (this) {
@@ -169,12 +172,13 @@ final class Drain {
     }
     // First, or a release would hand its lock to a waiter, whose work would then be awaited.
     rejectWaiters();
-    for (EngineLease lease : inUse()) {
-      Thread owner = lease.spec().owner();
-      if (owner != null && (owner == Thread.currentThread() || !owner.isAlive())) {
-        release(lease);
-      }
-    }
+    Thread closer = Thread.currentThread();
+    // A worker also owns its partition, which it keeps until it returns.
+    boolean isWorker = !groupMembers.memberLocksOfWorkers(Set.of(closer)).isEmpty();
+    inUse().stream()
+        .filter(it -> it.spec().caller() == closer)
+        .filter(it -> isWorker ? it.spec().owner() != null : it.isThreadOwned())
+        .forEach(Drain::release);
   }
 
   /** Whether the store has confirmed every release and withdrawal. */

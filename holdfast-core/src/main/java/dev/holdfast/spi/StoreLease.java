@@ -69,7 +69,7 @@ public interface StoreLease {
   /**
    * Declares that only the acquiring thread will close this lease. A cycle of waits through it can
    * then be reported as a deadlock, and that thread's {@code lock()} throws instead of waiting for
-   * it forever.
+   * it forever. If that thread closes the client, the lease is released.
    */
   default void markThreadOwned() {}
 

@@ -11,6 +11,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
 import dev.holdfast.Partition;
 import dev.holdfast.RevokeMode;
+import dev.holdfast.spi.StoreLease;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -256,6 +257,28 @@ class CloseTest {
     Thread ended = new Thread(client.lock("k")::lock);
     ended.start();
     ended.join();
+
+    client.close();
+
+    assertThat(isClosed()).isTrue();
+    assertThat(rival.lock("k").isLocked()).isFalse();
+  }
+
+  @Test
+  void lockOfAThreadThatEndsDuringTheClose_isReleased() throws Exception {
+    var unused = onHolder(() -> Hold.LOCK.take(client));
+    FutureTask<?> closing = beginClose();
+
+    holder.shutdown();
+
+    assertThat(closing).succeedsWithin(WAIT);
+    assertThat(rival.lock("k").isLocked()).isFalse();
+  }
+
+  /** The thread-bound locks of the integrations are such handles. */
+  @Test
+  void handleThatTheClosingThreadOwns_isReleased() throws Exception {
+    ((StoreLease) client.lock("k").acquire()).markThreadOwned();
 
     client.close();
 

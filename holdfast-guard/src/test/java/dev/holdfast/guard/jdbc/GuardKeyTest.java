@@ -36,7 +36,7 @@ class GuardKeyTest {
             statement.executeUpdate("DELETE FROM " + table + " WHERE token < 0");
           }
         };
-    try (LockClient locks = LockClient.connect("memory:");
+    try (LockClient locks = LockClient.connect("memory://" + table);
         Connection connection = database.begin()) {
       fenced.run(locks.lock("a"), work);
       Lease stale = locks.lock("a").acquire();

@@ -3,6 +3,7 @@ package dev.holdfast.spring.integration;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
+import dev.holdfast.spi.StoreLease;
 import dev.holdfast.store.support.SharedThreads;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -111,8 +112,12 @@ class RegistryLock implements Lock {
   private boolean registerHold(Optional<Lease> lease, Duration ttl) {
     String name = lock.name();
     lease.ifPresent(
-        acquired ->
-            holds.begin(name, new Hold(acquired, expiry.effectiveTtl(ttl), holds.find(name))));
+        acquired -> {
+          if (acquired instanceof StoreLease stored) {
+            stored.markThreadOwned();
+          }
+          holds.begin(name, new Hold(acquired, expiry.effectiveTtl(ttl), holds.find(name)));
+        });
     return lease.isPresent();
   }
 
