@@ -8,6 +8,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spring.intercept.GuardedCalls;
 import dev.holdfast.spring.intercept.LockAcquirer;
 import dev.holdfast.testing.LogCapture;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -106,6 +107,7 @@ class JobsTest {
         LockClient client = context.getBean(LockClient.class)) {
       context.getBean(Jobs.class).plain();
       assertThat(client.lock("plain").isLocked()).isTrue();
+      client.shutdown(Duration.ZERO); // Or closing would wait for the minimum hold.
     }
   }
 

@@ -221,18 +221,21 @@ class RedissonIdiomsTest {
     long byReducing = 0;
     for (int start = 0; start < 2; start++) {
       RedissonClient old = newRedisson();
-      try (LockClient client = LockClient.connect(redis.uri())) {
+      try (var client =
+          LockClient.builder(redis.uri()).sessionTtl(Duration.ofSeconds(5)).connect()) {
         RSemaphore original = old.getSemaphore(name);
         DistributedSemaphore acquired = client.semaphore(name);
         DistributedSemaphore reduced = client.semaphore(name + "-reduced");
         original.trySetPermits(20);
         acquired.trySetPermits(20);
         reduced.trySetPermits(20);
+        await().atMost(Duration.ofSeconds(60)).until(() -> acquired.availablePermits() == 20);
         for (int order = 0; order < 30; order++) {
           byRedisson += original.tryAcquire() ? 1 : 0;
           byAcquiring += acquired.tryAcquire().isPresent() ? 1 : 0;
           byReducing += sell(reduced) ? 1 : 0;
         }
+        client.shutdown(Duration.ZERO);
       } finally {
         old.shutdown(0, 10, SECONDS);
       }
