@@ -295,9 +295,10 @@ public enum Warning {
   DISCARDED_CHANGE(
       new Rule("jpa.PersistenceContexts", ONCE_PER_PLACE, LOGS_UNLESS_EXEMPT),
       "{0} has {1} under a lock, but no read-write transaction has stored that under the lock. The"
-          + " change was discarded, because a later transaction would store it without the lock."
+          + " change was discarded, because a later transaction could store it without the lock."
           + " Add @Transactional to a @Locked method, or inTransaction to a HoldfastTemplate call."
           + " With getLock, call a @Transactional method of another bean before the unlock."
+          + " In a commit callback, use the propagation REQUIRES_NEW."
           + " An exemption can lose updates, unless the entity has a @Version or is never saved"),
   DETACHED_ARGUMENT(
       new Rule("jpa.PersistenceContexts", ONCE_PER_DETAILS, FAILS),

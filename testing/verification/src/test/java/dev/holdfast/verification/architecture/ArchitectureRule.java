@@ -57,6 +57,7 @@ import dev.holdfast.store.codec.MemberNote;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.KeepableLease;
+import dev.holdfast.store.support.LeaseTimes;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.MemberNames;
 import dev.holdfast.store.support.PauseWait;
@@ -296,8 +297,10 @@ enum ArchitectureRule {
           .that()
           .resideInAnyPackage(Layer.ADAPTERS)
           .should()
-          // The meters recognize the leases of partition groups.
-          .dependOnClassesThat(internalClasses().and(not(type(MemberNote.class)))),
+          // The meters recognize the leases of partition groups, and the registry declares that
+          // its leases stay on their threads.
+          .dependOnClassesThat(
+              internalClasses().and(not(type(MemberNote.class).or(type(StoreLease.class))))),
       AdapterDependingOnEngine.class),
 
   TCK_USES_NO_STORE(
@@ -386,6 +389,7 @@ enum ArchitectureRule {
         StoreAddress.class,
         Endpoint.class,
         DurationText.class,
+        LeaseTimes.class,
         MemberNames.class,
         SharedThreads.class,
         Blocking.class,

@@ -269,7 +269,8 @@ class TransactionAdviceTest {
         .contains(mistake.remedies.stream().map(Remedy::words).toList());
     if (mistake.loss == Loss.ALWAYS
         || (mistake.loss == Loss.ON_MYSQL && server == DatabaseProgram.MYSQL)) {
-      assertThat(failures).as(program).isEmpty();
+      // A change to an entity in a completion callback fails its call, instead of being dropped.
+      assertThat(failures).as(program).allMatch(it -> it.contains("The change was discarded"));
       assertThat(amount()).as(program).isLessThan(2);
     }
   }
