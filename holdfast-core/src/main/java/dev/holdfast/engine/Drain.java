@@ -27,7 +27,7 @@ final class Drain {
 
   private final Collection<LocalQueue> queues;
   private final Members groupMembers;
-  // The threads that have called close(), and so need no further lock. Replaced under this
+  // The threads that have called close(), and so need no further lock. Written under this
   // object's monitor. By identity, for the same reason as in admissionFilter().
   private volatile Set<Thread> closers = threadSet();
   // The handles that were open when the shutdown began. While one of them is open, any thread may

@@ -68,7 +68,7 @@ record OwnHolds(TemplateLock lock, LockNames names) {
         try {
           new OwnHolds(lock, member).endHold();
         } catch (RuntimeException failure) {
-          LOGGER.log(Level.WARNING, "A skipped unlock has failed", failure);
+          LOGGER.log(Level.DEBUG, "A skipped unlock has failed", failure);
         }
       }
     }
