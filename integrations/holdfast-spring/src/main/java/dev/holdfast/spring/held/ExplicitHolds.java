@@ -315,6 +315,9 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       Lease lease = holds.lease(key);
       boolean expected =
           (hasLeaseTimeEnded(lease) || holds.entry(key).abandoned) && !holds.hasChanges(key);
+      if (expected) {
+        holds.stopWatching(key);
+      }
       LossReason reason = holds.endLostOnUse(key);
       if (!expected && !fenced) {
         throw RecentLosses.failure(key, lease, reason);
@@ -334,6 +337,14 @@ public final class ExplicitHolds implements HeldLocks.Scope {
   private boolean hasChanges(LockId key) {
     Refresh refresh = entry(key).refresh;
     return refresh != null && refresh.entities.hasChanges();
+  }
+
+  /** For an end that the code does not notice, and which therefore must not clear its context. */
+  private void stopWatching(LockId key) {
+    Refresh refresh = entry(key).refresh;
+    if (refresh != null && !FencedHolds.isFenced(key)) {
+      refresh.entities.stopWatching();
+    }
   }
 
   private boolean isLost(LockId key) {
@@ -381,7 +392,11 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       oldest.counts.keySet().stream()
           .filter(key -> lease(key).lossReason().isPresent() && !hasChanges(key))
           .findFirst()
-          .ifPresent(this::endLost);
+          .ifPresent(
+              key -> {
+                stopWatching(key);
+                endLost(key);
+              });
     }
   }
 

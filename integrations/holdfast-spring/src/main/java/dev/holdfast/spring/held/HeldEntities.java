@@ -11,4 +11,7 @@ public interface HeldEntities {
    * loss it throws nothing, and a further call discards the changes that were made meanwhile.
    */
   void end();
+
+  /** Makes {@link #end} leave the entities alone. */
+  void stopWatching();
 }

@@ -65,6 +65,13 @@ record LockedEntities(Hold hold, @Nullable EntityWatch watch, AfterCall endRefre
     }
 
     @Override
+    public void stopWatching() {
+      if (entities.watch != null) {
+        entities.watch.end();
+      }
+    }
+
+    @Override
     public void end() {
       try {
         if (entities.isLost()) {

@@ -2,6 +2,7 @@ package dev.holdfast.spring.starter.jpa;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.starter.jpa.Model.Card;
@@ -18,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -291,6 +293,25 @@ class DiscardedChangesTest extends ShopFixture {
         });
     shop.transaction(() -> {});
     assertThat(shop.queryColumn("SELECT street || city FROM wallet")).containsExactly("LowBath");
+  }
+
+  /** Hibernate always finds a wallet with options dirty. */
+  @Test
+  void lockingAgainAfterACooldown_detachesNothing() throws InterruptedException {
+    var lock = shop.getLock("cooldown");
+    assertThat(lock.tryLock(0, 500, TimeUnit.MILLISECONDS)).isTrue();
+    var lease = lock.currentLease().orElseThrow();
+    var wallet = wallet();
+    await().until(() -> !lease.isHeld());
+
+    lock.lock();
+    try {
+      shop.transaction(() -> wallet.balance++);
+    } finally {
+      lock.unlock();
+    }
+
+    assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(11);
   }
 
   @Test

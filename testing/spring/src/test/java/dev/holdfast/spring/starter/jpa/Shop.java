@@ -7,6 +7,8 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.EnableLocked;
+import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
@@ -169,6 +171,10 @@ final class Shop implements AutoCloseable {
     TransactionTemplate readOnly = new TransactionTemplate(transactions.getTransactionManager());
     readOnly.setReadOnly(true);
     readOnly.executeWithoutResult(status -> work.run());
+  }
+
+  HoldfastLock getLock(String name) {
+    return context.getBean(HoldfastTemplate.class).getLock(name);
   }
 
   /** Returns once the holder knows of the loss. */
