@@ -9,6 +9,7 @@ import dev.holdfast.LockListener;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
@@ -69,6 +70,8 @@ class FlightEventsTest {
       assertThat(holdEvent.getBoolean("handedOn")).isFalse();
       assertThat(holdEvent.getDuration("held")).isGreaterThan(Duration.ofMillis(49));
       assertThat(eventsOfType(events, "Lost"))
+          // The recording also has the events of other tests' clients.
+          .filteredOn(event -> Set.of("held", "async", "lost").contains(event.getString("lock")))
           .extracting(event -> event.getString("lock") + " " + event.getString("reason"))
           .containsExactly("lost EXPIRED");
       assertThat(eventsOfType(events, "Renewal")).isNotEmpty();

@@ -189,6 +189,8 @@ class FileGuardOrderTest {
     Path directory = folder.toRealPath();
     assertThat(
             RecordingFile.readAllEvents(events).stream()
+                // A recording also has the events of any lock client in this JVM.
+                .filter(it -> it.getEventType().getName().equals("jdk.FileForce"))
                 .sorted(Comparator.comparing(RecordedEvent::getStartTime))
                 .map(it -> Path.of(String.valueOf(it.getString("path")))))
         .containsSubsequence(
