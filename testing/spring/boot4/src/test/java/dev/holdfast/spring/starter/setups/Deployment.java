@@ -1,5 +1,6 @@
 package dev.holdfast.spring.starter.setups;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +11,7 @@ import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.awaitility.core.ConditionFactory;
 import org.springframework.cloud.context.scope.refresh.RefreshScope;
 
@@ -98,6 +100,21 @@ final class Deployment implements AutoCloseable {
     return database.isPostgresql()
         ? new CommitGate.InTrigger(database.primary, setup.access().table(), id, balance)
         : new CommitGate.InProxy(databaseProxy);
+  }
+
+  /**
+   * Waits until a call has made progress, or is blocked by a locked row. The SQL store probes a row
+   * that was written more than 100 ms ago instead of waiting for it. The server shows no waiter
+   * then, so that store's call counts as blocked after a second.
+   */
+  void awaitUnlessBlocked(BooleanSupplier progress) {
+    long end = System.nanoTime() + SECONDS.toNanos(1);
+    eventually()
+        .until(
+            () ->
+                progress.getAsBoolean()
+                    || database.hasRowWaiter()
+                    || (setup.store() == Store.SQL && System.nanoTime() - end > 0));
   }
 
   /** Ends the faults of a scenario. */

@@ -144,8 +144,7 @@ enum Scenario {
       Deposit successor =
           Deposit.start(on.second, Accounts::deposit, id, SUCCESSOR, () -> hasRead.set(true));
       calls.mustReturn.add(successor);
-      eventually()
-          .until(() -> hasRead.get() || successor.ended().isDone() || on.database.hasRowWaiter());
+      on.awaitUnlessBlocked(() -> hasRead.get() || successor.ended().isDone());
     }
     return calls;
   }
