@@ -16,7 +16,6 @@
       full             -Ddepth=full                full, search; -Dtest without a depth
       search           -Dsearch=true               search
       named-test       -Dtest=NAME                 -Dtest
-      virtual-threads  -Dvirtual-threads.jdk=HOME  ci, full, search; not with -Dtest
       dependency-only  -Dmodule.selection, unless  default, -pl, changed, docs: they create that
                        target/selected exists      file in the modules to test
 
@@ -29,8 +28,6 @@
                        or no-tests turns it off
       recheck          the file target/unchecked   default leaves it for the next checked build
       no-tests         -Dholdfast.unchecked        ./holdfast, dev/install, dev/dist, dev/javadoc
-      jdk-18-and-up    the JDK that runs Maven
-      jdk-25-and-up    the JDK that runs Maven
 
     Other goals.
       publish          -Ppublish                   dev/install, dev/dist
@@ -88,7 +85,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2027-01-05T00:00:00Z</project.build.outputTimestamp>
 
@@ -148,9 +145,9 @@
     <mybatis-slice-boot4.version>4.0.1</mybatis-slice-boot4.version>
 
     <!-- Static checks. -->
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
 
     <checks>${maven.multiModuleProjectDirectory}/dev/checks</checks>
     <!-- Makes every warning of the compiler an error. -->
@@ -424,7 +421,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- Tests mostly wait, so several classes at a time; each in a JVM of its own, because
                  some look at all threads and at the heap. -->
@@ -488,17 +485,17 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.9.1</version>
         </plugin>
         <plugin>
           <groupId>de.thetaphi</groupId>
           <artifactId>forbiddenapis</artifactId>
-          <version>3.10</version>
+          <version>3.11</version>
           <configuration>
             <failOnMissingClasses>false</failOnMissingClasses>
           </configuration>
@@ -506,7 +503,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -539,10 +536,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.6.3,)</version>
+                  <version>[3.10.0,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requireProperty>
                   <property>depth</property>
@@ -818,7 +815,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>flatten-maven-plugin</artifactId>
-            <version>1.8.0</version>
+            <version>1.10.2</version>
             <configuration>
               <flattenMode>ossrh</flattenMode>
             </configuration>
@@ -835,7 +832,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <id>sources</id>
@@ -968,62 +965,6 @@
       <modules>
         <module>examples/quarkus</module>
       </modules>
-    </profile>
-    <profile>
-      <!-- Repeats the tests of virtual threads, which JDK 17 skips, on the JDK at this path. -->
-      <id>virtual-threads</id>
-      <activation>
-        <property>
-          <name>virtual-threads.jdk</name>
-        </property>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>virtual-threads</id>
-                <goals>
-                  <goal>test</goal>
-                </goals>
-                <configuration>
-                  <jvm>${virtual-threads.jdk}/bin/java</jvm>
-                  <forkCount>1</forkCount>
-                  <groups>virtual-threads</groups>
-                  <test>
-                    MemoryContractTest, RedisContractTest, PlainContractTest,
-                    RedlockApiContractTest, EtcdContractTest, ZooKeeperContractTest,
-                    PostgresContractTest, MariadbContractTest, MysqlContractTest, LateWorkTest
-                  </test>
-                  <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- A newer compiler knows more warnings: what JDK 17 says decides. -->
-      <id>jdk-18-and-up</id>
-      <activation>
-        <jdk>[18,)</jdk>
-      </activation>
-      <properties>
-        <warnings>-Xlint:-options</warnings>
-      </properties>
-    </profile>
-    <profile>
-      <!-- The formatter, in the last version that runs on JDK 17, does not run here. -->
-      <id>jdk-25-and-up</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <spotless.skip>true</spotless.skip>
-      </properties>
     </profile>
     <profile>
       <!-- dev/format. A profile, because the BOM has no parent and so knows no formatter. -->

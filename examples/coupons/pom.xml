@@ -16,7 +16,7 @@
   <version>1.0.0-SNAPSHOT</version>
 
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <holdfast.version>1.0.0-SNAPSHOT</holdfast.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -89,7 +89,7 @@
                 <path>
                   <groupId>com.google.errorprone</groupId>
                   <artifactId>error_prone_core</artifactId>
-                  <version>2.42.0</version>
+                  <version>2.54.0</version>
                 </path>
                 <path>
                   <groupId>com.uber.nullaway</groupId>

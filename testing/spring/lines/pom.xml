@@ -190,7 +190,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <jvm>${test.jdk}/bin/java</jvm>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${test.pages}</argLine>
