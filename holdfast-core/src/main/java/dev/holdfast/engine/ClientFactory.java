@@ -155,10 +155,9 @@ public final class ClientFactory {
     Optional<CredentialsSource> credentials =
         options
             .credentials()
-            .map(
-                supplier ->
-                    new CredentialsFetcher(
-                        supplier, executors.interrupts(), scheduler, address.withoutSecrets()));
+            .map(supplier ->
+                new CredentialsFetcher(
+                    supplier, executors.interrupts(), scheduler, address.withoutSecrets()));
     Scheduler waitTimer =
         simulated ? scheduler : createTimer("waits", options, closeActions, threads);
     SlowStart slowStart = simulated ? SlowStart.NONE : new SlowStart(time, waitTimer, threads);
@@ -238,15 +237,14 @@ public final class ClientFactory {
               + "; remove lockCache (in Spring Boot, holdfast.lock-cache)");
     }
     var unused =
-        connecting.thenRun(
-            () -> {
-              if (!store.notifiesHolders()) {
-                LOGGER.log(
-                    Level.WARNING,
-                    "{0}; lockCache has no effect",
-                    GrantCache.unsupportedMessage(store));
-              }
-            });
+        connecting.thenRun(() -> {
+          if (!store.notifiesHolders()) {
+            LOGGER.log(
+                Level.WARNING,
+                "{0}; lockCache has no effect",
+                GrantCache.unsupportedMessage(store));
+          }
+        });
     return null;
   }
 }

@@ -55,9 +55,8 @@ final class ShutdownHook {
 
   private static boolean hasShutdownFrame(StackTraceElement[] stack, String method) {
     return Arrays.stream(stack)
-        .anyMatch(
-            frame ->
-                frame.getClassName().equals("java.lang.Shutdown")
-                    && frame.getMethodName().equals(method));
+        .anyMatch(frame ->
+            frame.getClassName().equals("java.lang.Shutdown")
+                && frame.getMethodName().equals(method));
   }
 }

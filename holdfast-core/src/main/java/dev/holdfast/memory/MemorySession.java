@@ -107,11 +107,10 @@ final class MemorySession implements ExtendableSession {
                     .model()
                     .requestBatch(
                         command.now(), id, store.highestSeenSequence(), requests, allOrNone))
-        .thenApply(
-            answers -> {
-              answers.forEach(this::recordSequence);
-              return answers;
-            });
+        .thenApply(answers -> {
+          answers.forEach(this::recordSequence);
+          return answers;
+        });
   }
 
   @Override

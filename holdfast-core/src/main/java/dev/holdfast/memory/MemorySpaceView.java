@@ -46,12 +46,11 @@ public final class MemorySpaceView implements AutoCloseable {
    * @return the resources
    */
   public List<ResourceId> resources() {
-    return space.execute(
-        command -> {
-          List<ResourceId> all = new ArrayList<>(command.model().locks(command.now()));
-          all.addAll(command.model().openLatches());
-          return all;
-        });
+    return space.execute(command -> {
+      List<ResourceId> all = new ArrayList<>(command.model().locks(command.now()));
+      all.addAll(command.model().openLatches());
+      return all;
+    });
   }
 
   /**
@@ -80,11 +79,10 @@ public final class MemorySpaceView implements AutoCloseable {
    * @param sessionId the session's id in the store
    */
   public void endSession(String sessionId) {
-    space.execute(
-        command -> {
-          command.model().close(command.now(), sessionId);
-          return sessionId;
-        });
+    space.execute(command -> {
+      command.model().close(command.now(), sessionId);
+      return sessionId;
+    });
   }
 
   /**
@@ -93,11 +91,10 @@ public final class MemorySpaceView implements AutoCloseable {
    * @param resource the resource
    */
   public void forget(ResourceId resource) {
-    space.execute(
-        command -> {
-          command.model().forget(resource);
-          return resource;
-        });
+    space.execute(command -> {
+      command.model().forget(resource);
+      return resource;
+    });
   }
 
   @Override

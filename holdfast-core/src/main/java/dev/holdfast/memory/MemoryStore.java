@@ -202,12 +202,11 @@ final class MemoryStore implements LockStore {
     State before = state.getAndSet(new State.Closed());
     if (before instanceof State.Connected connected) {
       MemorySpace space = connected.space();
-      space.execute(
-          command -> {
-            sessions.forEach(space::unregister);
-            sessions.clear();
-            return NO_RESULT;
-          });
+      space.execute(command -> {
+        sessions.forEach(space::unregister);
+        sessions.clear();
+        return NO_RESULT;
+      });
       MemorySpaces.release(space);
       // Posted last, so all outstanding responses have been delivered when this completes.
       CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -229,26 +228,25 @@ final class MemoryStore implements LockStore {
     CompletableFuture<T> response = new CompletableFuture<>();
     connected
         .space()
-        .execute(
-            command -> {
-              if (!(state.get() instanceof State.Connected)) {
-                mailbox.post(() -> response.completeExceptionally(notConnected(lockName)));
-                return NO_RESULT;
-              }
-              try {
-                T result = call.apply(command);
-                mailbox.post(() -> response.complete(result));
-              } catch (IllegalStateException refused) {
-                StoreRefusedException refusal =
-                    new StoreRefusedException(
-                        "The in-process store refused: " + refused.getMessage(),
-                        lockName,
-                        address(),
-                        refused);
-                mailbox.post(() -> response.completeExceptionally(refusal));
-              }
-              return NO_RESULT;
-            });
+        .execute(command -> {
+          if (!(state.get() instanceof State.Connected)) {
+            mailbox.post(() -> response.completeExceptionally(notConnected(lockName)));
+            return NO_RESULT;
+          }
+          try {
+            T result = call.apply(command);
+            mailbox.post(() -> response.complete(result));
+          } catch (IllegalStateException refused) {
+            StoreRefusedException refusal =
+                new StoreRefusedException(
+                    "The in-process store refused: " + refused.getMessage(),
+                    lockName,
+                    address(),
+                    refused);
+            mailbox.post(() -> response.completeExceptionally(refusal));
+          }
+          return NO_RESULT;
+        });
     return response;
   }
 

@@ -86,13 +86,12 @@ final class PemBlock {
     return Der.parse(decode()).stream()
         .skip(1)
         .flatMap(settings -> settings.children().stream())
-        .allMatch(
-            purposes ->
-                switch (purposes.tag()) {
-                  case Der.SEQUENCE -> includesServers(purposes);
-                  case Der.CONTEXT_0 -> !includesServers(purposes);
-                  default -> true;
-                });
+        .allMatch(purposes ->
+            switch (purposes.tag()) {
+              case Der.SEQUENCE -> includesServers(purposes);
+              case Der.CONTEXT_0 -> !includesServers(purposes);
+              default -> true;
+            });
   }
 
   private static boolean includesServers(Der purposes) {

@@ -55,18 +55,15 @@ public final class Probes {
     for (int i = 0; i < SAMPLES; i++) {
       int sample = i;
       sampling =
-          sampling.thenCompose(
-              previous -> {
-                long start = time.nanos();
-                return call.get().thenRun(() -> nanos[sample] = time.nanos() - start);
-              });
+          sampling.thenCompose(previous -> {
+            long start = time.nanos();
+            return call.get().thenRun(() -> nanos[sample] = time.nanos() - start);
+          });
     }
-    return sampling.thenApply(
-        done -> {
-          Arrays.sort(nanos);
-          return evaluateLatency(
-              new StoreCheck("latency", server), nanos[SAMPLES / 2], ttl, timeout);
-        });
+    return sampling.thenApply(done -> {
+      Arrays.sort(nanos);
+      return evaluateLatency(new StoreCheck("latency", server), nanos[SAMPLES / 2], ttl, timeout);
+    });
   }
 
   private static StoreFinding evaluateLatency(

@@ -47,11 +47,8 @@ public interface LockRow {
     }
     Optional<StoreLease.OwnRequest> request = storeLease.ownRequest();
     lease.requireRemaining(Duration.ZERO);
-    return request.flatMap(
-        it ->
-            it.session() instanceof Source source
-                ? source.rowOf(lease, exclusive)
-                : Optional.empty());
+    return request.flatMap(it ->
+        it.session() instanceof Source source ? source.rowOf(lease, exclusive) : Optional.empty());
   }
 
   /**

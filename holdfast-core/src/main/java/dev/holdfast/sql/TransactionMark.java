@@ -128,16 +128,14 @@ public final class TransactionMark {
           see(row.next() && row.getBoolean(1) ? Seen.PRESENT : Seen.GONE);
         }
       }
-      runner.run(
-          batch -> {
-            if (asked == Form.IN_BATCH && isSavepoint()) {
-              batch.execute(release);
-            } else if (asked == Form.IN_BATCH) {
-              batch.query(
-                  dialect.markQuery(name), row -> see(row[0] == 0 ? Seen.GONE : Seen.PRESENT));
-            }
-            further.accept(batch);
-          });
+      runner.run(batch -> {
+        if (asked == Form.IN_BATCH && isSavepoint()) {
+          batch.execute(release);
+        } else if (asked == Form.IN_BATCH) {
+          batch.query(dialect.markQuery(name), row -> see(row[0] == 0 ? Seen.GONE : Seen.PRESENT));
+        }
+        further.accept(batch);
+      });
       see(asked == Form.NONE ? Seen.UNKNOWN : Seen.PRESENT);
     } catch (SQLException error) {
       if (!dialect.isMissingSavepoint(error)) {

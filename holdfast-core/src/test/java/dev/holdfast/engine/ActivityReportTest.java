@@ -124,14 +124,13 @@ class ActivityReportTest {
             .map(client::lock)
             .toArray(DistributedLock[]::new);
     Thread blocked =
-        new Thread(
-            () -> {
-              try {
-                client.multiLock(locks).lockInterruptibly();
-              } catch (InterruptedException expected) {
-                Thread.currentThread().interrupt();
-              }
-            });
+        new Thread(() -> {
+          try {
+            client.multiLock(locks).lockInterruptibly();
+          } catch (InterruptedException expected) {
+            Thread.currentThread().interrupt();
+          }
+        });
     blocked.start();
     while (client.status().waiting().stream()
             .noneMatch(it -> it.name().equals(awaited) && it.waiters() == waiters)

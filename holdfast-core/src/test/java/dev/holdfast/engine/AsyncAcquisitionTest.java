@@ -53,11 +53,10 @@ class AsyncAcquisitionTest {
         client
             .lock("a")
             .acquireAsync()
-            .thenApply(
-                lease -> {
-                  lease.close();
-                  return Thread.currentThread().getName();
-                });
+            .thenApply(lease -> {
+              lease.close();
+              return Thread.currentThread().getName();
+            });
 
     otherLease.close();
 

@@ -75,11 +75,10 @@ class CallbackPoolTest {
     AtomicInteger started = new AtomicInteger();
     Executor blockedSubPool = pool.newSubPool();
     for (int i = 0; i < backlog; i++) {
-      blockedSubPool.execute(
-          () -> {
-            started.incrementAndGet();
-            testEnded.join();
-          });
+      blockedSubPool.execute(() -> {
+        started.incrementAndGet();
+        testEnded.join();
+      });
     }
     CompletableFuture<Integer> startedBeforeOtherTask =
         CompletableFuture.supplyAsync(started::get, pool.newSubPool());
@@ -95,11 +94,10 @@ class CallbackPoolTest {
     List<Integer> executionOrder = new CopyOnWriteArrayList<>();
     List<Integer> submissionOrder = IntStream.range(0, 1_000).boxed().toList();
     for (int number : submissionOrder) {
-      subPool.execute(
-          () -> {
-            executionOrder.add(Thread.currentThread().isInterrupted() ? -1 : number);
-            Thread.currentThread().interrupt();
-          });
+      subPool.execute(() -> {
+        executionOrder.add(Thread.currentThread().isInterrupted() ? -1 : number);
+        Thread.currentThread().interrupt();
+      });
     }
     timer.runDueTasks();
 

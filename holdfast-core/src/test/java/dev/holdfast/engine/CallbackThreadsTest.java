@@ -132,12 +132,11 @@ class CallbackThreadsTest {
           client
               .lock("a")
               .acquireAsync(TIMEOUT)
-              .thenAccept(
-                  lease -> {
-                    thread.complete(Thread.currentThread().getName());
-                    block();
-                    lease.close();
-                  });
+              .thenAccept(lease -> {
+                thread.complete(Thread.currentThread().getName());
+                block();
+                lease.close();
+              });
       otherLease.close();
       assertThat(thread.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
           .startsWith("holdfast-callback-inline-future-");
@@ -197,13 +196,12 @@ class CallbackThreadsTest {
             client
                 .lock("burst-" + i)
                 .acquireAsync(TIMEOUT)
-                .thenAccept(
-                    lease -> {
-                      threads.add(Thread.currentThread());
-                      // Simulates the round trip to a remote store.
-                      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-                      lease.close();
-                    });
+                .thenAccept(lease -> {
+                  threads.add(Thread.currentThread());
+                  // Simulates the round trip to a remote store.
+                  LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+                  lease.close();
+                });
       }
 
       assertThat(CompletableFuture.allOf(jobs)).succeedsWithin(TIMEOUT.multipliedBy(3));

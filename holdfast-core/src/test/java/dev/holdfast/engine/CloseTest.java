@@ -97,11 +97,10 @@ class CloseTest {
   }
 
   private void closeOnHolder(AutoCloseable hold) throws Exception {
-    onHolder(
-        () -> {
-          hold.close();
-          return true;
-        });
+    onHolder(() -> {
+      hold.close();
+      return true;
+    });
   }
 
   /** Returns once the task has ended, or waits. */
@@ -191,12 +190,11 @@ class CloseTest {
     client.lock("inner").lock();
     onHolder(() -> Hold.LOCK.take(client));
     var work =
-        holder.submit(
-            () -> {
-              Hold.locked(client.lock("inner")).close();
-              client.lock("k").unlock();
-              return true;
-            });
+        holder.submit(() -> {
+          Hold.locked(client.lock("inner")).close();
+          client.lock("k").unlock();
+          return true;
+        });
 
     client.close();
 
@@ -221,12 +219,11 @@ class CloseTest {
     AutoCloseable hold = onHolder(() -> Hold.READ_LOCK.take(client));
 
     FutureTask<?> closing =
-        begin(
-            () -> {
-              Hold.READ_LOCK.take(client);
-              client.close();
-              return true;
-            });
+        begin(() -> {
+          Hold.READ_LOCK.take(client);
+          client.close();
+          return true;
+        });
 
     assertThat(Hold.READ_LOCK.isFree(rival)).isFalse();
     closeOnHolder(hold);
@@ -291,12 +288,11 @@ class CloseTest {
     AutoCloseable hold = onHolder(() -> Hold.LOCK.take(client));
 
     FutureTask<Boolean> closing =
-        begin(
-            () -> {
-              Thread.currentThread().interrupt();
-              client.close();
-              return Thread.interrupted();
-            });
+        begin(() -> {
+          Thread.currentThread().interrupt();
+          client.close();
+          return Thread.interrupted();
+        });
 
     assertThat(Hold.LOCK.isFree(rival)).isFalse();
     closeOnHolder(hold);
@@ -308,13 +304,12 @@ class CloseTest {
   void twoHoldersThatBothClose_doNotWaitForEachOther(Hold kind) throws Exception {
     onHolder(() -> kind.take(client));
     FutureTask<?> first =
-        begin(
-            () -> {
-              try (Lease unused = client.lock("first").acquire()) {
-                client.close();
-              }
-              return true;
-            });
+        begin(() -> {
+          try (Lease unused = client.lock("first").acquire()) {
+            client.close();
+          }
+          return true;
+        });
     assertThat(first).isNotDone();
 
     closeOnHolder(client);
@@ -341,11 +336,10 @@ class CloseTest {
     Lease lease = client.lock("k").leaseTime(Duration.ofMillis(200)).acquire();
     CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
-    lease.onLost(
-        () -> {
-          client.close();
-          closed.complete(isClosed());
-        });
+    lease.onLost(() -> {
+      client.close();
+      closed.complete(isClosed());
+    });
 
     assertThat(closed).succeedsWithin(WAIT).isEqualTo(true);
   }
@@ -356,11 +350,10 @@ class CloseTest {
     CompletableFuture<Boolean> mayReturn = new CompletableFuture<>();
     client
         .partitions("group", 1)
-        .start(
-            partition -> {
-              started.complete(partition);
-              mayReturn.join();
-            });
+        .start(partition -> {
+          started.complete(partition);
+          mayReturn.join();
+        });
     Partition partition = started.get();
 
     FutureTask<?> closing = beginClose();
@@ -380,18 +373,17 @@ class CloseTest {
     CompletableFuture<List<Boolean>> afterClose = new CompletableFuture<>();
     client
         .partitions("group", 2)
-        .start(
-            partition -> {
-              if (partition.index() == 0) {
-                otherStarted.complete(true);
-                partition.sleep(HOUR);
-                otherReturned.set(true);
-              } else {
-                otherStarted.join();
-                client.close();
-                afterClose.complete(List.of(otherReturned.get(), partition.lease().isHeld()));
-              }
-            });
+        .start(partition -> {
+          if (partition.index() == 0) {
+            otherStarted.complete(true);
+            partition.sleep(HOUR);
+            otherReturned.set(true);
+          } else {
+            otherStarted.join();
+            client.close();
+            afterClose.complete(List.of(otherReturned.get(), partition.lease().isHeld()));
+          }
+        });
 
     assertThat(afterClose).succeedsWithin(WAIT).isEqualTo(List.of(true, true));
     await().until(this::isClosed);

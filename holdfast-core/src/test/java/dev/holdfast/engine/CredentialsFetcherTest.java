@@ -55,14 +55,13 @@ class CredentialsFetcherTest {
   void hangingSupplier_isInterruptedByThePool_notByTheTimer() {
     List<Boolean> interrupted = new ArrayList<>();
     var fetcher =
-        fetcher(
-            () -> {
-              time.advance(CredentialsFetcher.TIMEOUT);
-              interrupted.add(Thread.interrupted());
-              poolTasks.forEach(Runnable::run);
-              interrupted.add(Thread.interrupted());
-              return Credentials.ofPassword("late");
-            });
+        fetcher(() -> {
+          time.advance(CredentialsFetcher.TIMEOUT);
+          interrupted.add(Thread.interrupted());
+          poolTasks.forEach(Runnable::run);
+          interrupted.add(Thread.interrupted());
+          return Credentials.ofPassword("late");
+        });
     fetcher.fetch();
     poolTasks.remove().run();
 

@@ -98,13 +98,12 @@ public final class InterceptedClients {
         "openSession",
         opened ->
             ((CompletionStage<?>) opened)
-                .thenApply(
-                    session ->
-                        intercept(
-                            StoreSession.class,
-                            (StoreSession) session,
-                            "request",
-                            answer -> interceptor.apply(castAnswer(answer)))));
+                .thenApply(session ->
+                    intercept(
+                        StoreSession.class,
+                        (StoreSession) session,
+                        "request",
+                        answer -> interceptor.apply(castAnswer(answer)))));
   }
 
   private static CompletionStage<RequestAnswer> castAnswer(Object answer) {

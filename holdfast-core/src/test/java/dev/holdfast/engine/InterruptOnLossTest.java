@@ -48,11 +48,10 @@ class InterruptOnLossTest {
   }
 
   private <T> FutureTask<T> taskUnderLock(Callable<T> work) {
-    return new FutureTask<>(
-        () -> {
-          lock.lock();
-          return work.call();
-        });
+    return new FutureTask<>(() -> {
+      lock.lock();
+      return work.call();
+    });
   }
 
   private void revoke() throws Exception {
@@ -83,10 +82,8 @@ class InterruptOnLossTest {
           }
         };
     FutureTask<Throwable> holderTask =
-        taskUnderLock(
-            () ->
-                catchThrowable(
-                    () -> Channels.newChannel(blockingStream).read(ByteBuffer.allocate(1))));
+        taskUnderLock(() ->
+            catchThrowable(() -> Channels.newChannel(blockingStream).read(ByteBuffer.allocate(1))));
     new Thread(holderTask).start();
     revoke();
 
@@ -102,14 +99,13 @@ class InterruptOnLossTest {
     Semaphore mayUnlock = new Semaphore(0);
     CompletableFuture<Boolean> unlocking = new CompletableFuture<>();
     FutureTask<Boolean> holderTask =
-        taskUnderLock(
-            () -> {
-              token.complete(lock.currentLease().orElseThrow().fencingToken());
-              mayUnlock.acquireUninterruptibly();
-              unlocking.complete(true);
-              assertThat(catchThrowable(lock::unlock)).isInstanceOf(LockLostException.class);
-              return Thread.interrupted();
-            });
+        taskUnderLock(() -> {
+          token.complete(lock.currentLease().orElseThrow().fencingToken());
+          mayUnlock.acquireUninterruptibly();
+          unlocking.complete(true);
+          assertThat(catchThrowable(lock::unlock)).isInstanceOf(LockLostException.class);
+          return Thread.interrupted();
+        });
     Thread thread =
         new Thread(holderTask) {
           @Override

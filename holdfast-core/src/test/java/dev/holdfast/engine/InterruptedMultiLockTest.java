@@ -42,15 +42,14 @@ class InterruptedMultiLockTest {
     DistributedLock b = client.lock("b");
     CompletableFuture<Integer> holdCount = new CompletableFuture<>();
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                client.multiLock(a, b).atLeast(Duration.ofMinutes(1)).lockInterruptibly();
-                holdCount.complete(ACQUIRED);
-              } catch (InterruptedException expected) {
-                holdCount.complete(a.getHoldCount() + b.getHoldCount());
-              }
-            });
+        new Thread(() -> {
+          try {
+            client.multiLock(a, b).atLeast(Duration.ofMinutes(1)).lockInterruptibly();
+            holdCount.complete(ACQUIRED);
+          } catch (InterruptedException expected) {
+            holdCount.complete(a.getHoldCount() + b.getHoldCount());
+          }
+        });
     thread.start();
     await().pollDelay(Duration.ZERO).until(() -> thread.getState() == Thread.State.WAITING);
     try {

@@ -48,14 +48,13 @@ class LeaseTimersTest {
   }
 
   private void revoke(Lease lease, RevokeMode mode) {
-    time.run(
-        () -> {
-          try {
-            client.revoke(lease.name(), lease.fencingToken(), mode, Duration.ZERO);
-          } catch (InterruptedException unexpected) {
-            throw new AssertionError(unexpected);
-          }
-        });
+    time.run(() -> {
+      try {
+        client.revoke(lease.name(), lease.fencingToken(), mode, Duration.ZERO);
+      } catch (InterruptedException unexpected) {
+        throw new AssertionError(unexpected);
+      }
+    });
     time.runDueTasks();
   }
 
@@ -116,11 +115,10 @@ class LeaseTimersTest {
       task = null;
 
       await()
-          .until(
-              () -> {
-                System.gc();
-                return reference.get() == null;
-              });
+          .until(() -> {
+            System.gc();
+            return reference.get() == null;
+          });
     }
   }
 }

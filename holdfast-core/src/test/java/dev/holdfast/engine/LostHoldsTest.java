@@ -74,15 +74,13 @@ class LostHoldsTest {
       int lockIndex = i;
       threads.add(
           start(
-              new FutureTask<>(
-                  () -> {
-                    lockAndAwaitLoss(lockIndex);
-                    allLost.countDown();
-                    allLost.await();
-                    assertThatThrownBy(lock(lockIndex)::unlock)
-                        .isInstanceOf(LockLostException.class);
-                    return lock(lockIndex).tryLock();
-                  })));
+              new FutureTask<>(() -> {
+                lockAndAwaitLoss(lockIndex);
+                allLost.countDown();
+                allLost.await();
+                assertThatThrownBy(lock(lockIndex)::unlock).isInstanceOf(LockLostException.class);
+                return lock(lockIndex).tryLock();
+              })));
     }
     for (FutureTask<Boolean> thread : threads) {
       assertThat(thread.get(60, TimeUnit.SECONDS)).isTrue();
@@ -96,15 +94,14 @@ class LostHoldsTest {
     int otherLockIndex = LostHolds.KEPT_MAX + 500;
     FutureTask<Boolean> other =
         start(
-            new FutureTask<>(
-                () -> {
-                  lockAndAwaitLoss(otherLockIndex);
-                  otherHasLost.countDown();
-                  otherMayContinue.await();
-                  assertThatThrownBy(lock(otherLockIndex)::unlock)
-                      .isInstanceOf(LockLostException.class);
-                  return true;
-                }));
+            new FutureTask<>(() -> {
+              lockAndAwaitLoss(otherLockIndex);
+              otherHasLost.countDown();
+              otherMayContinue.await();
+              assertThatThrownBy(lock(otherLockIndex)::unlock)
+                  .isInstanceOf(LockLostException.class);
+              return true;
+            }));
     otherHasLost.await();
     int count = LostHolds.KEPT_MAX + 100;
     for (int lockIndex = 0; lockIndex < count; lockIndex++) {

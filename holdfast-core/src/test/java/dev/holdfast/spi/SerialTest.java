@@ -25,18 +25,16 @@ class SerialTest {
     for (int t = 0; t < threads; t++) {
       List<Integer> perThread = new ArrayList<>();
       resultsByThread.add(perThread);
-      executor.execute(
-          () -> {
-            for (int i = 0; i < tasks; i++) {
-              int number = i;
-              serial.run(
-                  () -> {
-                    perThread.add(number);
-                    all.add(number);
-                    done.countDown();
-                  });
-            }
+      executor.execute(() -> {
+        for (int i = 0; i < tasks; i++) {
+          int number = i;
+          serial.run(() -> {
+            perThread.add(number);
+            all.add(number);
+            done.countDown();
           });
+        }
+      });
     }
     assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
     executor.shutdown();
@@ -50,11 +48,10 @@ class SerialTest {
   void taskSubmittedByATask_runsAfterIt() {
     Serial serial = new Serial();
     List<String> order = new ArrayList<>();
-    serial.run(
-        () -> {
-          serial.run(() -> order.add("inner"));
-          order.add("outer");
-        });
+    serial.run(() -> {
+      serial.run(() -> order.add("inner"));
+      order.add("outer");
+    });
     assertThat(order).containsExactly("outer", "inner");
   }
 
@@ -62,10 +59,9 @@ class SerialTest {
   void taskThatFails_doesNotStopTheNext() {
     Serial serial = new Serial();
     List<String> order = new ArrayList<>();
-    serial.run(
-        () -> {
-          throw new IllegalStateException("meant to fail");
-        });
+    serial.run(() -> {
+      throw new IllegalStateException("meant to fail");
+    });
     serial.run(() -> order.add("next"));
     assertThat(order).containsExactly("next");
   }

@@ -96,12 +96,11 @@ final class DemoCommand implements Callable<Integer> {
     Demos demos =
         ServiceLoader.load(Demos.class)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new ParameterException(
-                        spec.commandLine(),
-                        "the demos are not part of this installation; they come with ./holdfast in"
-                            + " a clone of the repository"));
+            .orElseThrow(() ->
+                new ParameterException(
+                    spec.commandLine(),
+                    "the demos are not part of this installation; they come with ./holdfast in"
+                        + " a clone of the repository"));
     DriverLog.install();
     try {
       return demos.run(

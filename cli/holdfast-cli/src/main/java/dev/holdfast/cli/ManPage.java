@@ -78,16 +78,15 @@ final class ManPage {
   /** Keeps dashes and quotes ASCII, so that examples can be pasted into a shell. */
   private static String escape(String line) {
     return line.codePoints()
-        .mapToObj(
-            c ->
-                switch (c) {
-                  case '\\' -> "\\e";
-                  case '-' -> "\\-";
-                  case '\'' -> "\\(aq";
-                  case '`' -> "\\(ga";
-                  case '~' -> "\\(ti";
-                  default -> c < 128 ? Character.toString(c) : "\\[u%04X]".formatted(c);
-                })
+        .mapToObj(c ->
+            switch (c) {
+              case '\\' -> "\\e";
+              case '-' -> "\\-";
+              case '\'' -> "\\(aq";
+              case '`' -> "\\(ga";
+              case '~' -> "\\(ti";
+              default -> c < 128 ? Character.toString(c) : "\\[u%04X]".formatted(c);
+            })
         .collect(joining("", line.startsWith(".") ? "\\&" : "", ""));
   }
 }

@@ -60,10 +60,9 @@ class StoreOptions {
     String source = url != null ? "--url" : "HOLDFAST_URL";
     store.ifPresent(address -> again.addAddress("--url", source, address, credentials.isPresent()));
     password.path(store, environment).ifPresent(again::addPasswordFile);
-    previousStore.ifPresent(
-        address ->
-            again.addAddress(
-                PreviousUrlOption.NAME, previous().orElseThrow().source(), address, false));
+    previousStore.ifPresent(address ->
+        again.addAddress(
+            PreviousUrlOption.NAME, previous().orElseThrow().source(), address, false));
     return new AdminCommand(json, System.out, System.err, again.toSuggestions(), password::explain)
         .run(store, previousStore, credentials, sources, task);
   }

@@ -59,12 +59,11 @@ record BinaryResource(String os, String arch, String version, String sha256) {
     return ALL.stream()
         .filter(resource -> resource.os.equals(os) && resource.arch.equals(arch))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new EmbeddedRedisException(
-                    "There is no embedded Redis for this platform (%s, %s). %s"
-                        .formatted(osName, osArch, EXTERNAL_REDIS_HINT),
-                    null));
+        .orElseThrow(() ->
+            new EmbeddedRedisException(
+                "There is no embedded Redis for this platform (%s, %s). %s"
+                    .formatted(osName, osArch, EXTERNAL_REDIS_HINT),
+                null));
   }
 
   /** The executable's path on the class path. */

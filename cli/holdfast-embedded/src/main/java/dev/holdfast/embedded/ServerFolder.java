@@ -126,18 +126,18 @@ final class ServerFolder {
 
   private static String configuration(Endpoint endpoint) {
     return """
-        bind %s
-        port %d
-        requirepass %s
-        protected-mode yes
-        daemonize no
-        dir .
-        save ""
-        appendonly yes
-        appendfsync no
-        auto-aof-rewrite-min-size 1mb
-        maxmemory-policy noeviction
-        """
+    bind %s
+    port %d
+    requirepass %s
+    protected-mode yes
+    daemonize no
+    dir .
+    save ""
+    appendonly yes
+    appendfsync no
+    auto-aof-rewrite-min-size 1mb
+    maxmemory-policy noeviction
+    """
         .formatted(Endpoint.HOST, endpoint.port(), endpoint.password());
   }
 

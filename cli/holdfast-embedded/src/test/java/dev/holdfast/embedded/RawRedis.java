@@ -60,11 +60,10 @@ final class RawRedis {
     await("the server to release its port")
         .atMost(Duration.ofSeconds(20))
         .ignoreException(BindException.class)
-        .until(
-            () -> {
-              socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-              return true;
-            });
+        .until(() -> {
+          socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+          return true;
+        });
     return new OccupiedPort(socket);
   }
 

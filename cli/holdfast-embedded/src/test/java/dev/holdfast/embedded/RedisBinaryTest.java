@@ -75,15 +75,11 @@ class RedisBinaryTest {
     try {
       List<Future<Integer>> runs =
           IntStream.range(0, 8)
-              .mapToObj(
-                  i ->
-                      threads.submit(
-                          () -> {
-                            Path executable = RedisBinary.locate(currentPlatform(), cache);
-                            return new ProcessBuilder(executable.toString(), "--version")
-                                .start()
-                                .waitFor();
-                          }))
+              .mapToObj(i ->
+                  threads.submit(() -> {
+                    Path executable = RedisBinary.locate(currentPlatform(), cache);
+                    return new ProcessBuilder(executable.toString(), "--version").start().waitFor();
+                  }))
               .toList();
       for (Future<Integer> run : runs) {
         assertThat(run.get()).isZero();

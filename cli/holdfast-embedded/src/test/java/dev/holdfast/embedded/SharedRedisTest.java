@@ -57,14 +57,13 @@ class SharedRedisTest {
     await().atMost(TIMEOUT).until(() -> processesIn(tempFolder), List::isEmpty);
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () -> {
-              if (Files.exists(stateFolder())) {
-                try (Stream<Path> files = Files.list(stateFolder())) {
-                  assertThat(files.map(file -> file.getFileName().toString())).isSubsetOf("lock");
-                }
-              }
-            });
+        .untilAsserted(() -> {
+          if (Files.exists(stateFolder())) {
+            try (Stream<Path> files = Files.list(stateFolder())) {
+              assertThat(files.map(file -> file.getFileName().toString())).isSubsetOf("lock");
+            }
+          }
+        });
   }
 
   /** Identifies this test's supervisor and server by their working directory. */

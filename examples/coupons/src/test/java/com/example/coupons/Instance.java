@@ -56,11 +56,8 @@ final class Instance implements AutoCloseable {
   /** Like a customer, who tries again when the answer says so. */
   CompletableFuture<Integer> buy(long campaign, String customer) {
     return request(campaign, customer)
-        .thenCompose(
-            status ->
-                status == 503
-                    ? buy(campaign, customer)
-                    : CompletableFuture.completedFuture(status));
+        .thenCompose(status ->
+            status == 503 ? buy(campaign, customer) : CompletableFuture.completedFuture(status));
   }
 
   /** Stops all threads with SIGSTOP, including the one that renews the session. */

@@ -101,16 +101,15 @@ public final class ActivityMonitor {
         },
         round);
     var unused =
-        round.whenComplete(
-            (bytes, failure) -> {
-              if (failure == null) {
-                pauseNanos = Math.max(SECOND, bytes * SECOND / BYTES_WRITTEN_PER_SECOND);
-              } else {
-                LOGGER.log(Level.DEBUG, "Cannot report long holds and waits", failure);
-                pauseNanos = Math.min(RETRY_NANOS_MAX, 2 * pauseNanos);
-              }
-              timer.schedule(this::runRound, pauseNanos);
-            });
+        round.whenComplete((bytes, failure) -> {
+          if (failure == null) {
+            pauseNanos = Math.max(SECOND, bytes * SECOND / BYTES_WRITTEN_PER_SECOND);
+          } else {
+            LOGGER.log(Level.DEBUG, "Cannot report long holds and waits", failure);
+            pauseNanos = Math.min(RETRY_NANOS_MAX, 2 * pauseNanos);
+          }
+          timer.schedule(this::runRound, pauseNanos);
+        });
   }
 
   /** Completes with the size of what was written. */
@@ -142,15 +141,14 @@ public final class ActivityMonitor {
     return session
         .store()
         .publishActivity(report)
-        .thenApply(
-            done -> {
-              version++;
-              lastWriteUnconfirmed = false;
-              if (entries.isEmpty()) {
-                publisher = null;
-              }
-              return report.getBytes(StandardCharsets.UTF_8).length;
-            });
+        .thenApply(done -> {
+          version++;
+          lastWriteUnconfirmed = false;
+          if (entries.isEmpty()) {
+            publisher = null;
+          }
+          return report.getBytes(StandardCharsets.UTF_8).length;
+        });
   }
 
   private CompletionStage<Void> readIfDue(Scan scan) {

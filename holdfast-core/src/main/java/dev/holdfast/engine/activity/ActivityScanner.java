@@ -174,16 +174,15 @@ final class ActivityScanner {
         .filter(held -> waits.containsKey(caller(held)) || loops.of(caller(held)) != null)
         .collect(
             Collectors.groupingBy(ActivityScanner::caller, LinkedHashMap::new, Collectors.toList()))
-        .forEach(
-            (thread, holds) -> {
-              Waiting waiting = waits.get(thread);
-              Loop loop = loops.of(thread);
-              if (waiting != null) {
-                blocked.add(inAttempt(waiting, loop, holds));
-              } else if (loop != null) {
-                inLoop(loop, holds).ifPresent(blocked::add);
-              }
-            });
+        .forEach((thread, holds) -> {
+          Waiting waiting = waits.get(thread);
+          Loop loop = loops.of(thread);
+          if (waiting != null) {
+            blocked.add(inAttempt(waiting, loop, holds));
+          } else if (loop != null) {
+            inLoop(loop, holds).ifPresent(blocked::add);
+          }
+        });
     return blocked;
   }
 

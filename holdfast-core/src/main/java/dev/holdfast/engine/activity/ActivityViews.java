@@ -125,10 +125,8 @@ public final class ActivityViews {
     return wait.request().isEmpty()
         && holders
             .map(Holder::party)
-            .anyMatch(
-                holder ->
-                    holder.pid() == wait.party().pid()
-                        && holder.host().equals(wait.party().host()));
+            .anyMatch(holder ->
+                holder.pid() == wait.party().pid() && holder.host().equals(wait.party().host()));
   }
 
   private static void expand(List<Wait> group, List<Waiter> queue) {

@@ -55,11 +55,10 @@ record Cycle(List<Member> members) {
 
   private boolean allMatch(Map<String, Activity> reports, BiPredicate<Member, Activity> condition) {
     return members.stream()
-        .allMatch(
-            member -> {
-              Activity report = reports.get(member.session);
-              return report != null && condition.test(member, report);
-            });
+        .allMatch(member -> {
+          Activity report = reports.get(member.session);
+          return report != null && condition.test(member, report);
+        });
   }
 
   /**

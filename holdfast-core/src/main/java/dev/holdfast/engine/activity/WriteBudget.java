@@ -59,8 +59,7 @@ final class WriteBudget {
     Set<Scan.Edge> current = scan.edges();
     return !current.containsAll(published)
         || current.stream()
-            .anyMatch(
-                edge ->
-                    scan.suspects().contains(edge.hold().thread()) && !published.contains(edge));
+            .anyMatch(edge ->
+                scan.suspects().contains(edge.hold().thread()) && !published.contains(edge));
   }
 }

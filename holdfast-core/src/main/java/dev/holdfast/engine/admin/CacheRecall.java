@@ -139,12 +139,11 @@ final class CacheRecall {
       waits.put(id, wait);
       return session
           .request(new Request(id, lock, true, false, Optional.empty(), "tokens raise", ""))
-          .thenCompose(
-              answer -> {
-                long nanos = answer instanceof RequestAnswer.Queued ? WAIT_NANOS : 0;
-                return wait.thenRun(
-                    client.context().scheduler().schedule(() -> endWait(id), nanos)::cancel);
-              })
+          .thenCompose(answer -> {
+            long nanos = answer instanceof RequestAnswer.Queued ? WAIT_NANOS : 0;
+            return wait.thenRun(
+                client.context().scheduler().schedule(() -> endWait(id), nanos)::cancel);
+          })
           .thenCompose(ended -> session.release(lock, id))
           .toCompletableFuture();
     }

@@ -96,13 +96,8 @@ public final class LockAdmin {
     }
     client.checkOpen();
     var unused =
-        await(
-            () ->
-                client
-                    .context()
-                    .store()
-                    .raiseSequences(Token.sequence(above))
-                    .thenApply(done -> 0));
+        await(() ->
+            client.context().store().raiseSequences(Token.sequence(above)).thenApply(done -> 0));
     ownGrants.onRaised(Token.sequence(above));
     client
         .tokenClock()

@@ -165,16 +165,15 @@ final class RevokeOperation {
         client
             .session(resource)
             .thenCompose(session -> session.store().release(resource, holder))
-            .whenComplete(
-                (answer, failure) -> {
-                  if (failure != null) {
-                    result.completeExceptionally(failure);
-                  } else if (answer.outcome() == ReleaseAnswer.Outcome.GONE) {
-                    result.completeExceptionally(ownSessionEnded());
-                  } else {
-                    result.complete(RevokeOutcome.RELEASED);
-                  }
-                });
+            .whenComplete((answer, failure) -> {
+              if (failure != null) {
+                result.completeExceptionally(failure);
+              } else if (answer.outcome() == ReleaseAnswer.Outcome.GONE) {
+                result.completeExceptionally(ownSessionEnded());
+              } else {
+                result.complete(RevokeOutcome.RELEASED);
+              }
+            });
   }
 
   private StoreUnavailableException ownSessionEnded() {

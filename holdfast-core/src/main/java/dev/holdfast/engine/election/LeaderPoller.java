@@ -67,13 +67,12 @@ final class LeaderPoller implements LeaderElection.Observation {
         // Only an exclusive holder leads; a holder of the read lock with the same name does not.
         .filter(holder -> holder.units() == LockView.ALL_UNITS)
         .findFirst()
-        .map(
-            holder -> {
-              LockView.Party party = holder.party();
-              String clientName = party.client().isEmpty() ? party.toString() : party.client();
-              String candidate = party.note().isEmpty() ? clientName : party.note();
-              return new Leader(candidate, party, holder.since(), holder.fencingToken());
-            });
+        .map(holder -> {
+          LockView.Party party = holder.party();
+          String clientName = party.client().isEmpty() ? party.toString() : party.client();
+          String candidate = party.note().isEmpty() ? clientName : party.note();
+          return new Leader(candidate, party, holder.since(), holder.fencingToken());
+        });
   }
 
   private void poll() {
@@ -82,11 +81,10 @@ final class LeaderPoller implements LeaderElection.Observation {
     }
     var unused =
         StoreQueries.anyHolderAsync(client, resource)
-            .handle(
-                (view, failure) -> {
-                  context.callbacks().runEvent(() -> reportAndReschedule(view, failure));
-                  return true;
-                });
+            .handle((view, failure) -> {
+              context.callbacks().runEvent(() -> reportAndReschedule(view, failure));
+              return true;
+            });
   }
 
   private void reportAndReschedule(@Nullable LockView view, @Nullable Throwable failure) {

@@ -65,9 +65,8 @@ public final class RateLimitedReads<T> {
     var unused =
         CompletableFuture.completedFuture(call)
             .thenCompose(Supplier::get)
-            .whenComplete(
-                (@Nullable T value, @Nullable Throwable failure) ->
-                    result.complete(Optional.ofNullable(value)));
+            .whenComplete((@Nullable T value, @Nullable Throwable failure) ->
+                result.complete(Optional.ofNullable(value)));
     return result.copy();
   }
 

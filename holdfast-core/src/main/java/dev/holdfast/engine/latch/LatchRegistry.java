@@ -40,11 +40,10 @@ public final class LatchRegistry {
     var unused =
         command
             .done()
-            .thenRun(
-                () -> {
-                  commands.remove(command);
-                  commandBacklog.remove();
-                });
+            .thenRun(() -> {
+              commands.remove(command);
+              commandBacklog.remove();
+            });
     command.start();
     return command;
   }

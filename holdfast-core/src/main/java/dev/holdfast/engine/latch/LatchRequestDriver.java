@@ -102,11 +102,10 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
   @Override
   protected void transition(Consumer<Effects> transition) {
     Boolean unused =
-        transitionAndGet(
-            effects -> {
-              transition.accept(effects);
-              return true;
-            });
+        transitionAndGet(effects -> {
+          transition.accept(effects);
+          return true;
+        });
   }
 
   /** Like {@link #transition}, with a result. */
@@ -218,13 +217,12 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
 
   @Override
   public void onLatchEnded(long round, LatchEnd end) {
-    transition(
-        effects -> {
-          if (state == State.OPEN) {
-            handler.onLatchEnded(round, end, effects);
-            advance(effects);
-          }
-        });
+    transition(effects -> {
+      if (state == State.OPEN) {
+        handler.onLatchEnded(round, end, effects);
+        advance(effects);
+      }
+    });
   }
 
   @Override
@@ -234,12 +232,11 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
 
   @Override
   public void onStillDisconnected() {
-    transition(
-        effects -> {
-          if (state == State.OPEN) {
-            handler.onStillDisconnected(effects);
-          }
-        });
+    transition(effects -> {
+      if (state == State.OPEN) {
+        handler.onStillDisconnected(effects);
+      }
+    });
   }
 
   @Override
@@ -249,36 +246,33 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
 
   @Override
   public void onReconnected(Phase phase, boolean processChanged) {
-    transition(
-        effects -> {
-          Phase retryPhase = state == State.CANCELLING ? Phase.RELEASES : Phase.REQUESTS;
-          if (phase == retryPhase) {
-            outage().reset();
-            handler.onRefreshNeeded();
-            advance(effects);
-          }
-        });
+    transition(effects -> {
+      Phase retryPhase = state == State.CANCELLING ? Phase.RELEASES : Phase.REQUESTS;
+      if (phase == retryPhase) {
+        outage().reset();
+        handler.onRefreshNeeded();
+        advance(effects);
+      }
+    });
   }
 
   @Override
   public void poll() {
-    transition(
-        effects -> {
-          handler.onRefreshNeeded();
-          advance(effects);
-        });
+    transition(effects -> {
+      handler.onRefreshNeeded();
+      advance(effects);
+    });
   }
 
   @Override
   public void onSessionLost(LossReason reason) {
-    transition(
-        effects -> {
-          if (state == State.DONE) {
-            return;
-          }
-          subscribed = false;
-          handler.onSessionLost();
-          replaceSession(effects);
-        });
+    transition(effects -> {
+      if (state == State.DONE) {
+        return;
+      }
+      subscribed = false;
+      handler.onSessionLost();
+      replaceSession(effects);
+    });
   }
 }

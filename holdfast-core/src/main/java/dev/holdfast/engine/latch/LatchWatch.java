@@ -69,18 +69,17 @@ final class LatchWatch implements LatchRequestDriver.Handler {
 
   /** Adds a waiter; returns false if this watch is retired and the caller must use a new one. */
   boolean addWaiter(LatchAwaiter awaiter) {
-    return driver.transitionAndGet(
-        effects -> {
-          if (retired) {
-            return false;
-          }
-          awaiter.onArrival(requestsSent);
-          waiters.add(awaiter);
-          waitersWithoutResponse.add(awaiter);
-          requestNeeded = true;
-          driver.advance(effects);
-          return true;
-        });
+    return driver.transitionAndGet(effects -> {
+      if (retired) {
+        return false;
+      }
+      awaiter.onArrival(requestsSent);
+      waiters.add(awaiter);
+      waitersWithoutResponse.add(awaiter);
+      requestNeeded = true;
+      driver.advance(effects);
+      return true;
+    });
   }
 
   /**
@@ -89,52 +88,48 @@ final class LatchWatch implements LatchRequestDriver.Handler {
    * @return whether the waiter has ended; otherwise its first response will end it
    */
   boolean timeOut(LatchAwaiter awaiter) {
-    return driver.transitionAndGet(
-        effects -> {
-          if (!waiters.contains(awaiter)) {
-            return true;
-          }
-          if (!awaiter.hasResponse() && (!driver.failing() || driver.awaitRepetition())) {
-            awaiter.markTimedOut();
-            return false;
-          }
-          if (driver.failing()) {
-            fail(awaiter, driver.unavailableFailure(), effects);
-          } else {
-            end(awaiter, false, effects);
-          }
-          return true;
-        });
+    return driver.transitionAndGet(effects -> {
+      if (!waiters.contains(awaiter)) {
+        return true;
+      }
+      if (!awaiter.hasResponse() && (!driver.failing() || driver.awaitRepetition())) {
+        awaiter.markTimedOut();
+        return false;
+      }
+      if (driver.failing()) {
+        fail(awaiter, driver.unavailableFailure(), effects);
+      } else {
+        end(awaiter, false, effects);
+      }
+      return true;
+    });
   }
 
   /** Fails a timed-out waiter that still has no response when its response window ends. */
   void failUnanswered(LatchAwaiter awaiter) {
-    driver.transition(
-        effects -> {
-          if (waiters.contains(awaiter)) {
-            fail(awaiter, driver.unavailableFailure(), effects);
-          }
-        });
+    driver.transition(effects -> {
+      if (waiters.contains(awaiter)) {
+        fail(awaiter, driver.unavailableFailure(), effects);
+      }
+    });
   }
 
   /** Fails a timed-out waiter whose call has not been sent yet. */
   void failIfBacklogged(LatchAwaiter awaiter) {
-    driver.transition(
-        effects -> {
-          if (waiters.contains(awaiter) && driver.backlogged()) {
-            fail(awaiter, driver.unavailableFailure(), effects);
-          }
-        });
+    driver.transition(effects -> {
+      if (waiters.contains(awaiter) && driver.backlogged()) {
+        fail(awaiter, driver.unavailableFailure(), effects);
+      }
+    });
   }
 
   /** Removes a waiter whose caller has cancelled. */
   void withdraw(LatchAwaiter awaiter) {
-    driver.transition(
-        effects -> {
-          if (remove(awaiter)) {
-            retireIfEmpty(effects);
-          }
-        });
+    driver.transition(effects -> {
+      if (remove(awaiter)) {
+        retireIfEmpty(effects);
+      }
+    });
   }
 
   /** Fails all waiters, because the client is closing. */

@@ -56,16 +56,14 @@ public final class BackgroundRelease {
         client
             .asyncReleases()
             .add(lease.queue().resource(), release)
-            .thenCompose(
-                completedInTime -> {
-                  if (!completedInTime) {
-                    reportFailure(client, lease, LeaseRelease.unconfirmedFailure(client, lease));
-                  }
-                  return partial
-                      ? CompletableFuture.<Void>completedFuture(null)
-                      : release.thenAccept(
-                          outcome -> report(client, lease, outcome, !completedInTime));
-                });
+            .thenCompose(completedInTime -> {
+              if (!completedInTime) {
+                reportFailure(client, lease, LeaseRelease.unconfirmedFailure(client, lease));
+              }
+              return partial
+                  ? CompletableFuture.<Void>completedFuture(null)
+                  : release.thenAccept(outcome -> report(client, lease, outcome, !completedInTime));
+            });
   }
 
   private static void report(

@@ -206,14 +206,13 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
     return request
         .session()
         .shrink(request.resource(), request.id(), Request.ALL)
-        .thenCompose(
-            answer ->
-                answer == ShrinkAnswer.SHRUNK
-                    ? store
-                        .highestSequence()
-                        .thenApply(highest -> Token.of(Math.max(1, highest), Token.HANDOFFS_MAX))
-                        .thenApply(token -> Optional.of(new Confirmation(store.location(), token)))
-                    : CompletableFuture.completedFuture(Optional.empty()));
+        .thenCompose(answer ->
+            answer == ShrinkAnswer.SHRUNK
+                ? store
+                    .highestSequence()
+                    .thenApply(highest -> Token.of(Math.max(1, highest), Token.HANDOFFS_MAX))
+                    .thenApply(token -> Optional.of(new Confirmation(store.location(), token)))
+                : CompletableFuture.completedFuture(Optional.empty()));
   }
 
   @Override

@@ -72,13 +72,12 @@ public final class LeaseRelease {
       return reportAsync(client, lease, ReleaseOutcome.UNKNOWN);
     }
     return whenDoneOrTimedOut(client, release, TIMEOUT_NANOS)
-        .thenCompose(
-            finished -> {
-              if (!release.isDone()) {
-                throw unconfirmedFailure(client, lease);
-              }
-              return reportAsync(client, lease, Futures.resultOf(release));
-            });
+        .thenCompose(finished -> {
+          if (!release.isDone()) {
+            throw unconfirmedFailure(client, lease);
+          }
+          return reportAsync(client, lease, Futures.resultOf(release));
+        });
   }
 
   /**
@@ -93,14 +92,13 @@ public final class LeaseRelease {
     CompletableFuture<Boolean> finished = stage.handle((value, failure) -> true);
     var unused =
         Rollback.whenDoneOrTimedOut(client, finished, timeoutNanos)
-            .thenRun(
-                () -> {
-                  if (client.closed() && !finished.isDone()) {
-                    completeWithoutTimer(client, finished, timeoutNanos);
-                  } else {
-                    finished.complete(true);
-                  }
-                });
+            .thenRun(() -> {
+              if (client.closed() && !finished.isDone()) {
+                completeWithoutTimer(client, finished, timeoutNanos);
+              } else {
+                finished.complete(true);
+              }
+            });
     return finished;
   }
 

@@ -43,17 +43,16 @@ public final class MinimumHoldWriter {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     return send(lease, lease.spec().options().atLeast())
-        .handle(
-            (held, cause) -> {
-              if (cause == null && held) {
-                return Optional.empty();
-              }
-              HoldfastException failure = failure(lease, cause);
-              if (cause != null) {
-                client.storeHealth().onAcquisitionFailed(lease.queue().resource(), failure);
-              }
-              return Optional.of(failure);
-            });
+        .handle((held, cause) -> {
+          if (cause == null && held) {
+            return Optional.empty();
+          }
+          HoldfastException failure = failure(lease, cause);
+          if (cause != null) {
+            client.storeHealth().onAcquisitionFailed(lease.queue().resource(), failure);
+          }
+          return Optional.of(failure);
+        });
   }
 
   /**
@@ -80,26 +79,25 @@ public final class MinimumHoldWriter {
             client,
             call.handle((answer, failure) -> true),
             client.retryPolicy().responseWindowNanos())
-        .thenApply(
-            finished -> {
-              if (!call.isDone() && lease.lossReason() == null) {
-                throw new StoreUnavailableException(
-                    "The store did not confirm the minimum hold time. Try again.",
-                    lease.queue().resource().name(),
-                    client.store(),
-                    null);
-              }
-              HoldAnswer answer = call.getNow(HoldAnswer.NOT_HOLDING);
-              if (answer == HoldAnswer.UNSUPPORTED
-                  && unsupportedWarningLogged.compareAndSet(false, true)) {
-                LOGGER.log(
-                    Level.WARNING,
-                    "{0} cannot enforce the minimum hold time of ''{1}'': it is guaranteed only while this client is open",
-                    client.context().store().description(),
-                    lease.queue().resource().name());
-              }
-              return answer != HoldAnswer.NOT_HOLDING && MinimumHold.commit(lease);
-            });
+        .thenApply(finished -> {
+          if (!call.isDone() && lease.lossReason() == null) {
+            throw new StoreUnavailableException(
+                "The store did not confirm the minimum hold time. Try again.",
+                lease.queue().resource().name(),
+                client.store(),
+                null);
+          }
+          HoldAnswer answer = call.getNow(HoldAnswer.NOT_HOLDING);
+          if (answer == HoldAnswer.UNSUPPORTED
+              && unsupportedWarningLogged.compareAndSet(false, true)) {
+            LOGGER.log(
+                Level.WARNING,
+                "{0} cannot enforce the minimum hold time of ''{1}'': it is guaranteed only while this client is open",
+                client.context().store().description(),
+                lease.queue().resource().name());
+          }
+          return answer != HoldAnswer.NOT_HOLDING && MinimumHold.commit(lease);
+        });
   }
 
   private HoldfastException failure(EngineLease lease, @Nullable Throwable cause) {

@@ -46,11 +46,10 @@ public final class Rollback {
     Timer timeoutTimer = client.context().waitTimer().schedule(finish, timeoutNanos);
     client.closingTasks().add(finish);
     var unused = stage.thenRun(finish);
-    return finished.thenRun(
-        () -> {
-          timeoutTimer.cancel();
-          client.closingTasks().remove(finish);
-        });
+    return finished.thenRun(() -> {
+      timeoutTimer.cancel();
+      client.closingTasks().remove(finish);
+    });
   }
 
   /**
@@ -77,10 +76,8 @@ public final class Rollback {
   public CompletableFuture<Optional<HoldfastException>> whenConfirmed(long timeoutNanos) {
     return CompletableFuture.allOf(
             unconfirmed()
-                .map(
-                    release ->
-                        whenDoneOrTimedOut(
-                            release.getKey().client, release.getValue(), timeoutNanos))
+                .map(release ->
+                    whenDoneOrTimedOut(release.getKey().client, release.getValue(), timeoutNanos))
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(finished -> unconfirmed().findAny().map(release -> failure(release.getKey())));
   }

@@ -219,10 +219,8 @@ final class MultiAcquisition {
       CompletableFuture<Optional<HoldfastException>> result) {
     Futures.forward(() -> request.member().client().minimumHoldWriter().write(lease), result);
     var unused =
-        result.thenAccept(
-            failure ->
-                failure.ifPresentOrElse(
-                    cause -> finishUnsuccessful(request, cause), this::advance));
+        result.thenAccept(failure ->
+            failure.ifPresentOrElse(cause -> finishUnsuccessful(request, cause), this::advance));
   }
 
   private void restart(MemberRequest lost) {
@@ -408,12 +406,9 @@ final class MultiAcquisition {
         rollback
             .whenConfirmed(
                 failure == null ? LeaseRelease.TIMEOUT_NANOS : Rollback.WITHDRAWAL_TIMEOUT_NANOS)
-            .thenApply(
-                unconfirmed ->
-                    new Result(
-                        List.of(),
-                        failedMember,
-                        failure == null ? unconfirmed.orElse(null) : failure))
+            .thenApply(unconfirmed ->
+                new Result(
+                    List.of(), failedMember, failure == null ? unconfirmed.orElse(null) : failure))
             .thenAccept(ended::complete);
   }
 

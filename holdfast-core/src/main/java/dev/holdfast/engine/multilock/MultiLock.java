@@ -261,10 +261,9 @@ public final class MultiLock extends AbstractLock {
       return CompletableFuture.failedFuture(Failures.forCaller(failure, member.resource()));
     }
     return FailureDetails.headAsync(member.client(), member.resource())
-        .thenApply(
-            head -> {
-              throw new CompletionException(notAcquired(failedMember, head));
-            });
+        .thenApply(head -> {
+          throw new CompletionException(notAcquired(failedMember, head));
+        });
   }
 
   private List<MemberRequest> requestsForHandle(long waitNanos) {

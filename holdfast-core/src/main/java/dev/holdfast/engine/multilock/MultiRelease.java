@@ -41,22 +41,18 @@ final class MultiRelease {
             .map(release -> release.handle((value, failure) -> asRuntimeException(failure)))
             .toList();
     return CompletableFuture.allOf(failures.toArray(CompletableFuture<?>[]::new))
-        .thenRun(
-            () ->
-                throwMostSevere(
-                    failures.stream()
-                        .flatMap(failure -> Futures.resultOf(failure).stream())
-                        .toList()));
+        .thenRun(() ->
+            throwMostSevere(
+                failures.stream().flatMap(failure -> Futures.resultOf(failure).stream()).toList()));
   }
 
   private static Optional<RuntimeException> asRuntimeException(@Nullable Throwable failure) {
     return Optional.ofNullable(failure)
         .map(Futures::cause)
-        .map(
-            cause ->
-                cause instanceof RuntimeException runtimeFailure
-                    ? runtimeFailure
-                    : new CompletionException(cause));
+        .map(cause ->
+            cause instanceof RuntimeException runtimeFailure
+                ? runtimeFailure
+                : new CompletionException(cause));
   }
 
   private static void throwMostSevere(List<RuntimeException> failures) {

@@ -55,11 +55,10 @@ final class Member implements Partitions, Membership.Listener {
     var unused = left.thenRun(() -> membership.firstAttempt().complete(Optional.empty()));
     return membership
         .firstAttempt()
-        .thenApply(
-            refusal -> {
-              refusal.ifPresent(reason -> left.complete(null));
-              return refusal;
-            });
+        .thenApply(refusal -> {
+          refusal.ifPresent(reason -> left.complete(null));
+          return refusal;
+        });
   }
 
   /** Completes on any thread. */
@@ -182,11 +181,10 @@ final class Member implements Partitions, Membership.Listener {
   /** The client has closed, and with it the loop. Runs on the closing thread. */
   void abort() {
     runs()
-        .forEach(
-            run -> {
-              run.stop();
-              run.interrupt();
-            });
+        .forEach(run -> {
+          run.stop();
+          run.interrupt();
+        });
     left.complete(null);
   }
 

@@ -16,11 +16,10 @@ public final class Members {
 
   /** Creates an empty set, whose members are aborted by the client's closing tasks. */
   public Members(ClosingTasks closingTasks) {
-    closingTasks.add(
-        () -> {
-          draining = true;
-          running.forEach(Member::abort);
-        });
+    closingTasks.add(() -> {
+      draining = true;
+      running.forEach(Member::abort);
+    });
   }
 
   /** Returns false if the client is shutting down or closed; the member must not start then. */

@@ -79,11 +79,10 @@ final class Membership {
     entry = added;
     added.add(
         lease -> {
-          lease.onLost(
-              () -> {
-                context.loop().execute(() -> onEntryLost(added));
-                context.delayRevocation(lease, listener.workersReturned());
-              });
+          lease.onLost(() -> {
+            context.loop().execute(() -> onEntryLost(added));
+            context.delayRevocation(lease, listener.workersReturned());
+          });
           poll(added, lease);
         },
         this::onJoinFailed);

@@ -231,17 +231,16 @@ public final class EngineLease {
   /** Runs an action when the lease is lost, or immediately if it already is. */
   public void onLost(Runnable listener, Callbacks callbacks) {
     queue()
-        .transition(
-            effects -> {
-              if (state == State.LOST) {
-                effects.add(() -> callbacks.runEvent(listener));
-              } else if (isOpen()) {
-                if (listeners.isEmpty()) {
-                  listeners = new ArrayList<>(1);
-                }
-                listeners.add(listener);
-              }
-            });
+        .transition(effects -> {
+          if (state == State.LOST) {
+            effects.add(() -> callbacks.runEvent(listener));
+          } else if (isOpen()) {
+            if (listeners.isEmpty()) {
+              listeners = new ArrayList<>(1);
+            }
+            listeners.add(listener);
+          }
+        });
   }
 
   StoreRequest request() {
@@ -380,14 +379,13 @@ public final class EngineLease {
    */
   public void cancelWhenEnded(Timer scheduledClose) {
     queue()
-        .transition(
-            effects -> {
-              if (isOpen()) {
-                timers().setScheduledClose(scheduledClose);
-              } else {
-                scheduledClose.cancel();
-              }
-            });
+        .transition(effects -> {
+          if (isOpen()) {
+            timers().setScheduledClose(scheduledClose);
+          } else {
+            scheduledClose.cancel();
+          }
+        });
   }
 
   private LeaseTimers timers() {
@@ -475,11 +473,10 @@ public final class EngineLease {
     List<Runnable> registered = listeners;
     end(State.LOST);
     Callbacks callbacks = queue().context().callbacks();
-    effects.add(
-        () -> {
-          runListeners(registered, callbacks);
-          notifyLost(callbacks, reason);
-        });
+    effects.add(() -> {
+      runListeners(registered, callbacks);
+      notifyLost(callbacks, reason);
+    });
   }
 
   /**
@@ -516,14 +513,13 @@ public final class EngineLease {
 
   private static CompletableFuture<Void> runLossCallback(Runnable listener, Callbacks callbacks) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    callbacks.runEvent(
-        () -> {
-          try {
-            listener.run();
-          } finally {
-            done.complete(null);
-          }
-        });
+    callbacks.runEvent(() -> {
+      try {
+        listener.run();
+      } finally {
+        done.complete(null);
+      }
+    });
     return done;
   }
 }

@@ -46,12 +46,11 @@ public final class LeaseExtension {
     boolean needed = lease.endsBefore(lease.queue().client().nanos(), leaseTime);
     LeaseExtension extension = startStep(lease, leaseTime);
     var unused =
-        extension.result.thenAccept(
-            answer -> {
-              if (needed && answer == HoldAnswer.STORED && lease.isOpen()) {
-                lease.onExtendedBy(leaseTime);
-              }
-            });
+        extension.result.thenAccept(answer -> {
+          if (needed && answer == HoldAnswer.STORED && lease.isOpen()) {
+            lease.onExtendedBy(leaseTime);
+          }
+        });
     return extension;
   }
 
@@ -84,12 +83,11 @@ public final class LeaseExtension {
   private static void repeat(EngineLease lease, Duration leaseTime) {
     var unused =
         sendWithRetries(lease, leaseTime, /* repeated= */ true)
-            .whenComplete(
-                (answer, failure) -> {
-                  if (failure != null) {
-                    lease.queue().transition(lease.request()::loseAndRelease);
-                  }
-                });
+            .whenComplete((answer, failure) -> {
+              if (failure != null) {
+                lease.queue().transition(lease.request()::loseAndRelease);
+              }
+            });
   }
 
   private static CompletableFuture<HoldAnswer> sendWithRetries(
@@ -116,23 +114,21 @@ public final class LeaseExtension {
                 session.store(), request.resource(), request.id(), leaseTime)
             : ExtendableSession.extendIfSupported(
                 session.store(), request.resource(), request.id(), leaseTime);
-    return response.thenApply(
-        answer -> {
-          lease
-              .queue()
-              .transition(
-                  effects -> {
-                    // A repetition is not replicated, so it must not move the deadline.
-                    if (!repeated || answer != HoldAnswer.STORED) {
-                      apply(answer, lease, sentNanos, leaseTime, effects);
-                    }
-                    // During a move, one store can fail over while the other is still responding.
-                    if (session.serverChanges() != serverChanges) {
-                      repeatIfExtended(lease, effects);
-                    }
-                  });
-          return answer;
-        });
+    return response.thenApply(answer -> {
+      lease
+          .queue()
+          .transition(effects -> {
+            // A repetition is not replicated, so it must not move the deadline.
+            if (!repeated || answer != HoldAnswer.STORED) {
+              apply(answer, lease, sentNanos, leaseTime, effects);
+            }
+            // During a move, one store can fail over while the other is still responding.
+            if (session.serverChanges() != serverChanges) {
+              repeatIfExtended(lease, effects);
+            }
+          });
+      return answer;
+    });
   }
 
   private static void apply(

@@ -59,12 +59,11 @@ public final class LeaseKeeper {
     if (lease.hasLeaseTime()) {
       lease
           .queue()
-          .transition(
-              effects -> {
-                LeaseKeeper keeper = lease.keeper();
-                change.accept(keeper);
-                keeper.schedule(0);
-              });
+          .transition(effects -> {
+            LeaseKeeper keeper = lease.keeper();
+            change.accept(keeper);
+            keeper.schedule(0);
+          });
     }
   }
 
@@ -118,9 +117,8 @@ public final class LeaseKeeper {
     var unused =
         LeaseExtension.startStep(lease, time)
             .result()
-            .whenComplete(
-                (answer, failure) ->
-                    lease.queue().transition(effects -> onResult(answer, effects)));
+            .whenComplete((answer, failure) ->
+                lease.queue().transition(effects -> onResult(answer, effects)));
   }
 
   /** The answer is null after a failure, which is retried for as long as the lease lasts. */

@@ -134,11 +134,10 @@ public final class LocalQueue {
   /** Runs a state transition under the mutex, and then its effects. */
   void transition(Consumer<Effects> transition) {
     Boolean unused =
-        transitionAndGet(
-            effects -> {
-              transition.accept(effects);
-              return true;
-            });
+        transitionAndGet(effects -> {
+          transition.accept(effects);
+          return true;
+        });
   }
 
   /** Like {@link #transition}, with a result. */
@@ -172,16 +171,15 @@ public final class LocalQueue {
 
   /** Adds a waiter; returns false if this queue is retired and the caller must use a new one. */
   public boolean addWaiter(Waiter waiter) {
-    return transitionAndGet(
-        effects -> {
-          boolean open = !retired;
-          if (open && waiter.joinBacklog(client.backlog())) {
-            lockState().admit(waiter, effects);
-          } else if (open) {
-            waiter.fail(client.backlog().fullFailure(resource.name()), effects);
-          }
-          return open;
-        });
+    return transitionAndGet(effects -> {
+      boolean open = !retired;
+      if (open && waiter.joinBacklog(client.backlog())) {
+        lockState().admit(waiter, effects);
+      } else if (open) {
+        waiter.fail(client.backlog().fullFailure(resource.name()), effects);
+      }
+      return open;
+    });
   }
 
   /**
@@ -242,8 +240,8 @@ public final class LocalQueue {
    * unlocked yet.
    */
   public @Nullable ThreadHold holdToUnlock(Thread thread, LockMode mode) {
-    return read(() ->
-            Optional.ofNullable(lockState().holds(mode)).map(holds -> holds.toUnlock(thread)))
+    return read(
+            () -> Optional.ofNullable(lockState().holds(mode)).map(holds -> holds.toUnlock(thread)))
         .orElse(null);
   }
 
@@ -269,18 +267,17 @@ public final class LocalQueue {
    * @throws Error if the hold count would overflow
    */
   public boolean reenter(ThreadHold hold, LockMode mode) {
-    return transitionAndGet(
-        effects -> {
-          if (!hold.lease().isOpen()) {
-            return false;
-          }
-          if (hold.mode() == mode) {
-            hold.increment(resource.name());
-          } else {
-            lockState().shared().addReadHoldForWriter(hold, effects);
-          }
-          return true;
-        });
+    return transitionAndGet(effects -> {
+      if (!hold.lease().isOpen()) {
+        return false;
+      }
+      if (hold.mode() == mode) {
+        hold.increment(resource.name());
+      } else {
+        lockState().shared().addReadHoldForWriter(hold, effects);
+      }
+      return true;
+    });
   }
 
   /**
@@ -294,19 +291,18 @@ public final class LocalQueue {
   /** Adds this queue's valid leases and its number of waiters to the lists. */
   public void collectStatus(
       long nowNanos, List<ClientStatus.Held> held, List<ClientStatus.Waiting> waiting) {
-    transition(
-        effects -> {
-          for (EngineLease lease : lockState().leases()) {
-            if (lease.remainingNanos(nowNanos) > 0) {
-              held.add(lease.status(nowNanos));
-            }
-          }
-          int waiters = lockState().waiterCount();
-          if (waiters > 0) {
-            LockKind kind = resource.kind().shown();
-            waiting.add(new ClientStatus.Waiting(kind, resource.name(), waiters));
-          }
-        });
+    transition(effects -> {
+      for (EngineLease lease : lockState().leases()) {
+        if (lease.remainingNanos(nowNanos) > 0) {
+          held.add(lease.status(nowNanos));
+        }
+      }
+      int waiters = lockState().waiterCount();
+      if (waiters > 0) {
+        LockKind kind = resource.kind().shown();
+        waiting.add(new ClientStatus.Waiting(kind, resource.name(), waiters));
+      }
+    });
   }
 
   /** This client's current exclusive lease, if any. */
@@ -324,24 +320,22 @@ public final class LocalQueue {
 
   /** Removes a hold that has ended, without an unlock. */
   public void removeEndedHold(ThreadHold hold) {
-    transition(
-        effects -> {
-          ThreadHolds holds = lockState().holds(hold.mode());
-          // A downgraded write hold has ended although its lease is still open.
-          boolean ended = !hold.lease().isOpen() || hold.unconfirmedRelease() != null;
-          if (holds != null && ended && holds.remove(hold)) {
-            effects.add(() -> client.untrackLostHold(hold));
-          }
-        });
+    transition(effects -> {
+      ThreadHolds holds = lockState().holds(hold.mode());
+      // A downgraded write hold has ended although its lease is still open.
+      boolean ended = !hold.lease().isOpen() || hold.unconfirmedRelease() != null;
+      if (holds != null && ended && holds.remove(hold)) {
+        effects.add(() -> client.untrackLostHold(hold));
+      }
+    });
   }
 
   /** Whether a hold is still tracked: valid, lost, or awaiting the outcome of its release. */
   public boolean containsHold(ThreadHold hold) {
-    return read(
-        () -> {
-          ThreadHolds holds = lockState().holds(hold.mode());
-          return holds != null && holds.contains(hold);
-        });
+    return read(() -> {
+      ThreadHolds holds = lockState().holds(hold.mode());
+      return holds != null && holds.contains(hold);
+    });
   }
 
   /** The holds of threads that terminated without unlocking; each is returned once. */
@@ -373,47 +367,43 @@ public final class LocalQueue {
 
   /** Keeps a hold whose release timed out, so that the thread's next unlock joins that release. */
   public void onReleaseUnconfirmed(ThreadHold hold, CompletableFuture<ReleaseOutcome> release) {
-    transition(
-        effects -> {
-          ThreadHolds holds = lockState().holds(hold.mode());
-          if (!retired && holds != null && !release.isDone()) {
-            holds.keepUnconfirmed(hold, release);
-            effects.add(() -> client.trackLostHold(hold));
-          }
-        });
+    transition(effects -> {
+      ThreadHolds holds = lockState().holds(hold.mode());
+      if (!retired && holds != null && !release.isDone()) {
+        holds.keepUnconfirmed(hold, release);
+        effects.add(() -> client.trackLostHold(hold));
+      }
+    });
   }
 
   /** Starts a lease time now; does nothing if the lease has ended or already has one. */
   public void startLeaseTime(EngineLease lease, Duration leaseTime) {
-    transition(
-        effects -> {
-          if (lease.isOpen() && !lease.hasLeaseTime()) {
-            lease.startLeaseTime(leaseTime, effects);
-          }
-        });
+    transition(effects -> {
+      if (lease.isOpen() && !lease.hasLeaseTime()) {
+        lease.startLeaseTime(leaseTime, effects);
+      }
+    });
   }
 
   /** Exposes a lease's request and disables its local handoff; empty if the lease has ended. */
   public Optional<OwnRequest> exposeRequest(EngineLease lease) {
-    return transitionAndGet(
-        effects -> {
-          if (!lease.isOpen()) {
-            return Optional.empty();
-          }
-          lease.disableHandoff();
-          // Waiters that expected a local handoff must now queue in the store.
-          lease.request().modeState().serveWaiters(effects);
-          return Optional.of(lease.request().toOwnRequest());
-        });
+    return transitionAndGet(effects -> {
+      if (!lease.isOpen()) {
+        return Optional.empty();
+      }
+      lease.disableHandoff();
+      // Waiters that expected a local handoff must now queue in the store.
+      lease.request().modeState().serveWaiters(effects);
+      return Optional.of(lease.request().toOwnRequest());
+    });
   }
 
   /** Whether the thread has unlocked and the outcome of the release is not known yet. */
   public boolean awaitsRelease(Thread thread, LockMode mode) {
-    return read(
-        () -> {
-          ThreadHolds holds = lockState().holds(mode);
-          return holds != null && holds.awaitsRelease(thread);
-        });
+    return read(() -> {
+      ThreadHolds holds = lockState().holds(mode);
+      return holds != null && holds.awaitsRelease(thread);
+    });
   }
 
   /** Releases a lease. Idempotent. */
@@ -445,10 +435,8 @@ public final class LocalQueue {
    * flight.
    */
   public boolean hasPendingRequests() {
-    return read(
-        () ->
-            openRequests
-                > lockState().leases().stream().map(EngineLease::request).distinct().count());
+    return read(() ->
+        openRequests > lockState().leases().stream().map(EngineLease::request).distinct().count());
   }
 
   /**

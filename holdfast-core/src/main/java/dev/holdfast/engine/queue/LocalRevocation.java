@@ -18,13 +18,12 @@ public final class LocalRevocation {
         new Revocation(request.id(), request.resource(), OptionalLong.empty(), force, revoker);
     return lease
         .queue()
-        .transitionAndGet(
-            effects -> {
-              if (!lease.isOpen()) {
-                return CompletableFuture.completedFuture(ReleaseOutcome.RELEASED);
-              }
-              request.releaseState().revocations().revoke(revocation, () -> {}, effects);
-              return request.released();
-            });
+        .transitionAndGet(effects -> {
+          if (!lease.isOpen()) {
+            return CompletableFuture.completedFuture(ReleaseOutcome.RELEASED);
+          }
+          request.releaseState().revocations().revoke(revocation, () -> {}, effects);
+          return request.released();
+        });
   }
 }

@@ -48,20 +48,19 @@ public final class MinimumHold {
   public static CompletableFuture<HoldAnswer> set(EngineLease lease, Duration minimumHoldTime) {
     return lease
         .queue()
-        .transitionAndGet(
-            effects -> {
-              if (!lease.isOpen()) {
-                return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
-              }
-              lease.disableHandoff();
-              // Threads that expected a local handoff must now queue in the store.
-              lease.request().modeState().serveWaiters(effects);
-              return lease
-                  .request()
-                  .releaseState()
-                  .minimumHold()
-                  .replace(lease, minimumHoldTime, effects);
-            });
+        .transitionAndGet(effects -> {
+          if (!lease.isOpen()) {
+            return CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING);
+          }
+          lease.disableHandoff();
+          // Threads that expected a local handoff must now queue in the store.
+          lease.request().modeState().serveWaiters(effects);
+          return lease
+              .request()
+              .releaseState()
+              .minimumHold()
+              .replace(lease, minimumHoldTime, effects);
+        });
   }
 
   /**
@@ -71,13 +70,12 @@ public final class MinimumHold {
   public static boolean commit(EngineLease lease) {
     return lease
         .queue()
-        .transitionAndGet(
-            effects -> {
-              if (lease.isOpen()) {
-                lease.request().releaseState().minimumHold().committed = true;
-              }
-              return lease.isOpen();
-            });
+        .transitionAndGet(effects -> {
+          if (lease.isOpen()) {
+            lease.request().releaseState().minimumHold().committed = true;
+          }
+          return lease.isOpen();
+        });
   }
 
   /**
@@ -95,12 +93,11 @@ public final class MinimumHold {
   public static boolean remains(EngineLease lease) {
     return lease
         .queue()
-        .transitionAndGet(
-            effects -> {
-              ReleaseState state = lease.request().releaseState();
-              return state.hasMinimumHold()
-                  && state.minimumHold().longestRemainingNanos(lease.queue().client().nanos()) > 0;
-            });
+        .transitionAndGet(effects -> {
+          ReleaseState state = lease.request().releaseState();
+          return state.hasMinimumHold()
+              && state.minimumHold().longestRemainingNanos(lease.queue().client().nanos()) > 0;
+        });
   }
 
   boolean isSetBy(EngineLease lease) {
@@ -160,11 +157,10 @@ public final class MinimumHold {
     // Ignore a refusal to remove the minimum: it would recur on every retry and block the release
     // forever.
     return send(Duration.ZERO, effects)
-        .exceptionallyCompose(
-            failure ->
-                Futures.cause(failure) instanceof StoreRefusedException
-                    ? CompletableFuture.completedFuture(HoldAnswer.UNSUPPORTED)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Futures.cause(failure) instanceof StoreRefusedException
+                ? CompletableFuture.completedFuture(HoldAnswer.UNSUPPORTED)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /**

@@ -83,11 +83,10 @@ public final class QueueSample {
     // Every caller of a semaphore has its own request, and permits have no owner.
     if (queue.resource().kind() == ResourceKind.LOCK) {
       var unused =
-          queue.read(
-              () -> {
-                addState(queue.lockState());
-                return true;
-              });
+          queue.read(() -> {
+            addState(queue.lockState());
+            return true;
+          });
     }
   }
 

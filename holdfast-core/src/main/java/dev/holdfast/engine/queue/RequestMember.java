@@ -55,22 +55,20 @@ record RequestMember(StoreRequest request) implements SessionMember {
   @Override
   public void onRevoked(Revocation revocation, Runnable acknowledge) {
     queue()
-        .transition(
-            effects ->
-                request.releaseState().revocations().revoke(revocation, acknowledge, effects));
+        .transition(effects ->
+            request.releaseState().revocations().revoke(revocation, acknowledge, effects));
   }
 
   @Override
   public void onDisconnected() {
     if (request.state() != RequestState.DONE) {
       queue()
-          .transition(
-              effects -> {
-                // A notification about other waiters may be lost from now on.
-                request.budget().onPossibleContention(queue().client().nanos());
-                request.releaseIfCached(effects);
-                queue().outage().begin(queue().client().nanos());
-              });
+          .transition(effects -> {
+            // A notification about other waiters may be lost from now on.
+            request.budget().onPossibleContention(queue().client().nanos());
+            request.releaseIfCached(effects);
+            queue().outage().begin(queue().client().nanos());
+          });
     }
   }
 
@@ -81,22 +79,20 @@ record RequestMember(StoreRequest request) implements SessionMember {
     boolean retryInThisPhase = phase == Phase.RELEASES ? state == RequestState.RELEASING : resend;
     if (retryInThisPhase) {
       queue()
-          .transition(
-              effects -> {
-                if (processChanged && !request.firstResponsePending()) {
-                  request.releaseState().onServerProcessChanged();
-                }
-                request.advance(effects);
-              });
+          .transition(effects -> {
+            if (processChanged && !request.firstResponsePending()) {
+              request.releaseState().onServerProcessChanged();
+            }
+            request.advance(effects);
+          });
     } else if (phase == Phase.RELEASES && state.isGranted()) {
       queue()
-          .transition(
-              effects -> {
-                queue().outage().reset();
-                if (processChanged) {
-                  LeaseExtension.repeat(request, effects);
-                }
-              });
+          .transition(effects -> {
+            queue().outage().reset();
+            if (processChanged) {
+              LeaseExtension.repeat(request, effects);
+            }
+          });
     }
   }
 
@@ -111,12 +107,11 @@ record RequestMember(StoreRequest request) implements SessionMember {
   public void onConnectionRefused() {
     if (request.state().isWaiting()) {
       queue()
-          .transition(
-              effects -> {
-                if (request.failing() && !request.firstResponsePending()) {
-                  request.modeState().failUnlessRepeated(request, effects);
-                }
-              });
+          .transition(effects -> {
+            if (request.failing() && !request.firstResponsePending()) {
+              request.modeState().failUnlessRepeated(request, effects);
+            }
+          });
     }
   }
 
@@ -187,13 +182,12 @@ record RequestMember(StoreRequest request) implements SessionMember {
   @Override
   public void onReclaimed() {
     queue()
-        .transition(
-            effects -> {
-              for (EngineLease lease : request.modeState().leasesOf(request)) {
-                effects.add(() -> LeaseWarnings.reclaimed(lease));
-              }
-              request.releaseState().repeatMinimumHold(effects);
-            });
+        .transition(effects -> {
+          for (EngineLease lease : request.modeState().leasesOf(request)) {
+            effects.add(() -> LeaseWarnings.reclaimed(lease));
+          }
+          request.releaseState().repeatMinimumHold(effects);
+        });
   }
 
   @Override

@@ -440,22 +440,20 @@ final class StoreRequest extends RequestDriver {
    */
   void startLeaseTime(Duration leaseTime, Effects effects) {
     StoreSession store = session().store();
-    effects.add(
-        () -> {
-          var unused =
-              submit(Priority.LEASE, () -> store.settle(resource(), id(), leaseTime))
-                  .thenAccept(this::onLeaseTimeSet);
-        });
+    effects.add(() -> {
+      var unused =
+          submit(Priority.LEASE, () -> store.settle(resource(), id(), leaseTime))
+              .thenAccept(this::onLeaseTimeSet);
+    });
   }
 
   private void onLeaseTimeSet(SettleAnswer answer) {
     if (answer == SettleAnswer.NOT_HOLDING) {
-      transition(
-          effects -> {
-            if (state.isActive()) {
-              onMissingInStore(effects);
-            }
-          });
+      transition(effects -> {
+        if (state.isActive()) {
+          onMissingInStore(effects);
+        }
+      });
     }
   }
 

@@ -170,10 +170,9 @@ public abstract class RequestDriver {
   protected final void openSession(Effects effects) {
     // Not queued: all requests share one attempt to open the session.
     var completion = this.<ClientSession>beginCall(Call.OPEN_SESSION, this::join);
-    effects.add(
-        () -> {
-          var unused = sessionToJoin().whenComplete(completion);
-        });
+    effects.add(() -> {
+      var unused = sessionToJoin().whenComplete(completion);
+    });
   }
 
   /** Completes when the request may be sent in the returned session. Called without the mutex. */

@@ -110,11 +110,10 @@ public final class RetryingQuery<T> {
     Scheduler.Timer timer = client.context().scheduler().schedule(timeoutTask, remainingNanos);
     client.closingTasks().add(timeoutTask);
     var unused =
-        result.whenComplete(
-            (value, failure) -> {
-              timer.cancel();
-              client.closingTasks().remove(timeoutTask);
-            });
+        result.whenComplete((value, failure) -> {
+          timer.cancel();
+          client.closingTasks().remove(timeoutTask);
+        });
   }
 
   private void failWithLastError() {

@@ -103,11 +103,10 @@ public final class StoreQueries {
       SessionServices client, ResourceId resource, Predicate<QueueHead> suffices) {
     return RetryingQuery.read(
             client, resource, () -> client.context().store().inspectHead(resource))
-        .thenCompose(
-            head ->
-                suffices.test(head)
-                    ? CompletableFuture.completedFuture(head.view())
-                    : inspectAsync(client, resource));
+        .thenCompose(head ->
+            suffices.test(head)
+                ? CompletableFuture.completedFuture(head.view())
+                : inspectAsync(client, resource));
   }
 
   /** Like {@link #inspect}; completes on a store or timer thread. */

@@ -106,12 +106,11 @@ final class PermitsUpdater {
     CompletableFuture<PermitsAnswer> response =
         client
             .session(resource)
-            .thenCompose(
-                session ->
-                    session
-                        .store()
-                        .changePermits(change)
-                        .whenComplete((answer, failure) -> loseSessionIfGone(session, answer)));
+            .thenCompose(session ->
+                session
+                    .store()
+                    .changePermits(change)
+                    .whenComplete((answer, failure) -> loseSessionIfGone(session, answer)));
     return Blocking.await(response, waitNanos, client.context().time())
         ? Futures.resultOf(response)
         : null;

@@ -51,16 +51,14 @@ final class BackgroundCleanup {
     var unused =
         calls
             .submit(Priority.BACKGROUND, resource, () -> store.release(resource, id))
-            .whenComplete(
-                (answer, failure) -> {
-                  releasing.remove(id);
-                  if (failure == null) {
-                    onReleased.run();
-                  } else {
-                    LOGGER.log(
-                        Level.DEBUG, "Releasing the orphaned grant " + id + " failed", failure);
-                  }
-                });
+            .whenComplete((answer, failure) -> {
+              releasing.remove(id);
+              if (failure == null) {
+                onReleased.run();
+              } else {
+                LOGGER.log(Level.DEBUG, "Releasing the orphaned grant " + id + " failed", failure);
+              }
+            });
   }
 
   /** Acknowledges a revocation. */
@@ -68,13 +66,12 @@ final class BackgroundCleanup {
     var unused =
         calls
             .submit(Priority.BACKGROUND, () -> store.acknowledge(id))
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    LOGGER.log(
-                        Level.DEBUG, "Acknowledging the revocation of " + id + " failed", failure);
-                  }
-                });
+            .whenComplete((done, failure) -> {
+              if (failure != null) {
+                LOGGER.log(
+                    Level.DEBUG, "Acknowledging the revocation of " + id + " failed", failure);
+              }
+            });
   }
 
   /** Closes a lost session immediately, bypassing the call queue. */
@@ -93,13 +90,12 @@ final class BackgroundCleanup {
 
   private CompletableFuture<Boolean> toSuccessFlag(CompletionStage<Void> closing) {
     return closing
-        .handle(
-            (done, failure) -> {
-              if (failure != null) {
-                LOGGER.log(Level.DEBUG, "Closing session " + store.id() + " failed", failure);
-              }
-              return failure == null;
-            })
+        .handle((done, failure) -> {
+          if (failure != null) {
+            LOGGER.log(Level.DEBUG, "Closing session " + store.id() + " failed", failure);
+          }
+          return failure == null;
+        })
         .toCompletableFuture();
   }
 }

@@ -21,23 +21,20 @@ public final class CallbackFutures {
     Executor executor = executorFor(source, client);
     CompletableFuture<T> result = new CompletableFuture<>();
     var unusedEnd =
-        source.whenComplete(
-            (value, failure) ->
-                executor.execute(
-                    () -> {
-                      if (failure != null) {
-                        result.completeExceptionally(Futures.cause(failure));
-                      } else if (!result.complete(value)) {
-                        cancelAction.run();
-                      }
-                    }));
-    var unusedResult =
-        result.whenComplete(
-            (value, failure) -> {
+        source.whenComplete((value, failure) ->
+            executor.execute(() -> {
               if (failure != null) {
+                result.completeExceptionally(Futures.cause(failure));
+              } else if (!result.complete(value)) {
                 cancelAction.run();
               }
-            });
+            }));
+    var unusedResult =
+        result.whenComplete((value, failure) -> {
+          if (failure != null) {
+            cancelAction.run();
+          }
+        });
     return result;
   }
 

@@ -132,15 +132,14 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
     return context
         .store()
         .openSession(shard, ttl, events)
-        .thenApply(
-            opened -> {
-              ClientSession session =
-                  new ClientSession(context, opened, calls, sentNanos, sentWallMillis, onEnd);
-              session.renewer.start();
-              session.checkExpiry();
-              events.deliverTo(session);
-              return session;
-            })
+        .thenApply(opened -> {
+          ClientSession session =
+              new ClientSession(context, opened, calls, sentNanos, sentWallMillis, onEnd);
+          session.renewer.start();
+          session.checkExpiry();
+          events.deliverTo(session);
+          return session;
+        })
         .toCompletableFuture();
   }
 

@@ -72,15 +72,14 @@ public final class SessionManager {
     var unused =
         ClientSession.open(
                 context, shard, ttl, flowControl.calls(), attempt -> clearIfCurrent(opening))
-            .whenComplete(
-                (session, failure) -> {
-                  if (failure != null) {
-                    clearIfCurrent(opening);
-                    opening.completeExceptionally(Futures.cause(failure));
-                  } else {
-                    opening.complete(session);
-                  }
-                });
+            .whenComplete((session, failure) -> {
+              if (failure != null) {
+                clearIfCurrent(opening);
+                opening.completeExceptionally(Futures.cause(failure));
+              } else {
+                opening.complete(session);
+              }
+            });
     return opening;
   }
 
@@ -140,10 +139,9 @@ public final class SessionManager {
       return CompletableFuture.completedFuture(null);
     }
     return last.handle((session, failure) -> session)
-        .thenCompose(
-            session ->
-                session == null
-                    ? CompletableFuture.<@Nullable Void>completedFuture(null)
-                    : endAction.apply(session));
+        .thenCompose(session ->
+            session == null
+                ? CompletableFuture.<@Nullable Void>completedFuture(null)
+                : endAction.apply(session));
   }
 }

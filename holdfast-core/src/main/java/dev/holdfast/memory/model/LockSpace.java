@@ -378,12 +378,11 @@ public final class LockSpace {
     if (lock != null) {
       sessions
           .all()
-          .forEach(
-              session ->
-                  session
-                      .requests
-                      .values()
-                      .removeIf(request -> lock.find(request.request.id()) == request));
+          .forEach(session ->
+              session
+                  .requests
+                  .values()
+                  .removeIf(request -> lock.find(request.request.id()) == request));
     }
   }
 

@@ -138,17 +138,15 @@ public record EntryValue(
     }
     KeyValueCodec.append(text, "units", units == Request.ALL ? ALL : Integer.toString(units));
     KeyValueCodec.append(text, "since", Long.toString(sinceMillis));
-    leaseTime.ifPresent(
-        time -> {
-          KeyValueCodec.append(text, "lease", Long.toString(time.toMillis()));
-          KeyValueCodec.append(text, "ends", Long.toString(endsMillis));
-        });
-    minimumHold.ifPresent(
-        storedMinimumHold -> {
-          KeyValueCodec.append(text, "hold", Long.toString(storedMinimumHold.sequence()));
-          KeyValueCodec.append(text, "owner", Long.toString(storedMinimumHold.owner()));
-          KeyValueCodec.append(text, "until", Long.toString(storedMinimumHold.endsMillis()));
-        });
+    leaseTime.ifPresent(time -> {
+      KeyValueCodec.append(text, "lease", Long.toString(time.toMillis()));
+      KeyValueCodec.append(text, "ends", Long.toString(endsMillis));
+    });
+    minimumHold.ifPresent(storedMinimumHold -> {
+      KeyValueCodec.append(text, "hold", Long.toString(storedMinimumHold.sequence()));
+      KeyValueCodec.append(text, "owner", Long.toString(storedMinimumHold.owner()));
+      KeyValueCodec.append(text, "until", Long.toString(storedMinimumHold.endsMillis()));
+    });
     if (offset != 0) {
       KeyValueCodec.append(text, "offset", Long.toString(offset));
     }

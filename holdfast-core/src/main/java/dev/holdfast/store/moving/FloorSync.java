@@ -34,12 +34,11 @@ final class FloorSync {
   /** Raises the floors now. After the first success, that repeats until {@link #stop}. */
   CompletionStage<Void> start() {
     return raise()
-        .thenRun(
-            () -> {
-              if (repeating.compareAndSet(false, true)) {
-                scheduleNext();
-              }
-            });
+        .thenRun(() -> {
+          if (repeating.compareAndSet(false, true)) {
+            scheduleNext();
+          }
+        });
   }
 
   void stop() {
@@ -66,15 +65,14 @@ final class FloorSync {
       return;
     }
     raise()
-        .whenComplete(
-            (done, failure) -> {
-              if (failure != null && !stopped) {
-                LOGGER.log(
-                    Level.WARNING,
-                    "Cannot keep the tokens of both stores in step: {0}",
-                    Futures.cause(failure).getMessage());
-              }
-              scheduleNext();
-            });
+        .whenComplete((done, failure) -> {
+          if (failure != null && !stopped) {
+            LOGGER.log(
+                Level.WARNING,
+                "Cannot keep the tokens of both stores in step: {0}",
+                Futures.cause(failure).getMessage());
+          }
+          scheduleNext();
+        });
   }
 }

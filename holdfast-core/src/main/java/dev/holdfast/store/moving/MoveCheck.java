@@ -71,12 +71,11 @@ final class MoveCheck {
     return previous
         .openSession(previous.shardOf(lock), PROBE_TTL, new NoEvents())
         .thenCompose(session -> isVisibleInNext(session, request))
-        .thenAccept(
-            visible -> {
-              if (visible) {
-                throw refusal("both addresses lead to the same locks; remove the previous one");
-              }
-            });
+        .thenAccept(visible -> {
+          if (visible) {
+            throw refusal("both addresses lead to the same locks; remove the previous one");
+          }
+        });
   }
 
   private CompletionStage<Boolean> isVisibleInNext(StoreSession session, Request request) {

@@ -47,14 +47,13 @@ final class MovingAdmin {
   CompletionStage<QueueHead> inspectHead(ResourceId resource) {
     return stores
         .call(store -> store.inspectHead(resource))
-        .thenApply(
-            heads -> {
-              if (heads.stream().allMatch(QueueHead::isComplete)) {
-                return QueueHead.of(merge(heads.map(QueueHead::view)));
-              }
-              QueueHead first = heads.previous().view().inUse() ? heads.previous() : heads.next();
-              return withLeaseTokens(first, merge(heads.map(QueueHead::view)));
-            });
+        .thenApply(heads -> {
+          if (heads.stream().allMatch(QueueHead::isComplete)) {
+            return QueueHead.of(merge(heads.map(QueueHead::view)));
+          }
+          QueueHead first = heads.previous().view().inUse() ? heads.previous() : heads.next();
+          return withLeaseTokens(first, merge(heads.map(QueueHead::view)));
+        });
   }
 
   private static QueueHead withLeaseTokens(QueueHead head, LockView merged) {
@@ -110,14 +109,13 @@ final class MovingAdmin {
     boolean inPrevious = cursor.startsWith(IN_PREVIOUS);
     return (inPrevious ? stores.previous() : stores.next())
         .list(pattern, cursor.isEmpty() ? "" : cursor.substring(1))
-        .thenCompose(
-            page -> {
-              Optional<String> following =
-                  inPrevious
-                      ? page.next().map(IN_PREVIOUS::concat)
-                      : Optional.of(page.next().map(IN_NEXT::concat).orElse(IN_PREVIOUS));
-              return merged(page.found()).thenApply(found -> new ListPage(found, following));
-            });
+        .thenCompose(page -> {
+          Optional<String> following =
+              inPrevious
+                  ? page.next().map(IN_PREVIOUS::concat)
+                  : Optional.of(page.next().map(IN_NEXT::concat).orElse(IN_PREVIOUS));
+          return merged(page.found()).thenApply(found -> new ListPage(found, following));
+        });
   }
 
   /**
@@ -127,13 +125,12 @@ final class MovingAdmin {
     StoreCheck check = new StoreCheck("previous", "");
     String location = stores.previous().location();
     return previousIsUsed("", USE_PAGES_MAX)
-        .thenApply(
-            used ->
-                used
-                    ? "locks are in use at " + location
-                    : "found no lock in use at "
-                        + location
-                        + "; if the application holds one now, this address or prefix is wrong")
+        .thenApply(used ->
+            used
+                ? "locks are in use at " + location
+                : "found no lock in use at "
+                    + location
+                    + "; if the application holds one now, this address or prefix is wrong")
         .thenApply(detail -> List.of(check.ok(detail)))
         .exceptionally(unlisted -> List.of());
   }
@@ -145,11 +142,10 @@ final class MovingAdmin {
     return stores
         .previous()
         .list(NamePattern.of("*"), cursor)
-        .thenCompose(
-            page ->
-                page.found().isEmpty() && page.next().isPresent()
-                    ? previousIsUsed(page.next().get(), pagesLeft - 1)
-                    : completedFuture(!page.found().isEmpty()));
+        .thenCompose(page ->
+            page.found().isEmpty() && page.next().isPresent()
+                ? previousIsUsed(page.next().get(), pagesLeft - 1)
+                : completedFuture(!page.found().isEmpty()));
   }
 
   /** Reads one lock at a time, so that a page does not flood the stores. */
@@ -177,43 +173,37 @@ final class MovingAdmin {
         store -> store.revoke(resource, sequence, token, force);
     return stores
         .call(store -> store.inspectHead(resource).thenApply(QueueHead::view))
-        .thenCompose(
-            views -> {
-              boolean inNext = holderOf(views.next(), sequence).isPresent();
-              LockStore own = inNext ? stores.next() : stores.previous();
-              LockStore other = inNext ? stores.previous() : stores.next();
-              Holder holder =
-                  holderOf(inNext ? views.next() : views.previous(), sequence).orElse(null);
-              Holder twin =
-                  holder == null || holder.minimumHoldUntil().isEmpty()
-                      ? null
-                      : twinOf(holder, (inNext ? views.previous() : views.next()).holders())
-                          .orElse(null);
-              if (holder == null || twin == null) {
-                // The head of a queue may omit the holder.
-                return revoke
-                    .apply(own)
-                    .thenCompose(
-                        answer ->
-                            answer instanceof RevokeAnswer.NotHeld
-                                ? revoke.apply(other)
-                                : completedFuture(answer));
-              }
-              OptionalLong twinToken =
-                  token.isEmpty() ? token : OptionalLong.of(twin.fencingToken());
-              return other
-                  .revoke(resource, Token.sequence(twin.fencingToken()), twinToken, force)
-                  .thenCompose(
-                      first ->
-                          // The caller's retries find the twin only through this holder.
-                          isPending(first) && holder.minimumHoldOnly() && !force
-                              ? completedFuture(first)
-                              : revoke
-                                  .apply(own)
-                                  .thenApply(
-                                      second ->
-                                          isPending(first) && !isPending(second) ? first : second));
-            });
+        .thenCompose(views -> {
+          boolean inNext = holderOf(views.next(), sequence).isPresent();
+          LockStore own = inNext ? stores.next() : stores.previous();
+          LockStore other = inNext ? stores.previous() : stores.next();
+          Holder holder = holderOf(inNext ? views.next() : views.previous(), sequence).orElse(null);
+          Holder twin =
+              holder == null || holder.minimumHoldUntil().isEmpty()
+                  ? null
+                  : twinOf(holder, (inNext ? views.previous() : views.next()).holders())
+                      .orElse(null);
+          if (holder == null || twin == null) {
+            // The head of a queue may omit the holder.
+            return revoke
+                .apply(own)
+                .thenCompose(answer ->
+                    answer instanceof RevokeAnswer.NotHeld
+                        ? revoke.apply(other)
+                        : completedFuture(answer));
+          }
+          OptionalLong twinToken = token.isEmpty() ? token : OptionalLong.of(twin.fencingToken());
+          return other
+              .revoke(resource, Token.sequence(twin.fencingToken()), twinToken, force)
+              .thenCompose(first ->
+                  // The caller's retries find the twin only through this holder.
+                  isPending(first) && holder.minimumHoldOnly() && !force
+                      ? completedFuture(first)
+                      : revoke
+                          .apply(own)
+                          .thenApply(
+                              second -> isPending(first) && !isPending(second) ? first : second));
+        });
   }
 
   private static boolean isPending(RevokeAnswer answer) {

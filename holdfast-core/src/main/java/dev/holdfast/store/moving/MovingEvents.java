@@ -172,26 +172,24 @@ final class MovingEvents {
     @Override
     public void onDetached() {
       disturbances.incrementAndGet();
-      engine.forward(
-          listener -> {
-            detached = true;
-            listener.onDetached();
-          });
+      engine.forward(listener -> {
+        detached = true;
+        listener.onDetached();
+      });
     }
 
     @Override
     public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
-      engine.forward(
-          listener -> {
-            detached = false;
-            anyProcessChanged |= processChanged;
-            // Unlike onAttached, this makes the engine release them in the other store.
-            listener.onMissing(missing);
-            if (!previous.detached && !next.detached) {
-              listener.onAttached(longAgoNanos, anyProcessChanged, Set.of());
-              anyProcessChanged = false;
-            }
-          });
+      engine.forward(listener -> {
+        detached = false;
+        anyProcessChanged |= processChanged;
+        // Unlike onAttached, this makes the engine release them in the other store.
+        listener.onMissing(missing);
+        if (!previous.detached && !next.detached) {
+          listener.onAttached(longAgoNanos, anyProcessChanged, Set.of());
+          anyProcessChanged = false;
+        }
+      });
     }
   }
 }

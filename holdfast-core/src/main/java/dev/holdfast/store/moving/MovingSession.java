@@ -113,11 +113,10 @@ final class MovingSession implements ExtendableSession {
     return giveWayIfAsked(untimed, state)
         .thenCompose(ready -> requestInBoth(untimed, state, 0, time.nanos()))
         .thenCompose(answer -> finish(request, state, answer))
-        .thenCompose(
-            answer ->
-                answer instanceof Granted
-                    ? events.inOrder(() -> requireUndisturbed(request, disturbances, answer))
-                    : completedFuture(answer));
+        .thenCompose(answer ->
+            answer instanceof Granted
+                ? events.inOrder(() -> requireUndisturbed(request, disturbances, answer))
+                : completedFuture(answer));
   }
 
   private CompletionStage<?> giveWayIfAsked(Request request, MovingRequest state) {
@@ -134,13 +133,12 @@ final class MovingSession implements ExtendableSession {
     return sessions
         .previous()
         .request(request)
-        .thenCompose(
-            answer ->
-                answer instanceof Granted first
-                    ? requestInNext(request, state, first)
-                        .thenCompose(
-                            second -> retryIfCrossed(request, state, second, retries, startNanos))
-                    : leaveNext(request, state).thenApply(left -> answer));
+        .thenCompose(answer ->
+            answer instanceof Granted first
+                ? requestInNext(request, state, first)
+                    .thenCompose(
+                        second -> retryIfCrossed(request, state, second, retries, startNanos))
+                : leaveNext(request, state).thenApply(left -> answer));
   }
 
   private CompletionStage<RequestAnswer> retryIfCrossed(
@@ -150,11 +148,10 @@ final class MovingSession implements ExtendableSession {
     }
     return opposite
         .shouldRetry(request, retries, startNanos)
-        .thenCompose(
-            retry ->
-                retry
-                    ? requestInBoth(request, state, retries + 1, startNanos)
-                    : completedFuture(inNext));
+        .thenCompose(retry ->
+            retry
+                ? requestInBoth(request, state, retries + 1, startNanos)
+                : completedFuture(inNext));
   }
 
   private void watchForDeadlock(Request request, MovingRequest state, long sequence) {
@@ -219,21 +216,20 @@ final class MovingSession implements ExtendableSession {
     return sessions
         .next()
         .request(request)
-        .thenCompose(
-            answer -> {
-              if (answer instanceof Granted second) {
-                return grant(request, state, new Both<>(first, second));
-              }
-              if (answer instanceof RequestAnswer.Queued) {
-                watchForDeadlock(request, state, first.grant().sequence());
-              }
-              return answer instanceof RequestAnswer.Refused
-                  ? sessions
-                      .previous()
-                      .release(request.resource(), request.id())
-                      .thenApply(released -> answer)
-                  : completedFuture(answer);
-            });
+        .thenCompose(answer -> {
+          if (answer instanceof Granted second) {
+            return grant(request, state, new Both<>(first, second));
+          }
+          if (answer instanceof RequestAnswer.Queued) {
+            watchForDeadlock(request, state, first.grant().sequence());
+          }
+          return answer instanceof RequestAnswer.Refused
+              ? sessions
+                  .previous()
+                  .release(request.resource(), request.id())
+                  .thenApply(released -> answer)
+              : completedFuture(answer);
+        });
   }
 
   private CompletionStage<RequestAnswer> grant(
@@ -245,14 +241,13 @@ final class MovingSession implements ExtendableSession {
     }
     CompletionStage<?> ordered =
         earlier == null ? orderSuccessors(request, sequences) : completedFuture(true);
-    return ordered.thenApply(
-        done -> {
-          state.sequences = sequences;
-          boolean othersWait =
-              state.contended || grants.stream().anyMatch(it -> it.grant().othersWait());
-          return new Granted(
-              new Grant(Both.max(sequences), othersWait), Both.min(grants.map(Granted::units)));
-        });
+    return ordered.thenApply(done -> {
+      state.sequences = sequences;
+      boolean othersWait =
+          state.contended || grants.stream().anyMatch(it -> it.grant().othersWait());
+      return new Granted(
+          new Grant(Both.max(sequences), othersWait), Both.min(grants.map(Granted::units)));
+    });
   }
 
   /** Raises the floor of the store that lags, and verifies that no successor has preceded that. */
@@ -263,13 +258,12 @@ final class MovingSession implements ExtendableSession {
     return store
         .raiseSequences(Both.max(sequences))
         .thenCompose(raised -> session.request(request))
-        .thenAccept(
-            answer -> {
-              if (!(answer instanceof Granted granted)
-                  || granted.grant().sequence() != Both.min(sequences)) {
-                throw unconfirmed(request);
-              }
-            });
+        .thenAccept(answer -> {
+          if (!(answer instanceof Granted granted)
+              || granted.grant().sequence() != Both.min(sequences)) {
+            throw unconfirmed(request);
+          }
+        });
   }
 
   private CompletionStage<RequestAnswer> finish(
@@ -280,14 +274,12 @@ final class MovingSession implements ExtendableSession {
       events.requests.remove(request.id());
     } else if (answer instanceof Granted && request.leaseTime().isPresent()) {
       return sessions
-          .call(
-              session ->
-                  session.settle(request.resource(), request.id(), request.leaseTime().get()))
-          .thenCompose(
-              settled ->
-                  Both.max(settled) == SettleAnswer.SETTLED
-                      ? completedFuture(answer)
-                      : startOver(request));
+          .call(session ->
+              session.settle(request.resource(), request.id(), request.leaseTime().get()))
+          .thenCompose(settled ->
+              Both.max(settled) == SettleAnswer.SETTLED
+                  ? completedFuture(answer)
+                  : startOver(request));
     }
     return completedFuture(answer);
   }
@@ -307,13 +299,12 @@ final class MovingSession implements ExtendableSession {
         .previous()
         .release(resource, id)
         .thenCombine(inNext, Both::new)
-        .thenApply(
-            answers -> {
-              events.requests.remove(id);
-              return new ReleaseAnswer(
-                  Both.max(answers.map(ReleaseAnswer::outcome)),
-                  answers.stream().anyMatch(ReleaseAnswer::heldByOther));
-            });
+        .thenApply(answers -> {
+          events.requests.remove(id);
+          return new ReleaseAnswer(
+              Both.max(answers.map(ReleaseAnswer::outcome)),
+              answers.stream().anyMatch(ReleaseAnswer::heldByOther));
+        });
   }
 
   @Override
@@ -355,11 +346,10 @@ final class MovingSession implements ExtendableSession {
       RequestId id, Function<StoreSession, CompletionStage<T>> change, T notHolding) {
     return sessions
         .call(change)
-        .thenCompose(
-            answers ->
-                answers.stream().anyMatch(notHolding::equals)
-                    ? events.afterLoss(id, notHolding)
-                    : completedFuture(Both.max(answers)));
+        .thenCompose(answers ->
+            answers.stream().anyMatch(notHolding::equals)
+                ? events.afterLoss(id, notHolding)
+                : completedFuture(Both.max(answers)));
   }
 
   @Override

@@ -158,13 +158,12 @@ public final class MovingStore implements LockStore, ReplacesConnections, Pauses
         .call(store -> store.diagnose(ttl))
         .thenApply(
             found -> Stream.concat(found.next().stream(), found.previous().stream()).toList())
-        .thenCompose(
-            found ->
-                found.stream().anyMatch(it -> it.status() == StoreFinding.Status.FAILED)
-                    ? completedFuture(found)
-                    : admin
-                        .describePrevious()
-                        .thenApply(more -> Stream.concat(found.stream(), more.stream()).toList()));
+        .thenCompose(found ->
+            found.stream().anyMatch(it -> it.status() == StoreFinding.Status.FAILED)
+                ? completedFuture(found)
+                : admin
+                    .describePrevious()
+                    .thenApply(more -> Stream.concat(found.stream(), more.stream()).toList()));
   }
 
   @Override
@@ -193,26 +192,19 @@ public final class MovingStore implements LockStore, ReplacesConnections, Pauses
         .passed()
         .thenCompose(
             ok -> stores.previous().openSession(shard / nextShards, ttl, events.previous()))
-        .thenCompose(
-            previous ->
-                stores
-                    .next()
-                    .openSession(shard % nextShards, ttl, events.next())
-                    .whenComplete(
-                        (next, failure) -> {
-                          if (failure != null) {
-                            events.close();
-                            var unused = previous.close();
-                          }
-                        })
-                    .thenApply(
-                        next ->
-                            new MovingSession(
-                                stores,
-                                new Both<>(previous, next),
-                                events,
-                                opposite,
-                                context.time())));
+        .thenCompose(previous ->
+            stores
+                .next()
+                .openSession(shard % nextShards, ttl, events.next())
+                .whenComplete((next, failure) -> {
+                  if (failure != null) {
+                    events.close();
+                    var unused = previous.close();
+                  }
+                })
+                .thenApply(next ->
+                    new MovingSession(
+                        stores, new Both<>(previous, next), events, opposite, context.time())));
   }
 
   @Override

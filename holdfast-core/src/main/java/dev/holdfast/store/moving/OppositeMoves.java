@@ -67,19 +67,18 @@ final class OppositeMoves {
     return stores
         .next()
         .inspectHead(request.resource())
-        .thenCompose(
-            head -> {
-              if (head.view().inUse()) {
-                return completedFuture(false);
-              }
-              // Both may retry, so each pauses for a different time.
-              long pauseNanos =
-                  new SplittableRandom(request.id().hashCode() + startNanos + retries)
-                      .nextLong(2 * elapsedNanos + 1);
-              CompletableFuture<Boolean> paused = new CompletableFuture<>();
-              var unused = context.scheduler().schedule(() -> paused.complete(true), pauseNanos);
-              return paused;
-            })
+        .thenCompose(head -> {
+          if (head.view().inUse()) {
+            return completedFuture(false);
+          }
+          // Both may retry, so each pauses for a different time.
+          long pauseNanos =
+              new SplittableRandom(request.id().hashCode() + startNanos + retries)
+                  .nextLong(2 * elapsedNanos + 1);
+          CompletableFuture<Boolean> paused = new CompletableFuture<>();
+          var unused = context.scheduler().schedule(() -> paused.complete(true), pauseNanos);
+          return paused;
+        })
         .exceptionally(failure -> false);
   }
 
@@ -122,16 +121,14 @@ final class OppositeMoves {
       var unused =
           reads
               .read(lock, () -> limiter.submit(() -> stores.call(store -> store.inspect(lock))))
-              .whenComplete(
-                  (views, failure) -> {
-                    if (views != null && waits.getAsBoolean() && mustGiveWay(views)) {
-                      giveWay.run();
-                    } else {
-                      boolean urgent = views != null && !suspect.isEmpty();
-                      checkIn(
-                          Math.min(2 * delayNanos, urgent ? FIRST_CHECK_NANOS : CHECK_NANOS_MAX));
-                    }
-                  });
+              .whenComplete((views, failure) -> {
+                if (views != null && waits.getAsBoolean() && mustGiveWay(views)) {
+                  giveWay.run();
+                } else {
+                  boolean urgent = views != null && !suspect.isEmpty();
+                  checkIn(Math.min(2 * delayNanos, urgent ? FIRST_CHECK_NANOS : CHECK_NANOS_MAX));
+                }
+              });
     }
 
     private boolean mustGiveWay(Both<LockView> views) {
@@ -145,20 +142,18 @@ final class OppositeMoves {
       warnOnce(rival);
       return context.time().nanos() - suspectedNanos > PATIENCE_NANOS
           || views.next().queue().stream()
-              .anyMatch(
-                  own ->
-                      own.requestId().equals(request.id().value())
-                          && OLDEST_FIRST.compare(rival, own) < 0);
+              .anyMatch(own ->
+                  own.requestId().equals(request.id().value())
+                      && OLDEST_FIRST.compare(rival, own) < 0);
     }
 
     /** Finds a waiter of the previous store whose party holds only the next one. */
     private Optional<Waiter> findRival(Both<LockView> views) {
       return views.next().holders().stream()
           .filter(holder -> !holder.minimumHoldOnly() && !holds(holder, views.previous()))
-          .flatMap(
-              holder ->
-                  views.previous().queue().stream()
-                      .filter(waiter -> MovingAdmin.isSame(waiter.party(), holder.party())))
+          .flatMap(holder ->
+              views.previous().queue().stream()
+                  .filter(waiter -> MovingAdmin.isSame(waiter.party(), holder.party())))
           .findFirst();
     }
 

@@ -97,15 +97,14 @@ final class AcquireOperation {
   private CompletableFuture<RequestAnswer> refresh(QueueEntry trackedEntry) {
     return store
         .refresh(resource, trackedEntry, deadlineNanos)
-        .thenCompose(
-            position -> {
-              if (position.own().isPresent()) {
-                return buildResponse(position, false);
-              }
-              session.waiters.remove(resource, request.id());
-              session.forget(request.id());
-              return start();
-            });
+        .thenCompose(position -> {
+          if (position.own().isPresent()) {
+            return buildResponse(position, false);
+          }
+          session.waiters.remove(resource, request.id());
+          session.forget(request.id());
+          return start();
+        });
   }
 
   /**

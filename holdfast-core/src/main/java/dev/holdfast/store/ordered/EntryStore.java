@@ -121,15 +121,13 @@ public interface EntryStore {
   default CompletableFuture<ReleaseAnswer> findAndDelete(
       ResourceId resource, RequestId id, long deadlineNanos) {
     return read(resource, id, deadlineNanos)
-        .thenCompose(
-            queue -> {
-              Optional<QueueEntry> entry = queue.find(id);
-              return entry.isPresent()
-                  ? delete(resource, entry.get(), deadlineNanos)
-                  : CompletableFuture.completedFuture(
-                      new ReleaseAnswer(
-                          ReleaseAnswer.Outcome.NOT_HOLDING, !queue.holders().isEmpty()));
-            });
+        .thenCompose(queue -> {
+          Optional<QueueEntry> entry = queue.find(id);
+          return entry.isPresent()
+              ? delete(resource, entry.get(), deadlineNanos)
+              : CompletableFuture.completedFuture(
+                  new ReleaseAnswer(ReleaseAnswer.Outcome.NOT_HOLDING, !queue.holders().isEmpty()));
+        });
   }
 
   /** Deletes an entry of any session; false if it has changed or is gone. */

@@ -68,11 +68,10 @@ final class GrantSequences {
         .map(CompletableFuture::completedFuture)
         .orElseGet(() -> floor.readFor(holder, heldAt))
         .thenCompose(seen -> floor.offsetFor(holder, exclusive, seen))
-        .thenCompose(
-            offset ->
-                offset == holder.value().offset()
-                    ? completedFuture(offset)
-                    : backgroundCalls.submit(() -> store(resource, holder, offset)))
+        .thenCompose(offset ->
+            offset == holder.value().offset()
+                ? completedFuture(offset)
+                : backgroundCalls.submit(() -> store(resource, holder, offset)))
         .thenApply(offset -> holder.sequence() + offset);
   }
 
@@ -80,12 +79,11 @@ final class GrantSequences {
   private CompletableFuture<Long> store(ResourceId resource, QueueEntry holder, long offset) {
     return session
         .updateHolderValue(resource, holder.id(), value -> value.withOffset(offset))
-        .thenApply(
-            entry ->
-                entry
-                    .filter(holder::isSame)
-                    .map(stored -> offset)
-                    .orElseThrow(() -> session.store.tooManyConflicts(resource)));
+        .thenApply(entry ->
+            entry
+                .filter(holder::isSame)
+                .map(stored -> offset)
+                .orElseThrow(() -> session.store.tooManyConflicts(resource)));
   }
 
   void forget(RequestId id) {

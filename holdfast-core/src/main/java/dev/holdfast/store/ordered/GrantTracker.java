@@ -82,21 +82,20 @@ final class GrantTracker {
    * read at or after {@code observedNanos}.
    */
   void add(ResourceId resource, QueueEntry entry, QueueSnapshot snapshot, long observedNanos) {
-    serial.run(
-        () -> {
-          if (!events.hasEnded()) {
-            WaitQueue queue = queues.computeIfAbsent(resource, WaitQueue::new);
-            Waiter waiter = new Waiter(entry, observedNanos, context.time().nanos());
-            boolean isPoll = queue.waiters.put(entry.id(), waiter) != null;
-            contentionReported.putIfAbsent(entry.id(), false);
-            store.watch(resource, entry, snapshot, queue);
-            if (isPoll) {
-              queue.checkAll(snapshot, observedNanos);
-            }
-            queue.notifyHolders(
-                isPoll && snapshot.isUnread() ? queue.latestSnapshot : snapshot, entry, isPoll);
-          }
-        });
+    serial.run(() -> {
+      if (!events.hasEnded()) {
+        WaitQueue queue = queues.computeIfAbsent(resource, WaitQueue::new);
+        Waiter waiter = new Waiter(entry, observedNanos, context.time().nanos());
+        boolean isPoll = queue.waiters.put(entry.id(), waiter) != null;
+        contentionReported.putIfAbsent(entry.id(), false);
+        store.watch(resource, entry, snapshot, queue);
+        if (isPoll) {
+          queue.checkAll(snapshot, observedNanos);
+        }
+        queue.notifyHolders(
+            isPoll && snapshot.isUnread() ? queue.latestSnapshot : snapshot, entry, isPoll);
+      }
+    });
   }
 
   void remove(ResourceId resource, RequestId id) {
@@ -108,11 +107,10 @@ final class GrantTracker {
   }
 
   void reportContention(RequestId id) {
-    serial.run(
-        () -> {
-          contentionReported.replace(id, true);
-          events.onOthersWait(id);
-        });
+    serial.run(() -> {
+      contentionReported.replace(id, true);
+      events.onOthersWait(id);
+    });
   }
 
   /** The session's waiters for one resource. Discarded when the last waiter is removed. */
@@ -132,24 +130,22 @@ final class GrantTracker {
 
     @Override
     public void onQueue(QueueSnapshot queue, boolean upToDate) {
-      serial.run(
-          () -> {
-            latestSnapshot = queue;
-            grantHolders(upToDate);
-            if (!waiters.isEmpty()) {
-              expiry.expireHolders(queue.holders());
-            }
-          });
+      serial.run(() -> {
+        latestSnapshot = queue;
+        grantHolders(upToDate);
+        if (!waiters.isEmpty()) {
+          expiry.expireHolders(queue.holders());
+        }
+      });
     }
 
     @Override
     public void onDeleted(QueueEntry waiter, QueueSnapshot queue) {
-      serial.run(
-          () -> {
-            if (find(waiter) != null) {
-              promptRetry(waiter, queue);
-            }
-          });
+      serial.run(() -> {
+        if (find(waiter) != null) {
+          promptRetry(waiter, queue);
+        }
+      });
     }
 
     /**
@@ -242,15 +238,11 @@ final class GrantTracker {
         var unused =
             backgroundCalls
                 .submit(() -> store.missing(unconfirmed, store.deadline()))
-                .whenComplete(
-                    (missing, failure) ->
-                        serial.run(
-                            () ->
-                                onConfirmed(
-                                    unconfirmed,
-                                    SessionGoneException.isCauseOf(failure)
-                                        ? unconfirmed
-                                        : missing)));
+                .whenComplete((missing, failure) ->
+                    serial.run(() ->
+                        onConfirmed(
+                            unconfirmed,
+                            SessionGoneException.isCauseOf(failure) ? unconfirmed : missing)));
       }
     }
 

@@ -89,21 +89,19 @@ final class LeaseExpiry {
 
   private void runDeletion(QueueEntry entry, Supplier<CompletableFuture<?>> delete) {
     backgroundCalls
-        .submit(
-            () ->
-                deletions.containsKey(entry.id())
-                    ? delete.get().thenRun(() -> {})
-                    : CompletableFuture.<Void>completedFuture(null))
-        .exceptionally(
-            failure -> {
-              deletions.computeIfPresent(
-                  entry.id(),
-                  (id, scheduled) ->
-                      scheduled.entry().equals(entry) && !SessionGoneException.isCauseOf(failure)
-                          ? schedule(entry, RETRY_NANOS, delete)
-                          : scheduled);
-              return null;
-            });
+        .submit(() ->
+            deletions.containsKey(entry.id())
+                ? delete.get().thenRun(() -> {})
+                : CompletableFuture.<Void>completedFuture(null))
+        .exceptionally(failure -> {
+          deletions.computeIfPresent(
+              entry.id(),
+              (id, scheduled) ->
+                  scheduled.entry().equals(entry) && !SessionGoneException.isCauseOf(failure)
+                      ? schedule(entry, RETRY_NANOS, delete)
+                      : scheduled);
+          return null;
+        });
   }
 
   private static long cappedNanos(Duration leaseTime) {

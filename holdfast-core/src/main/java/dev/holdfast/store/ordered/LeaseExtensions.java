@@ -41,18 +41,16 @@ final class LeaseExtensions {
               Extension extension = longest.getOrDefault(id, own);
               return value.withLeaseTime(extension.leaseTime(), extension.startMillis());
             })
-        .thenApply(
-            entry -> {
-              entry.ifPresent(holder -> postponeDeletion(resource, holder));
-              return entry.isPresent() ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING;
-            })
-        .whenComplete(
-            (answer, failure) -> {
-              if (session.grantedEntry(id).isEmpty()) {
-                forget(id);
-                expiry.cancel(id);
-              }
-            });
+        .thenApply(entry -> {
+          entry.ifPresent(holder -> postponeDeletion(resource, holder));
+          return entry.isPresent() ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING;
+        })
+        .whenComplete((answer, failure) -> {
+          if (session.grantedEntry(id).isEmpty()) {
+            forget(id);
+            expiry.cancel(id);
+          }
+        });
   }
 
   /**

@@ -151,12 +151,11 @@ public abstract class OrderedSession implements ExtendableSession {
         .map(entry -> store.release(resource, entry, deadlineNanos))
         .or(() -> table.entry(id).map(entry -> store.delete(resource, entry, deadlineNanos)))
         .orElseGet(() -> store.findAndDelete(resource, id, deadlineNanos))
-        .thenApply(
-            answer -> {
-              forget(id);
-              store.discardLocalState(id);
-              return answer;
-            });
+        .thenApply(answer -> {
+          forget(id);
+          store.discardLocalState(id);
+          return answer;
+        });
   }
 
   /** Stops tracking a request without touching its entry. */
@@ -189,14 +188,13 @@ public abstract class OrderedSession implements ExtendableSession {
             resource,
             id,
             value -> value.leaseTime().isPresent() ? value : value.withLeaseTime(leaseTime, now))
-        .thenApply(
-            entry -> {
-              entry.ifPresent(own -> expiry.expireOwn(resource, own, leaseTime));
-              if (events.hasEnded()) {
-                expiry.cancel(id);
-              }
-              return entry.isPresent() ? SettleAnswer.SETTLED : SettleAnswer.NOT_HOLDING;
-            });
+        .thenApply(entry -> {
+          entry.ifPresent(own -> expiry.expireOwn(resource, own, leaseTime));
+          if (events.hasEnded()) {
+            expiry.cancel(id);
+          }
+          return entry.isPresent() ? SettleAnswer.SETTLED : SettleAnswer.NOT_HOLDING;
+        });
   }
 
   /** Reduces a holder's units, to downgrade a write lock or to return some permits. */
@@ -242,11 +240,10 @@ public abstract class OrderedSession implements ExtendableSession {
         .filter(needsChange)
         .map(entry -> store.update(entry, change.apply(entry.value()), deadlineNanos))
         .orElseGet(() -> completedFuture(false))
-        .thenCompose(
-            written ->
-                written
-                    ? completedFuture(lastKnownEntry)
-                    : readHolderEntry(resource, id, deadlineNanos).thenCompose(retry));
+        .thenCompose(written ->
+            written
+                ? completedFuture(lastKnownEntry)
+                : readHolderEntry(resource, id, deadlineNanos).thenCompose(retry));
   }
 
   /** Returns a request's cached entry from the time of its grant; empty if it was not granted. */
@@ -259,13 +256,11 @@ public abstract class OrderedSession implements ExtendableSession {
       ResourceId resource, RequestId id, long deadlineNanos) {
     return store
         .read(resource, id, deadlineNanos)
-        .thenApply(
-            queue ->
-                queue
-                    .find(id)
-                    .filter(
-                        entry ->
-                            queue.holds(id) || grantedEntry(id).filter(entry::isSame).isPresent()));
+        .thenApply(queue ->
+            queue
+                .find(id)
+                .filter(entry ->
+                    queue.holds(id) || grantedEntry(id).filter(entry::isSame).isPresent()));
   }
 
   /**
@@ -284,12 +279,8 @@ public abstract class OrderedSession implements ExtendableSession {
 
   private void reportMissing(List<QueueEntry> missing) {
     Set<RequestId> lost = new HashSet<>();
-    missing.forEach(
-        entry ->
-            grantedEntry(entry.id())
-                .filter(entry::isSame)
-                .map(QueueEntry::id)
-                .ifPresent(lost::add));
+    missing.forEach(entry ->
+        grantedEntry(entry.id()).filter(entry::isSame).map(QueueEntry::id).ifPresent(lost::add));
     if (!lost.isEmpty()) {
       events.onMissing(lost);
     }
@@ -370,17 +361,15 @@ public abstract class OrderedSession implements ExtendableSession {
       String lockName, Supplier<CompletionStage<T>> ifGone, CompletionStage<T> result) {
     return result
         .toCompletableFuture()
-        .exceptionallyCompose(
-            failure -> {
-              Throwable cause = Futures.cause(failure);
-              Throwable error =
-                  cause instanceof SessionGoneException ? cause : translate(cause, lockName);
-              if (!(error instanceof SessionGoneException)) {
-                return failedFuture(error);
-              }
-              expire();
-              return Futures.mapFailure(
-                  ifGone.get(), nextFailure -> translate(nextFailure, lockName));
-            });
+        .exceptionallyCompose(failure -> {
+          Throwable cause = Futures.cause(failure);
+          Throwable error =
+              cause instanceof SessionGoneException ? cause : translate(cause, lockName);
+          if (!(error instanceof SessionGoneException)) {
+            return failedFuture(error);
+          }
+          expire();
+          return Futures.mapFailure(ifGone.get(), nextFailure -> translate(nextFailure, lockName));
+        });
   }
 }

@@ -25,11 +25,10 @@ public final class PendingRevocations {
   public void onWritten(RequestId id, String value, long revision) {
     RevocationValue.parse(value)
         .map(parsed -> parsed.toRevocation(id))
-        .ifPresent(
-            revocation -> {
-              notices.put(id, new Notice(revocation, revision));
-              listener.accept(revocation);
-            });
+        .ifPresent(revocation -> {
+          notices.put(id, new Notice(revocation, revision));
+          listener.accept(revocation);
+        });
   }
 
   /**

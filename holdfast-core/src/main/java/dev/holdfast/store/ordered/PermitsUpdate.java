@@ -70,9 +70,8 @@ public record PermitsUpdate(PermitsChange change, QueueSnapshot queue) {
   /** The waiters to delete, because they need more permits than remain. */
   public List<QueueEntry> refusedWaiters() {
     return queue.waiters().stream()
-        .filter(
-            waiter ->
-                waiter.units() > permits() && waiter.sequence() > previousValue().uncertainUpTo())
+        .filter(waiter ->
+            waiter.units() > permits() && waiter.sequence() > previousValue().uncertainUpTo())
         .toList();
   }
 

@@ -39,11 +39,10 @@ public record QueuePrefix(QueueSnapshot queue, int unread) {
       IntFunction<CompletableFuture<QueuePrefix>> readOldest, int entries, int entriesMax) {
     return readOldest
         .apply(entries)
-        .thenCompose(
-            prefix ->
-                prefix.hasAllHolders() || entries > entriesMax / GROWTH_FACTOR
-                    ? CompletableFuture.completedFuture(prefix)
-                    : read(readOldest, entries * GROWTH_FACTOR, entriesMax));
+        .thenCompose(prefix ->
+            prefix.hasAllHolders() || entries > entriesMax / GROWTH_FACTOR
+                ? CompletableFuture.completedFuture(prefix)
+                : read(readOldest, entries * GROWTH_FACTOR, entriesMax));
   }
 
   private boolean hasAllHolders() {

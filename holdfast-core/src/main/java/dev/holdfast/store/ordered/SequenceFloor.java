@@ -112,18 +112,16 @@ public abstract class SequenceFloor {
         value -> revision + value.offset() > (exclusive ? seen : value).floor();
     long deadlineNanos = deadline();
     return (isAbove.test(seen) ? completedFuture(seen) : joinWrite(0, revision))
-        .thenCompose(
-            value ->
-                isAbove.test(value)
-                    ? completedFuture(revision + value.offset())
-                    : newSequence(holder, deadlineNanos))
-        .thenApply(
-            sequence -> {
-              if (sequence > Token.SEQUENCE_MAX) {
-                throw refused("its fencing tokens are exhausted; use another prefix and new names");
-              }
-              return sequence - revision;
-            });
+        .thenCompose(value ->
+            isAbove.test(value)
+                ? completedFuture(revision + value.offset())
+                : newSequence(holder, deadlineNanos))
+        .thenApply(sequence -> {
+          if (sequence > Token.SEQUENCE_MAX) {
+            throw refused("its fencing tokens are exhausted; use another prefix and new names");
+          }
+          return sequence - revision;
+        });
   }
 
   /**
@@ -133,18 +131,15 @@ public abstract class SequenceFloor {
   private CompletableFuture<Long> newSequence(QueueEntry holder, long deadlineNanos) {
     return tickets
         .submit(() -> drawTicket(holder.session()))
-        .thenCompose(
-            ticket -> {
-              long sequence = ticket.revision() + ticket.value().offset();
-              if (sequence <= ticket.value().floor()) {
-                return hasPassed(deadlineNanos)
-                    ? tooManyRaises()
-                    : newSequence(holder, deadlineNanos);
-              }
-              return writeUntil(
-                      value -> value.floor() >= sequence, ticket.value(), sequence, deadline())
-                  .thenApply(covering -> sequence);
-            });
+        .thenCompose(ticket -> {
+          long sequence = ticket.revision() + ticket.value().offset();
+          if (sequence <= ticket.value().floor()) {
+            return hasPassed(deadlineNanos) ? tooManyRaises() : newSequence(holder, deadlineNanos);
+          }
+          return writeUntil(
+                  value -> value.floor() >= sequence, ticket.value(), sequence, deadline())
+              .thenApply(covering -> sequence);
+        });
   }
 
   /** Implements {@link dev.holdfast.spi.LockStore#raiseSequences}. */
@@ -198,13 +193,12 @@ public abstract class SequenceFloor {
       return completedFuture(null);
     }
     return findEarlierReleases()
-        .thenAccept(
-            found -> {
-              if (found.isPresent()) {
-                throw refused(found.get() + " and would ignore raised tokens; upgrade " + REMEDY);
-              }
-              nextSessionCheckNanos = nowNanos + SESSION_CHECK_NANOS;
-            });
+        .thenAccept(found -> {
+          if (found.isPresent()) {
+            throw refused(found.get() + " and would ignore raised tokens; upgrade " + REMEDY);
+          }
+          nextSessionCheckNanos = nowNanos + SESSION_CHECK_NANOS;
+        });
   }
 
   private CompletableFuture<Optional<String>> findEarlierReleases() {
@@ -218,25 +212,23 @@ public abstract class SequenceFloor {
     return earlier.stream()
         .findFirst()
         .map(text -> DisplayText.escape(EntryValue.parse(text).party()))
-        .map(
-            party ->
-                "the client '%s' (host %s, pid %s%s) runs an earlier release"
-                    .formatted(
-                        party.client(),
-                        party.host(),
-                        party.pid(),
-                        earlier.size() == 1 ? "" : "; one of " + earlier.size()));
+        .map(party ->
+            "the client '%s' (host %s, pid %s%s) runs an earlier release"
+                .formatted(
+                    party.client(),
+                    party.host(),
+                    party.pid(),
+                    earlier.size() == 1 ? "" : "; one of " + earlier.size()));
   }
 
   /** Checks that every session applies the floor. Has no finding if the store was never raised. */
   public final CompletableFuture<List<StoreFinding>> diagnose() {
     StoreCheck check = new StoreCheck("clients", "");
     return read()
-        .thenCompose(
-            seen ->
-                seen.exists()
-                    ? findEarlierReleases().thenApply(found -> List.of(toFinding(check, found)))
-                    : completedFuture(List.of()));
+        .thenCompose(seen ->
+            seen.exists()
+                ? findEarlierReleases().thenApply(found -> List.of(toFinding(check, found)))
+                : completedFuture(List.of()));
   }
 
   private static StoreFinding toFinding(StoreCheck check, Optional<String> earlierReleases) {
@@ -259,12 +251,11 @@ public abstract class SequenceFloor {
                 "the token floor or the sessions could not be read",
                 "A client that ignores raised tokens would go unnoticed.",
                 "Check the permissions for the prefix, and try again.");
-    return servers.thenCompose(
-        found -> {
-          boolean failed = found.stream().anyMatch(each -> each.status() == Status.FAILED);
-          return clients
-              .exceptionally(failure -> failed ? List.of() : List.of(unknown))
-              .thenApply(more -> Stream.concat(found.stream(), more.stream()).toList());
-        });
+    return servers.thenCompose(found -> {
+      boolean failed = found.stream().anyMatch(each -> each.status() == Status.FAILED);
+      return clients
+          .exceptionally(failure -> failed ? List.of() : List.of(unknown))
+          .thenApply(more -> Stream.concat(found.stream(), more.stream()).toList());
+    });
   }
 }

@@ -45,24 +45,23 @@ public final class SharedReads<K, V> {
     CompletableFuture<V> sent = new CompletableFuture<>();
     Futures.forward(read, sent);
     var unused =
-        sent.whenComplete(
-            (value, failure) -> {
-              if (failure != null) {
-                CompletableFuture<V> next = removeNext(key, false);
-                result.completeExceptionally(failure);
-                if (next != null) {
-                  next.completeExceptionally(failure);
-                }
-                return;
-              }
-              // Complete the result first: a caller that reads again immediately can then share the
-              // next read.
-              result.complete(value);
-              CompletableFuture<V> next = removeNext(key, true);
-              if (next != null) {
-                start(key, read, next);
-              }
-            });
+        sent.whenComplete((value, failure) -> {
+          if (failure != null) {
+            CompletableFuture<V> next = removeNext(key, false);
+            result.completeExceptionally(failure);
+            if (next != null) {
+              next.completeExceptionally(failure);
+            }
+            return;
+          }
+          // Complete the result first: a caller that reads again immediately can then share the
+          // next read.
+          result.complete(value);
+          CompletableFuture<V> next = removeNext(key, true);
+          if (next != null) {
+            start(key, read, next);
+          }
+        });
   }
 
   private synchronized @Nullable CompletableFuture<V> removeNext(K key, boolean startsNext) {

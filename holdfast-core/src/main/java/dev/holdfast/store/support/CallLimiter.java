@@ -66,15 +66,14 @@ public final class CallLimiter {
           var unused = result.whenComplete((value, failure) -> serial.run(this::onFinished));
           Futures.forward(call, result);
         };
-    serial.run(
-        () -> {
-          if (freeSlots > 0) {
-            freeSlots--;
-            start.run();
-          } else {
-            backlog.put(key, start);
-          }
-        });
+    serial.run(() -> {
+      if (freeSlots > 0) {
+        freeSlots--;
+        start.run();
+      } else {
+        backlog.put(key, start);
+      }
+    });
   }
 
   private void onFinished() {

@@ -25,14 +25,13 @@ public final class Futures {
       to.completeExceptionally(cause(failure));
       return;
     }
-    started.whenComplete(
-        (value, failure) -> {
-          if (failure == null) {
-            to.complete(value);
-          } else {
-            to.completeExceptionally(cause(failure));
-          }
-        });
+    started.whenComplete((value, failure) -> {
+      if (failure == null) {
+        to.complete(value);
+      } else {
+        to.completeExceptionally(cause(failure));
+      }
+    });
   }
 
   /**
@@ -76,10 +75,9 @@ public final class Futures {
   /** Replaces a stage's failure. The mapper receives the unwrapped cause. */
   public static <T> CompletionStage<T> mapFailure(
       CompletionStage<T> stage, Function<Throwable, ? extends Throwable> mapper) {
-    return stage.exceptionally(
-        failure -> {
-          throw new CompletionException(mapper.apply(cause(failure)));
-        });
+    return stage.exceptionally(failure -> {
+      throw new CompletionException(mapper.apply(cause(failure)));
+    });
   }
 
   /** Unwraps {@link CompletionException} and {@link ExecutionException}. */

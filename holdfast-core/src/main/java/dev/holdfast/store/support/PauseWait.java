@@ -53,19 +53,18 @@ public final class PauseWait {
   public CompletableFuture<Lease> acquireAsync(Supplier<CompletableFuture<Lease>> attempt) {
     CompletableFuture<Lease> request = attempt.get();
     result.whenComplete((lease, failure) -> request.cancel(true));
-    request.whenComplete(
-        (lease, failure) -> {
-          if (failure instanceof StoreUnavailableException unavailable && repeats(unavailable)) {
-            CompletableFuture.delayedExecutor(DELAY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-                .execute(() -> Futures.forward(() -> acquireAsync(attempt), result));
-          } else if (failure != null) {
-            result.completeExceptionally(failure);
-          } else if (!result.complete(lease)) {
-            try (lease) {
-              var unused = lease.holdAtLeast(Duration.ZERO); // The cancelled job never ran.
-            }
-          }
-        });
+    request.whenComplete((lease, failure) -> {
+      if (failure instanceof StoreUnavailableException unavailable && repeats(unavailable)) {
+        CompletableFuture.delayedExecutor(DELAY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+            .execute(() -> Futures.forward(() -> acquireAsync(attempt), result));
+      } else if (failure != null) {
+        result.completeExceptionally(failure);
+      } else if (!result.complete(lease)) {
+        try (lease) {
+          var unused = lease.holdAtLeast(Duration.ZERO); // The cancelled job never ran.
+        }
+      }
+    });
     return result;
   }
 }

@@ -25,16 +25,15 @@ public final class PendingCalls {
     CompletableFuture<Boolean> delivered = new CompletableFuture<>();
     undelivered.add(delivered);
     var unused =
-        call.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                response.complete(value);
-              } else {
-                response.completeExceptionally(failure);
-              }
-              undelivered.remove(delivered);
-              delivered.complete(true);
-            });
+        call.whenComplete((value, failure) -> {
+          if (failure == null) {
+            response.complete(value);
+          } else {
+            response.completeExceptionally(failure);
+          }
+          undelivered.remove(delivered);
+          delivered.complete(true);
+        });
     return response;
   }
 

@@ -89,11 +89,10 @@ public final class SharedThreads {
   private static boolean runsNettyEventLoop(Class<?> threadType) {
     Predicate<String> isLoop = name -> name.endsWith(".channel.EventLoop");
     return hasSupertype(threadType, name -> name.endsWith(".FastThreadLocalThread"))
-        && STACK.walk(
-            frames ->
-                frames
-                    .filter(it -> it.getMethodName().equals("run"))
-                    .anyMatch(it -> hasSupertype(it.getDeclaringClass(), isLoop)));
+        && STACK.walk(frames ->
+            frames
+                .filter(it -> it.getMethodName().equals("run"))
+                .anyMatch(it -> hasSupertype(it.getDeclaringClass(), isLoop)));
   }
 
   private static boolean hasSupertype(@Nullable Class<?> type, Predicate<String> name) {
@@ -122,9 +121,8 @@ public final class SharedThreads {
   /** The application's method that locks. For a method reference, only its class is known. */
   public static String callingMethod() {
     return STACK
-        .walk(
-            frames ->
-                frames.filter(it -> !FORWARDS.matcher(it.getClassName()).matches()).findFirst())
+        .walk(frames ->
+            frames.filter(it -> !FORWARDS.matcher(it.getClassName()).matches()).findFirst())
         .map(SharedThreads::describe)
         .orElse("A method");
   }

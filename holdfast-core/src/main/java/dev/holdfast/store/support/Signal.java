@@ -38,28 +38,25 @@ final class Signal {
   static Signal of(Future<?> future) {
     CountDownLatch done = new CountDownLatch(1);
     if (!(future instanceof CompletableFuture<?> stage)) {
-      return new Signal(
-          nanos -> {
-            for (long left = nanos; left > 0 && !future.isDone(); left -= POLL_NANOS) {
-              var unused = done.await(Math.min(left, POLL_NANOS), NANOSECONDS);
-            }
-            return future.isDone();
-          });
+      return new Signal(nanos -> {
+        for (long left = nanos; left > 0 && !future.isDone(); left -= POLL_NANOS) {
+          var unused = done.await(Math.min(left, POLL_NANOS), NANOSECONDS);
+        }
+        return future.isDone();
+      });
     }
     var unused =
-        stage.handle(
-            (value, failure) -> {
-              done.countDown();
-              return done;
-            });
-    return new Signal(
-        nanos -> {
-          if (nanos != FOREVER) {
-            return done.await(nanos, NANOSECONDS);
-          }
-          done.await(); // So that a thread dump shows no timeout.
-          return true;
+        stage.handle((value, failure) -> {
+          done.countDown();
+          return done;
         });
+    return new Signal(nanos -> {
+      if (nanos != FOREVER) {
+        return done.await(nanos, NANOSECONDS);
+      }
+      done.await(); // So that a thread dump shows no timeout.
+      return true;
+    });
   }
 
   /** Returns false on timeout. */
@@ -77,11 +74,10 @@ final class Signal {
   /** Like {@link #await()}. If the pool can add no thread, {@link StandIn}s run its tasks. */
   void awaitWithStandIns() throws InterruptedException {
     StandIn.onWait();
-    await(
-        nanos -> {
-          StandIn.runTasksUntil(event);
-          return true;
-        });
+    await(nanos -> {
+      StandIn.runTasksUntil(event);
+      return true;
+    });
   }
 
   private void await(Wait ifRefused) throws InterruptedException {

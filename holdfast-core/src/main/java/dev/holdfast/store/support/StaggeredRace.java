@@ -74,15 +74,14 @@ public final class StaggeredRace<C, T> {
         CompletableFuture.completedFuture(remainingCandidates.remove()).thenCompose(attempt);
     Scheduler.Timer staggerTimer =
         scheduler.schedule(() -> serial.run(this::startNext), staggerDelay.toNanos());
-    started.whenComplete(
-        (value, failure) -> {
-          staggerTimer.cancel();
-          if (failure != null) {
-            serial.run(() -> onFailure(failure));
-          } else if (!result.complete(value)) {
-            discard.accept(value);
-          }
-        });
+    started.whenComplete((value, failure) -> {
+      staggerTimer.cancel();
+      if (failure != null) {
+        serial.run(() -> onFailure(failure));
+      } else if (!result.complete(value)) {
+        discard.accept(value);
+      }
+    });
   }
 
   private void onFailure(Throwable failure) {

@@ -88,12 +88,10 @@ class CycleSearchTest {
   void releaseCommand_quotesTheName() {
     assertThat(
             Stream.of("it's $x", "-f", "a\n")
-                .map(
-                    name ->
-                        new LockCycle(
-                                true,
-                                List.of(new LockCycle.Link(Party.UNKNOWN, name, 7, true, "b")))
-                            .releaseCommand()))
+                .map(name ->
+                    new LockCycle(
+                            true, List.of(new LockCycle.Link(Party.UNKNOWN, name, 7, true, "b")))
+                        .releaseCommand()))
         .containsExactly(
             "holdfast release 'it'\\''s $x' --token 7",
             "holdfast release --token 7 -- -f",

@@ -48,10 +48,9 @@ class WriteBudgetTest {
     assertThat(String.join("", later)).hasSizeLessThan(600 * 120);
     assertThat(later)
         .hasSize(40)
-        .allSatisfy(
-            text ->
-                assertThat(text)
-                    .contains("stuck0", "stuck1", "stuck2", "stuck3", "stuck4", "truncated=1"));
+        .allSatisfy(text ->
+            assertThat(text)
+                .contains("stuck0", "stuck1", "stuck2", "stuck3", "stuck4", "truncated=1"));
   }
 
   @Test

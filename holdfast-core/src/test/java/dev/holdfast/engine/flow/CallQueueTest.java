@@ -168,9 +168,8 @@ class CallQueueTest {
 
     assertThat(sent).hasSize(CallWindow.SIZE_INITIAL);
     assertThat(calls.subList(sent.size(), 1_000))
-        .allSatisfy(
-            call ->
-                assertThat(call.handle((value, cause) -> cause)).isCompletedWithValue(timedOut));
+        .allSatisfy(call ->
+            assertThat(call.handle((value, cause) -> cause)).isCompletedWithValue(timedOut));
   }
 
   @Test

@@ -18,11 +18,10 @@ class RoundBindingsTest {
     for (long refusingRound : new long[] {1, 2}) {
       bindings.onStarted(1);
       Choice wait = bindings.choose();
-      inNewThread(
-          () -> {
-            bindings.onRefused(refusingRound);
-            bindings.onEnded(bindings.choose());
-          });
+      inNewThread(() -> {
+        bindings.onRefused(refusingRound);
+        bindings.onEnded(bindings.choose());
+      });
       bindings.onEnded(wait);
       assertThat(bindings.choose().round()).isEqualTo(OPEN_ROUND);
     }
@@ -53,11 +52,10 @@ class RoundBindingsTest {
     WeakReference<Thread> starter = inNewThread(() -> bindings.onStarted(1));
     WeakReference<Thread> refused = inNewThread(() -> bindings.onRefused(2));
     await()
-        .until(
-            () -> {
-              System.gc();
-              return starter.get() == null && refused.get() == null;
-            });
+        .until(() -> {
+          System.gc();
+          return starter.get() == null && refused.get() == null;
+        });
     assertThat(bindings.choose().round()).isEqualTo(1);
   }
 

@@ -203,13 +203,12 @@ final class GroupFixture implements AutoCloseable {
             .toList()
             .equals(IntStream.range(0, count).boxed().toList())
         && members.stream()
-            .allMatch(
-                node -> {
-                  long share = active.stream().filter(run -> run.node() == node).count();
-                  int least = count / members.size();
-                  return node.member.status().members() == members.size()
-                      && (share == least || share == least + 1);
-                });
+            .allMatch(node -> {
+              long share = active.stream().filter(run -> run.node() == node).count();
+              int least = count / members.size();
+              return node.member.status().members() == members.size()
+                  && (share == least || share == least + 1);
+            });
   }
 
   private boolean works(Run run) {
@@ -218,14 +217,13 @@ final class GroupFixture implements AutoCloseable {
 
   void revoke(String lock, long token, RevokeMode mode) {
     LockClient operator = outsider().client;
-    time.run(
-        () -> {
-          try {
-            operator.revoke(lock, token, mode, Duration.ZERO);
-          } catch (InterruptedException interrupt) {
-            throw new AssertionError(interrupt);
-          }
-        });
+    time.run(() -> {
+      try {
+        operator.revoke(lock, token, mode, Duration.ZERO);
+      } catch (InterruptedException interrupt) {
+        throw new AssertionError(interrupt);
+      }
+    });
   }
 
   List<String> warnings(String logger) {

@@ -68,14 +68,13 @@ class PartitionsApiTest {
     CompletableFuture<Boolean> heldInLastStep = new CompletableFuture<>();
     client
         .partitions("a", 1)
-        .start(
-            partition -> {
-              started.countDown();
-              partition.sleep(ofDays(1));
-              client
-                  .lock("nested")
-                  .run(ofSeconds(5), lease -> heldInLastStep.complete(partition.lease().isHeld()));
-            });
+        .start(partition -> {
+          started.countDown();
+          partition.sleep(ofDays(1));
+          client
+              .lock("nested")
+              .run(ofSeconds(5), lease -> heldInLastStep.complete(partition.lease().isHeld()));
+        });
     started.await();
 
     client.shutdown(ofDays(1));
@@ -92,15 +91,14 @@ class PartitionsApiTest {
     Partitions member =
         client
             .partitions("a", 1)
-            .start(
-                partition -> {
-                  started.countDown();
-                  try {
-                    Thread.sleep(Long.MAX_VALUE);
-                  } finally {
-                    ended.countDown();
-                  }
-                });
+            .start(partition -> {
+              started.countDown();
+              try {
+                Thread.sleep(Long.MAX_VALUE);
+              } finally {
+                ended.countDown();
+              }
+            });
     started.await();
 
     client.shutdown(Duration.ZERO);
@@ -117,11 +115,10 @@ class PartitionsApiTest {
         client
             .partitions("a", 1)
             .stopTimeout(ofMillis(50))
-            .start(
-                partition -> {
-                  started.countDown();
-                  Thread.sleep(Long.MAX_VALUE);
-                });
+            .start(partition -> {
+              started.countDown();
+              Thread.sleep(Long.MAX_VALUE);
+            });
     started.await();
 
     member.close();
@@ -139,14 +136,13 @@ class PartitionsApiTest {
         client
             .partitions("a", 1)
             .stopTimeout(ofDays(1))
-            .start(
-                partition -> {
-                  assertThat(request.get()).isNull();
-                  assertThatThrownBy(client.lock("a/0")::lock)
-                      .isInstanceOf(ReentrantWaitException.class);
-                  member.get(1, TimeUnit.MINUTES).close();
-                  threads.add(Thread.currentThread());
-                }));
+            .start(partition -> {
+              assertThat(request.get()).isNull();
+              assertThatThrownBy(client.lock("a/0")::lock)
+                  .isInstanceOf(ReentrantWaitException.class);
+              member.get(1, TimeUnit.MINUTES).close();
+              threads.add(Thread.currentThread());
+            }));
 
     await().until(() -> client.partitionStatus().isEmpty());
     assertThat(threads).singleElement().matches(Thread::isDaemon);

@@ -209,14 +209,13 @@ final class ScriptedStore {
         next == null || next.isEmpty()
             ? allCalls.getOrDefault(method, Supplier::get)
             : next.remove();
-    return script.run(
-        () -> {
-          Object result = call.get();
-          if (result instanceof CompletionStage) {
-            delivery.deliverAll();
-          }
-          return result;
-        });
+    return script.run(() -> {
+      Object result = call.get();
+      if (result instanceof CompletionStage) {
+        delivery.deliverAll();
+      }
+      return result;
+    });
   }
 
   private static Object invoke(Object target, Method method, Object[] arguments) {

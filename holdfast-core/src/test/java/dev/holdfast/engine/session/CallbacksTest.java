@@ -100,10 +100,9 @@ class CallbacksTest {
   @Test
   void failingCallback_doesNotStopTheNext() {
     Callbacks callbacks = callbacks(Runnable::run);
-    callbacks.run(
-        () -> {
-          throw new AssertionError("callback failure");
-        });
+    callbacks.run(() -> {
+      throw new AssertionError("callback failure");
+    });
     callbacks.run(() -> ran.add("next"));
     runFallbackPool();
     assertThat(ran).containsExactly("next");

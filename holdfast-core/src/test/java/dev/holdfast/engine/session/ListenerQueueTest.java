@@ -70,10 +70,9 @@ class ListenerQueueTest {
 
   @Test
   void failingListener_receivesTheNextEvent() {
-    queue.add(
-        listener -> {
-          throw new IllegalStateException("listener failure");
-        });
+    queue.add(listener -> {
+      throw new IllegalStateException("listener failure");
+    });
     add(1);
     runAll();
     assertThat(received).containsExactly(1L);

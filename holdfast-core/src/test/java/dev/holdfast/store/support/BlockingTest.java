@@ -119,11 +119,10 @@ class BlockingTest {
     var end = new CountDownLatch(1);
     for (int i = 0; i < 3; i++) {
       var unused =
-          onWorker(
-              () -> {
-                parked.countDown();
-                return end.await(5, MINUTES);
-              });
+          onWorker(() -> {
+            parked.countDown();
+            return end.await(5, MINUTES);
+          });
     }
     assertThat(parked.await(30, SECONDS)).isTrue();
 
@@ -147,11 +146,10 @@ class BlockingTest {
     limitPoolTo(1);
     var worker = new AtomicReference<Thread>();
     Future<?> waited =
-        onWorker(
-            () -> {
-              worker.set(Thread.currentThread());
-              return waiting(wait).call();
-            });
+        onWorker(() -> {
+          worker.set(Thread.currentThread());
+          return waiting(wait).call();
+        });
     await().until(() -> worker.get() != null && worker.get().getState() != Thread.State.RUNNABLE);
 
     future.complete("done");
@@ -181,12 +179,11 @@ class BlockingTest {
           passed.countDown();
         };
 
-    pool.execute(
-        () -> {
-          for (int i = 0; i < parties; i++) {
-            var unused = CompletableFuture.runAsync(party, pool);
-          }
-        });
+    pool.execute(() -> {
+      for (int i = 0; i < parties; i++) {
+        var unused = CompletableFuture.runAsync(party, pool);
+      }
+    });
 
     assertThat(passed.await(30, SECONDS)).isTrue();
   }

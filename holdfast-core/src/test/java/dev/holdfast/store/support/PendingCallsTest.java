@@ -19,12 +19,11 @@ class PendingCallsTest {
     CompletableFuture<Boolean> caller =
         pending
             .track(call)
-            .handle(
-                (value, failure) -> {
-                  var unused = pending.whenDelivered().thenRun(() -> events.add("close"));
-                  events.add("response");
-                  return failure == null;
-                });
+            .handle((value, failure) -> {
+              var unused = pending.whenDelivered().thenRun(() -> events.add("close"));
+              events.add("response");
+              return failure == null;
+            });
     var unused = pending.whenDelivered().thenRun(() -> events.add("close"));
 
     if (succeeds) {

@@ -28,13 +28,12 @@ class SessionEventDispatcherTest {
 
   @Test
   void expiry_deliversQueuedEvents_thenCallsOnGoneOnce() {
-    events.execute(
-        () -> {
-          events.onDetached();
-          events.expire(() -> calls.add("cleanup"));
-          events.expire(() -> calls.add("second cleanup"));
-          events.onMissing(Set.of());
-        });
+    events.execute(() -> {
+      events.onDetached();
+      events.expire(() -> calls.add("cleanup"));
+      events.expire(() -> calls.add("second cleanup"));
+      events.onMissing(Set.of());
+    });
     events.execute(() -> events.deliverNow(SessionListener::onDetached));
 
     assertThat(calls).containsExactly("cleanup", "onDetached", "onGone");
@@ -43,11 +42,10 @@ class SessionEventDispatcherTest {
 
   @Test
   void close_dropsQueuedEvents_butStillRunsTasks() {
-    events.execute(
-        () -> {
-          events.onDetached();
-          calls.add("closed " + events.close());
-        });
+    events.execute(() -> {
+      events.onDetached();
+      calls.add("closed " + events.close());
+    });
     events.onGone();
 
     assertThat(events.trackedRequestsInOrder()).isCompletedWithValue(List.of());
@@ -57,11 +55,10 @@ class SessionEventDispatcherTest {
 
   @Test
   void deliverNow_precedesQueuedEvents() {
-    events.execute(
-        () -> {
-          events.onDetached();
-          events.deliverNow(listener -> listener.onAttached(0, false, Set.of()));
-        });
+    events.execute(() -> {
+      events.onDetached();
+      events.deliverNow(listener -> listener.onAttached(0, false, Set.of()));
+    });
 
     assertThat(calls).containsExactly("onAttached", "onDetached");
   }
@@ -69,12 +66,10 @@ class SessionEventDispatcherTest {
   @Test
   void failingCleanup_stillCallsOnGone() {
     assertThatIllegalStateException()
-        .isThrownBy(
-            () ->
-                events.expire(
-                    () -> {
-                      throw new IllegalStateException();
-                    }));
+        .isThrownBy(() ->
+            events.expire(() -> {
+              throw new IllegalStateException();
+            }));
 
     assertThat(calls).containsExactly("onGone");
   }

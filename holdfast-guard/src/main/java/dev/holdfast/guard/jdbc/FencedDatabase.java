@@ -297,12 +297,11 @@ public final class FencedDatabase {
   /** Only a second reader can succeed, and only if no writer is waiting for the first. */
   private static Lease acquireAgain(DistributedLock lock) throws InterruptedException {
     return lock.tryAcquire(Duration.ZERO)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    ("A FencedDatabase call would wait for lock '%s', which the call around it holds. Pass that"
-                            + " call's connection or lease on instead, and acquire any other lock with it in a multi-lock")
-                        .formatted(lock.name())));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                ("A FencedDatabase call would wait for lock '%s', which the call around it holds. Pass that"
+                        + " call's connection or lease on instead, and acquire any other lock with it in a multi-lock")
+                    .formatted(lock.name())));
   }
 
   /** Every commit was checked, and an exception could make the caller repeat them. */

@@ -21,16 +21,14 @@ class CaughtFailureTest extends FenceFixture {
           }
         };
 
-    assertRolledBack(
-        () ->
-            method(
-                it -> {
-                  assertThatThrownBy(() -> deposit(it)).hasMessage("Injected");
-                  pool.breakpoint = CarelessPool.Breakpoint.NONE;
-                  ledger.supersede(lease);
-                  FencedTransaction.quietly(() -> deposit(it));
-                  deposit(it);
-                }));
+    assertRolledBack(() ->
+        method(it -> {
+          assertThatThrownBy(() -> deposit(it)).hasMessage("Injected");
+          pool.breakpoint = CarelessPool.Breakpoint.NONE;
+          ledger.supersede(lease);
+          FencedTransaction.quietly(() -> deposit(it));
+          deposit(it);
+        }));
   }
 
   @Test
@@ -40,14 +38,12 @@ class CaughtFailureTest extends FenceFixture {
         "CREATE PROCEDURE failing() BEGIN COMMIT; %s; SIGNAL SQLSTATE '45000'; END"
             .formatted(Ledger.DEPOSIT));
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      assertThatThrownBy(() -> execute(it, "CALL failing()"))
-                          .isInstanceOf(SQLException.class);
-                      ledger.supersede(lease);
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              assertThatThrownBy(() -> execute(it, "CALL failing()"))
+                  .isInstanceOf(SQLException.class);
+              ledger.supersede(lease);
+            }))
         .hasRootCauseInstanceOf(StaleTokenException.class);
     assertThat(finalBalance()).isZero();
   }

@@ -73,39 +73,34 @@ class CheckStatementsTest extends FenceFixture {
     pool.breakpoint = CheckStatementsTest::refuseBatch;
     pool.ignoredMethod = "commit";
 
-    method(
-        it -> {
-          read(it);
-          assertThat(ledger.token(lease)).isEqualTo(lease.fencingToken());
-        });
+    method(it -> {
+      read(it);
+      assertThat(ledger.token(lease)).isEqualTo(lease.fencingToken());
+    });
   }
 
   @Test
   void grantOfAnotherRequestWithTheSameNumber_rejectsTheCommit() throws Exception {
     start(Setup.MARIADB_LOCK_ROW);
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  ledger.giveGrantToAnotherRequest(lease);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          deposit(it);
+          ledger.giveGrantToAnotherRequest(lease);
+        }));
   }
 
   @Test
   void checkWhoseSavepointIsGone_stillReadsTheLocksRow() throws Exception {
     start(Setup.MARIADB_LOCK_ROW);
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      deposit(it);
-                      pool.commitUnseen();
-                      deposit(it);
-                      ledger.supersede(lease);
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              deposit(it);
+              pool.commitUnseen();
+              deposit(it);
+              ledger.supersede(lease);
+            }))
         .isInstanceOf(PartlyCommittedException.class);
     assertThat(finalBalance()).isOne();
   }

@@ -49,10 +49,9 @@ class EveryStepTest extends FenceFixture {
 
     assertThat(failures)
         .isNotEmpty()
-        .allSatisfy(
-            it ->
-                assertThat(it)
-                    .isInstanceOfAny(RolledBackException.class, PartlyCommittedException.class));
+        .allSatisfy(it ->
+            assertThat(it)
+                .isInstanceOfAny(RolledBackException.class, PartlyCommittedException.class));
   }
 
   /** The step that fails may be the very one that would have found the successor. */

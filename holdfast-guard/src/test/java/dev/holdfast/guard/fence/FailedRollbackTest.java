@@ -34,14 +34,12 @@ class FailedRollbackTest extends FenceFixture {
     RuntimeException own = new IllegalArgumentException();
     Connection session = pool.session();
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      deposit(it);
-                      failEveryRollback();
-                      throw own;
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              deposit(it);
+              failEveryRollback();
+              throw own;
+            }))
         .isSameAs(own);
     assertThat(session.isClosed()).isTrue();
     assertThat(finalBalance()).isZero();
@@ -53,15 +51,13 @@ class FailedRollbackTest extends FenceFixture {
       throws Exception {
     start(setup);
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  ledger.supersede(lease);
-                  failEveryRollback();
-                  it.setAutoCommit(true);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          deposit(it);
+          ledger.supersede(lease);
+          failEveryRollback();
+          it.setAutoCommit(true);
+        }));
   }
 
   @Test
@@ -70,31 +66,28 @@ class FailedRollbackTest extends FenceFixture {
     // Unwrapping this connection to the interface does not lead to the driver.
     database = FencedDatabase.of(new SingleConnectionDataSource(pool.getConnection(), true));
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  ledger.supersede(lease);
-                  failEveryRollback();
-                  it.setAutoCommit(true);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          deposit(it);
+          ledger.supersede(lease);
+          failEveryRollback();
+          it.setAutoCommit(true);
+        }));
   }
 
   @Test
   void writeWhoseRollbackHasFailed_doesNotCommitUnchecked() throws Exception {
     start(Setup.POSTGRESQL);
 
-    method(
-        it -> {
-          it.setAutoCommit(false);
-          deposit(it);
-          ledger.supersede(lease);
-          failEveryRollback();
-          assertThatThrownBy(it::rollback).isInstanceOf(SQLException.class);
-          // Spring resets the connection like this, also after a failed rollback.
-          it.setAutoCommit(true);
-        });
+    method(it -> {
+      it.setAutoCommit(false);
+      deposit(it);
+      ledger.supersede(lease);
+      failEveryRollback();
+      assertThatThrownBy(it::rollback).isInstanceOf(SQLException.class);
+      // Spring resets the connection like this, also after a failed rollback.
+      it.setAutoCommit(true);
+    });
 
     assertThat(finalBalance()).isZero();
   }
@@ -177,15 +170,13 @@ class FailedRollbackTest extends FenceFixture {
     start(Setup.POSTGRESQL);
     database = FencedDatabase.of(behindWellKnownPool(lentWithAutoCommit));
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      deposit(it);
-                      failEveryRollback();
-                      assertThatThrownBy(it::rollback).hasStackTraceContaining("Injected");
-                      it.setAutoCommit(true);
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              deposit(it);
+              failEveryRollback();
+              assertThatThrownBy(it::rollback).hasStackTraceContaining("Injected");
+              it.setAutoCommit(true);
+            }))
         .isInstanceOf(SQLException.class);
     assertThat(finalBalance()).isZero();
   }
@@ -199,15 +190,13 @@ class FailedRollbackTest extends FenceFixture {
 
   private void depositAndThrow(Connection staysOpen) {
     RuntimeException own = new IllegalArgumentException();
-    assertThatThrownBy(
-            () ->
-                call()
-                    .run(
-                        () -> {
-                          deposit(staysOpen);
-                          failEveryRollback();
-                          throw own;
-                        }))
+    assertThatThrownBy(() ->
+            call()
+                .run(() -> {
+                  deposit(staysOpen);
+                  failEveryRollback();
+                  throw own;
+                }))
         .isSameAs(own);
   }
 
@@ -218,14 +207,13 @@ class FailedRollbackTest extends FenceFixture {
     beginUnseen();
     try (Connection owners = borrow(new SingleConnectionDataSource(pool.getConnection(), true))) {
       call()
-          .run(
-              () -> {
-                deposit(owners);
-                owners.commit();
-                read(owners);
-                failEveryRollback();
-                lease.close();
-              });
+          .run(() -> {
+            deposit(owners);
+            owners.commit();
+            read(owners);
+            failEveryRollback();
+            lease.close();
+          });
       assertThat(read(owners)).isOne();
     }
   }

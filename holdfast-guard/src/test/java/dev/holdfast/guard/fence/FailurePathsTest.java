@@ -71,11 +71,10 @@ class FailurePathsTest extends FenceFixture {
     for (SQLException error : errors) {
       assertThatThrownBy(
               () ->
-                  transactionalMethod(
-                      it -> {
-                        deposit(it);
-                        failOnce(".*holdfast_(guard|resource).*", error);
-                      }),
+                  transactionalMethod(it -> {
+                    deposit(it);
+                    failOnce(".*holdfast_(guard|resource).*", error);
+                  }),
               "%s",
               error)
           .isInstanceOfAny(
@@ -90,20 +89,18 @@ class FailurePathsTest extends FenceFixture {
     for (SQLException error : errors()) {
       assertThatThrownBy(
               () ->
-                  plain(
-                      it -> {
-                        execute(it, "SELECT deposit()");
-                        failOnce(".*", error);
-                      }),
+                  plain(it -> {
+                    execute(it, "SELECT deposit()");
+                    failOnce(".*", error);
+                  }),
               "%s",
               error)
           .isNotNull();
-      method(
-          it -> {
-            it.setAutoCommit(false);
-            execute(it, "SELECT deposit()");
-            failOnce(".*", error);
-          });
+      method(it -> {
+        it.setAutoCommit(false);
+        execute(it, "SELECT deposit()");
+        failOnce(".*", error);
+      });
       assertThat(finalBalance()).as("%s", error).isZero();
     }
   }
@@ -115,23 +112,20 @@ class FailurePathsTest extends FenceFixture {
     start(Setup.POSTGRESQL);
     SQLException error = error("58030", 0);
 
-    assertThatThrownBy(
-            () ->
-                method(
-                    it -> {
-                      it.setAutoCommit(false);
-                      deposit(it);
-                      failOnce(".*holdfast_guard.*", error);
-                      FencedTransaction.quietly(
-                          () -> {
-                            switch (trigger) {
-                              case "auto-commit" -> it.setAutoCommit(true);
-                              case "schema" -> it.setSchema("pg_catalog");
-                              case "SQL" -> execute(it, "COMMIT");
-                              default -> {}
-                            }
-                          });
-                    }))
+    assertThatThrownBy(() ->
+            method(it -> {
+              it.setAutoCommit(false);
+              deposit(it);
+              failOnce(".*holdfast_guard.*", error);
+              FencedTransaction.quietly(() -> {
+                switch (trigger) {
+                  case "auto-commit" -> it.setAutoCommit(true);
+                  case "schema" -> it.setSchema("pg_catalog");
+                  case "SQL" -> execute(it, "COMMIT");
+                  default -> {}
+                }
+              });
+            }))
         .hasCause(error);
     assertThat(finalBalance()).isZero();
   }
@@ -141,27 +135,23 @@ class FailurePathsTest extends FenceFixture {
     start(Setup.H2);
     Error error = new StackOverflowError();
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      deposit(it);
-                      throw error;
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              deposit(it);
+              throw error;
+            }))
         .isSameAs(error);
     assertThat(finalBalance()).isZero();
 
-    assertThatThrownBy(
-            () ->
-                transactionalMethod(
-                    it -> {
-                      deposit(it);
-                      pool.breakpoint =
-                          step -> {
-                            pool.breakpoint = CarelessPool.Breakpoint.NONE;
-                            throw error;
-                          };
-                    }))
+    assertThatThrownBy(() ->
+            transactionalMethod(it -> {
+              deposit(it);
+              pool.breakpoint =
+                  step -> {
+                    pool.breakpoint = CarelessPool.Breakpoint.NONE;
+                    throw error;
+                  };
+            }))
         .isSameAs(error);
     assertThat(finalBalance()).isZero();
   }
@@ -170,30 +160,26 @@ class FailurePathsTest extends FenceFixture {
   void rejectedCall_staysRejected_althoughItsTokenWouldPassAgain() throws Exception {
     start(Setup.H2);
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  ledger.supersede(lease);
-                  assertThatThrownBy(it::commit).isInstanceOf(RolledBackException.class);
-                  ledger.record(lease, lease.fencingToken());
-                  assertThatThrownBy(() -> deposit(it)).isInstanceOf(RolledBackException.class);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          deposit(it);
+          ledger.supersede(lease);
+          assertThatThrownBy(it::commit).isInstanceOf(RolledBackException.class);
+          ledger.record(lease, lease.fencingToken());
+          assertThatThrownBy(() -> deposit(it)).isInstanceOf(RolledBackException.class);
+        }));
   }
 
   @Test
   void swallowedRejectionAfterACommit_failsTheMethod() throws Exception {
     start(Setup.H2);
 
-    assertThatThrownBy(
-            () ->
-                method(
-                    it -> {
-                      deposit(it);
-                      ledger.supersede(lease);
-                      FencedTransaction.quietly(() -> deposit(it));
-                    }))
+    assertThatThrownBy(() ->
+            method(it -> {
+              deposit(it);
+              ledger.supersede(lease);
+              FencedTransaction.quietly(() -> deposit(it));
+            }))
         .isInstanceOf(PartlyCommittedException.class);
     assertThat(finalBalance()).isOne();
   }
@@ -204,12 +190,11 @@ class FailurePathsTest extends FenceFixture {
     for (String state : Arrays.asList("08006", "57P01", "40003", "HY000", null)) {
       assertThatThrownBy(
               () ->
-                  plain(
-                      it -> {
-                        deposit(it);
-                        failOnce("commit", error(state, 0));
-                        FencedTransaction.quietly(it::commit);
-                      }),
+                  plain(it -> {
+                    deposit(it);
+                    failOnce("commit", error(state, 0));
+                    FencedTransaction.quietly(it::commit);
+                  }),
               "%s",
               state)
           .isInstanceOf(CommitUnknownException.class);
@@ -223,14 +208,12 @@ class FailurePathsTest extends FenceFixture {
     assertThatThrownBy(() -> plain(refused)).isSameAs(refusal);
     assertThat(finalBalance()).isZero();
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      deposit(it);
-                      it.commit();
-                      refused.run(it);
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              deposit(it);
+              it.commit();
+              refused.run(it);
+            }))
         .isInstanceOf(PartlyCommittedException.class);
     assertThat(finalBalance()).isOne();
   }
@@ -241,13 +224,11 @@ class FailurePathsTest extends FenceFixture {
     start(Setup.MARIADB);
     SQLException error = error("08000", 0);
 
-    assertThatThrownBy(
-            () ->
-                transactionalMethod(
-                    it -> {
-                      deposit(it);
-                      failOnce("commit", error);
-                    }))
+    assertThatThrownBy(() ->
+            transactionalMethod(it -> {
+              deposit(it);
+              failOnce("commit", error);
+            }))
         .isSameAs(error);
     assertThat(finalBalance()).isZero();
   }
@@ -271,13 +252,11 @@ class FailurePathsTest extends FenceFixture {
           }
         };
 
-    assertThatThrownBy(
-            () ->
-                method(
-                    it -> {
-                      deposit(it);
-                      pool.commitUnseen();
-                    }))
+    assertThatThrownBy(() ->
+            method(it -> {
+              deposit(it);
+              pool.commitUnseen();
+            }))
         .hasMessageContaining("cannot be replayed");
     assertThat(finalBalance()).isZero();
   }
@@ -286,15 +265,13 @@ class FailurePathsTest extends FenceFixture {
   void timeoutAfterACommit_doesNotClaimThatNothingWasCommitted() throws Exception {
     start(Setup.POSTGRESQL);
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      deposit(it);
-                      it.commit();
-                      failOnce(".*holdfast_guard.*", error("55P03", 0));
-                      deposit(it);
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              deposit(it);
+              it.commit();
+              failOnce(".*holdfast_guard.*", error("55P03", 0));
+              deposit(it);
+            }))
         .isInstanceOf(PartlyCommittedException.class);
     assertThat(finalBalance()).isOne();
   }
@@ -327,22 +304,20 @@ class FailurePathsTest extends FenceFixture {
     start(Setup.H2);
     SQLException error = error("58030", 0);
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      try (Statement statement = it.createStatement()) {
-                        statement.addBatch(Ledger.DEPOSIT);
-                        statement.addBatch("COMMIT");
-                        // A batch is a step without SQL. It fails above the driver, which keeps it.
-                        failOnce("", error);
-                        assertThatThrownBy(statement::executeBatch).isSameAs(error);
-                        it.rollback();
-                        read(it);
-                        ledger.supersede(lease);
-                        statement.executeBatch();
-                      }
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              try (Statement statement = it.createStatement()) {
+                statement.addBatch(Ledger.DEPOSIT);
+                statement.addBatch("COMMIT");
+                // A batch is a step without SQL. It fails above the driver, which keeps it.
+                failOnce("", error);
+                assertThatThrownBy(statement::executeBatch).isSameAs(error);
+                it.rollback();
+                read(it);
+                ledger.supersede(lease);
+                statement.executeBatch();
+              }
+            }))
         .hasRootCauseInstanceOf(StaleTokenException.class);
 
     assertThat(finalBalance()).isZero();
@@ -352,19 +327,17 @@ class FailurePathsTest extends FenceFixture {
   void uncheckedExceptionOfACommit_leavesItsOutcomeUnknown() throws Exception {
     start(Setup.H2);
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      deposit(it);
-                      pool.breakpoint =
-                          step -> {
-                            if (step.equals("commit")) {
-                              pool.session().commit();
-                              throw new IllegalStateException("Injected");
-                            }
-                          };
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              deposit(it);
+              pool.breakpoint =
+                  step -> {
+                    if (step.equals("commit")) {
+                      pool.session().commit();
+                      throw new IllegalStateException("Injected");
+                    }
+                  };
+            }))
         .isInstanceOf(CommitUnknownException.class);
     assertThat(finalBalance()).isOne();
   }

@@ -103,13 +103,12 @@ abstract class FenceFixture {
 
   /** Runs a method that borrows one connection, and commits a transaction on it. */
   void transactionalMethod(FencedDatabase.Action<RuntimeException> work) throws SQLException {
-    method(
-        it -> {
-          it.setAutoCommit(false);
-          work.run(it);
-          it.commit();
-          it.setAutoCommit(true);
-        });
+    method(it -> {
+      it.setAutoCommit(false);
+      work.run(it);
+      it.commit();
+      it.setAutoCommit(true);
+    });
   }
 
   static void use(DataSource source, FencedDatabase.Action<RuntimeException> work)

@@ -57,12 +57,11 @@ class FreshReadsTest extends FenceFixture {
               }
             };
         try {
-          plain(
-              it -> {
-                // A failed attempt must not count as the proof for the next.
-                FencedTransaction.quietly(() -> readBehindTheToken(it));
-                readBehindTheToken(it);
-              });
+          plain(it -> {
+            // A failed attempt must not count as the proof for the next.
+            FencedTransaction.quietly(() -> readBehindTheToken(it));
+            readBehindTheToken(it);
+          });
         } catch (SQLException failure) {
           assertThat(failure.getMessage()).isEqualTo("Injected");
         }
@@ -78,11 +77,10 @@ class FreshReadsTest extends FenceFixture {
     database = FencedDatabase.of(wellKnownPool());
     for (int call = 0; call < 2; call++) {
       nextHolder();
-      plain(
-          it -> {
-            it.setReadOnly(true);
-            readBehindTheToken(it);
-          });
+      plain(it -> {
+        it.setReadOnly(true);
+        readBehindTheToken(it);
+      });
     }
   }
 
@@ -196,12 +194,11 @@ class FreshReadsTest extends FenceFixture {
     assertRetryable(
         "earlier holder's commit",
         () ->
-            transactionalMethod(
-                it -> {
-                  read(it);
-                  ledger.depositAsPredecessor(lease);
-                  execute(it, next);
-                }));
+            transactionalMethod(it -> {
+              read(it);
+              ledger.depositAsPredecessor(lease);
+              execute(it, next);
+            }));
     assertThat(finalBalance()).isOne();
   }
 
@@ -213,14 +210,13 @@ class FreshReadsTest extends FenceFixture {
     assertRetryable(
         "earlier holder's commit",
         () ->
-            transactionalMethod(
-                it -> {
-                  read(it);
-                  ledger.admin.queryForList(
-                      "SELECT deposit() FROM holdfast_guard WHERE resource = ? FOR SHARE",
-                      lease.name());
-                  deposit(it);
-                }));
+            transactionalMethod(it -> {
+              read(it);
+              ledger.admin.queryForList(
+                  "SELECT deposit() FROM holdfast_guard WHERE resource = ? FOR SHARE",
+                  lease.name());
+              deposit(it);
+            }));
     assertThat(finalBalance()).isOne();
   }
 
@@ -250,18 +246,17 @@ class FreshReadsTest extends FenceFixture {
     Ledger other = closeLater(new Ledger(setup));
     other.addGuardRow(lease);
 
-    plain(
-        it -> {
-          deposit(it);
-          if (setup == Setup.POSTGRESQL) {
-            it.setSchema(other.schema());
-          } else {
-            it.setCatalog(other.schema());
-          }
-          read(it);
-          assertThat(ledger.keepsSuccessorOut(lease)).isTrue();
-          assertThat(other.keepsSuccessorOut(lease)).isTrue();
-        });
+    plain(it -> {
+      deposit(it);
+      if (setup == Setup.POSTGRESQL) {
+        it.setSchema(other.schema());
+      } else {
+        it.setCatalog(other.schema());
+      }
+      read(it);
+      assertThat(ledger.keepsSuccessorOut(lease)).isTrue();
+      assertThat(other.keepsSuccessorOut(lease)).isTrue();
+    });
   }
 
   /** Another store's tables look like those of a replica that has yet to receive the grant. */

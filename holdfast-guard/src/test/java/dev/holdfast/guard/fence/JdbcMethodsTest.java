@@ -37,19 +37,16 @@ class JdbcMethodsTest extends FenceFixture {
     start(Setup.H2);
     ledger.supersede(lease);
 
-    assertRolledBack(
-        () ->
-            method(
-                it -> {
-                  switch (form) {
-                    case "prepareCall" -> closeLater(it.prepareCall(Ledger.DEPOSIT)).execute();
-                    case "executeLargeUpdate" ->
-                        closeLater(it.createStatement()).executeLargeUpdate(Ledger.DEPOSIT);
-                    default ->
-                        closeLater(it.prepareStatement(Ledger.DEPOSIT, new String[] {"id"}))
-                            .execute();
-                  }
-                }));
+    assertRolledBack(() ->
+        method(it -> {
+          switch (form) {
+            case "prepareCall" -> closeLater(it.prepareCall(Ledger.DEPOSIT)).execute();
+            case "executeLargeUpdate" ->
+                closeLater(it.createStatement()).executeLargeUpdate(Ledger.DEPOSIT);
+            default ->
+                closeLater(it.prepareStatement(Ledger.DEPOSIT, new String[] {"id"})).execute();
+          }
+        }));
   }
 
   @ParameterizedTest
@@ -57,36 +54,32 @@ class JdbcMethodsTest extends FenceFixture {
   void commitThroughAResultSetsConnection_isChecked(String getter) throws Exception {
     start(Setup.POSTGRESQL);
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  Statement statement = closeLater(it.createStatement());
-                  statement.execute(Ledger.BALANCE);
-                  ResultSet rows =
-                      switch (getter) {
-                        case "getResultSet" -> statement.getResultSet();
-                        case "getGeneratedKeys" -> statement.getGeneratedKeys();
-                        default -> it.getMetaData().getSchemas();
-                      };
-                  ledger.supersede(lease);
-                  rows.getStatement().getConnection().commit();
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          deposit(it);
+          Statement statement = closeLater(it.createStatement());
+          statement.execute(Ledger.BALANCE);
+          ResultSet rows =
+              switch (getter) {
+                case "getResultSet" -> statement.getResultSet();
+                case "getGeneratedKeys" -> statement.getGeneratedKeys();
+                default -> it.getMetaData().getSchemas();
+              };
+          ledger.supersede(lease);
+          rows.getStatement().getConnection().commit();
+        }));
   }
 
   @Test
   void changeOfIsolation_isChecked_becauseH2Commits() throws Exception {
     start(Setup.H2);
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  ledger.supersede(lease);
-                  it.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          deposit(it);
+          ledger.supersede(lease);
+          it.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+        }));
   }
 
   @ParameterizedTest
@@ -94,21 +87,19 @@ class JdbcMethodsTest extends FenceFixture {
   void changeOfIsolation_underAHeldLock_keepsEveryWrite(int level) throws Exception {
     start(Setup.H2);
 
-    plain(
-        it -> {
-          deposit(it);
-          it.setTransactionIsolation(level);
-          deposit(it);
-        });
-    method(
-        it -> {
-          it.setAutoCommit(false);
-          deposit(it);
-          it.setTransactionIsolation(level);
-          it.commit();
-          it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-          it.setAutoCommit(true);
-        });
+    plain(it -> {
+      deposit(it);
+      it.setTransactionIsolation(level);
+      deposit(it);
+    });
+    method(it -> {
+      it.setAutoCommit(false);
+      deposit(it);
+      it.setTransactionIsolation(level);
+      it.commit();
+      it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+      it.setAutoCommit(true);
+    });
 
     assertThat(ledger.balance()).isEqualTo(3);
   }
@@ -132,17 +123,15 @@ class JdbcMethodsTest extends FenceFixture {
   void writeBehindTheDriversResultSet_isChecked() throws Exception {
     start(Setup.H2);
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  it.setAutoCommit(true);
-                  ResultSet rows = closeLater(it.createStatement()).executeQuery(Ledger.BALANCE);
-                  Statement driver = rows.unwrap(JdbcResultSet.class).getStatement();
-                  read(it);
-                  ledger.supersede(lease);
-                  driver.execute(Ledger.DEPOSIT);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          it.setAutoCommit(true);
+          ResultSet rows = closeLater(it.createStatement()).executeQuery(Ledger.BALANCE);
+          Statement driver = rows.unwrap(JdbcResultSet.class).getStatement();
+          read(it);
+          ledger.supersede(lease);
+          driver.execute(Ledger.DEPOSIT);
+        }));
   }
 
   /** PostgreSQL's driver stores it at once, even if the statement never runs. */
@@ -152,20 +141,18 @@ class JdbcMethodsTest extends FenceFixture {
     start(Setup.POSTGRESQL);
     ledger.supersede(lease);
 
-    assertRolledBack(
-        () ->
-            transactionalMethod(
-                it -> {
-                  PreparedStatement update =
-                      closeLater(it.prepareStatement("UPDATE account SET balance = ?"));
-                  var content = new ByteArrayInputStream(new byte[1]);
-                  switch (setter) {
-                    case "setBlob" -> update.setBlob(1, content);
-                    case "setClob" ->
-                        update.setClob(1, shared(Setup.H2).admin.execute(Connection::createClob));
-                    default -> update.setObject(1, content, Types.BLOB);
-                  }
-                }));
+    assertRolledBack(() ->
+        transactionalMethod(it -> {
+          PreparedStatement update =
+              closeLater(it.prepareStatement("UPDATE account SET balance = ?"));
+          var content = new ByteArrayInputStream(new byte[1]);
+          switch (setter) {
+            case "setBlob" -> update.setBlob(1, content);
+            case "setClob" ->
+                update.setClob(1, shared(Setup.H2).admin.execute(Connection::createClob));
+            default -> update.setObject(1, content, Types.BLOB);
+          }
+        }));
   }
 
   @ParameterizedTest
@@ -174,19 +161,17 @@ class JdbcMethodsTest extends FenceFixture {
       throws Exception {
     start(Setup.H2);
 
-    assertThatThrownBy(
-            () ->
-                transactionalMethod(
-                    it -> {
-                      Connection driver = it.unwrap(JdbcConnection.class);
-                      it.commit();
-                      if (locksRows) {
-                        execute(it, LOCK_ROWS);
-                      }
-                      deposit(driver);
-                      ledger.supersede(lease);
-                      it.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
-                    }))
+    assertThatThrownBy(() ->
+            transactionalMethod(it -> {
+              Connection driver = it.unwrap(JdbcConnection.class);
+              it.commit();
+              if (locksRows) {
+                execute(it, LOCK_ROWS);
+              }
+              deposit(driver);
+              ledger.supersede(lease);
+              it.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+            }))
         .hasCauseInstanceOf(RolledBackException.class);
     assertThat(finalBalance()).isZero();
   }
@@ -196,15 +181,13 @@ class JdbcMethodsTest extends FenceFixture {
     start(Setup.H2);
     AtomicReference<Throwable> thrown = new AtomicReference<>();
 
-    assertRolledBack(
-        () ->
-            transactionalMethod(
-                it -> {
-                  int level = it.getTransactionIsolation();
-                  deposit(it);
-                  lease.close();
-                  thrown.set(catchThrowable(() -> it.setTransactionIsolation(level)));
-                }));
+    assertRolledBack(() ->
+        transactionalMethod(it -> {
+          int level = it.getTransactionIsolation();
+          deposit(it);
+          lease.close();
+          thrown.set(catchThrowable(() -> it.setTransactionIsolation(level)));
+        }));
     assertThat(thrown.get()).isInstanceOf(SQLException.class);
   }
 
@@ -213,18 +196,17 @@ class JdbcMethodsTest extends FenceFixture {
   void resetOfIsolationAfterALoss_passesIfAQueryHasWrittenNothing(String query) throws Exception {
     start(Setup.H2);
 
-    method(
-        it -> {
-          it.setAutoCommit(false);
-          deposit(it);
-          it.commit();
-          execute(it, query);
-          lease.close();
-          it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-          if (query.equals(LOCK_ROWS)) {
-            it.rollback();
-          }
-        });
+    method(it -> {
+      it.setAutoCommit(false);
+      deposit(it);
+      it.commit();
+      execute(it, query);
+      lease.close();
+      it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+      if (query.equals(LOCK_ROWS)) {
+        it.rollback();
+      }
+    });
 
     assertThat(finalBalance()).isOne();
   }
@@ -240,21 +222,19 @@ class JdbcMethodsTest extends FenceFixture {
     start(Setup.H2);
     createWritingView();
 
-    assertRolledBack(
-        () ->
-            method(
-                it -> {
-                  it.setAutoCommit(false);
-                  execute(it, query);
-                  if (locksRows) {
-                    execute(it, LOCK_ROWS);
-                  }
-                  lease.close();
-                  int level = Connection.TRANSACTION_READ_COMMITTED;
-                  Throwable refusal = catchThrowable(() -> it.setTransactionIsolation(level));
-                  assertThat(refusal == null).isEqualTo(locksRows);
-                  it.setAutoCommit(true);
-                }));
+    assertRolledBack(() ->
+        method(it -> {
+          it.setAutoCommit(false);
+          execute(it, query);
+          if (locksRows) {
+            execute(it, LOCK_ROWS);
+          }
+          lease.close();
+          int level = Connection.TRANSACTION_READ_COMMITTED;
+          Throwable refusal = catchThrowable(() -> it.setTransactionIsolation(level));
+          assertThat(refusal == null).isEqualTo(locksRows);
+          it.setAutoCommit(true);
+        }));
   }
 
   @Test
@@ -273,18 +253,16 @@ class JdbcMethodsTest extends FenceFixture {
                 new Class<?>[] {Lease.class, StoreLease.class},
                 suspendable);
 
-    assertThatThrownBy(
-            () ->
-                method(
-                    it -> {
-                      it.setAutoCommit(false);
-                      execute(it, LOCK_ROWS);
-                      held.set(false);
-                      it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-                      held.set(true);
-                      deposit(it);
-                      it.commit();
-                    }))
+    assertThatThrownBy(() ->
+            method(it -> {
+              it.setAutoCommit(false);
+              execute(it, LOCK_ROWS);
+              held.set(false);
+              it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+              held.set(true);
+              deposit(it);
+              it.commit();
+            }))
         .hasStackTraceContaining("while the lock was in doubt");
     assertThat(finalBalance()).isZero();
   }
@@ -294,16 +272,14 @@ class JdbcMethodsTest extends FenceFixture {
     start(Setup.H2);
     createWritingView();
 
-    assertThatThrownBy(
-            () ->
-                method(
-                    it -> {
-                      it.setAutoCommit(false);
-                      execute(it, "SELECT n FROM adding");
-                      it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-                      lease.close();
-                      it.commit();
-                    }))
+    assertThatThrownBy(() ->
+            method(it -> {
+              it.setAutoCommit(false);
+              execute(it, "SELECT n FROM adding");
+              it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+              lease.close();
+              it.commit();
+            }))
         .isInstanceOf(PartlyCommittedException.class);
     assertThat(finalBalance()).isOne();
   }
@@ -312,18 +288,17 @@ class JdbcMethodsTest extends FenceFixture {
   void resetOfIsolationAfterALoss_passesIfOnlyTheFenceHasWritten() throws Exception {
     start(Setup.H2);
 
-    method(
-        it -> {
-          it.setAutoCommit(false);
-          deposit(it);
-          it.commit();
-          read(it);
-          it.setSchema(it.getSchema());
-          read(it);
-          lease.close();
-          it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-          it.rollback();
-        });
+    method(it -> {
+      it.setAutoCommit(false);
+      deposit(it);
+      it.commit();
+      read(it);
+      it.setSchema(it.getSchema());
+      read(it);
+      lease.close();
+      it.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+      it.rollback();
+    });
 
     assertThat(finalBalance()).isOne();
   }
@@ -350,13 +325,11 @@ class JdbcMethodsTest extends FenceFixture {
   void driversWriteWithAutoCommit_isCheckedBeforeTheIsolationLevelChanges() throws Exception {
     start(Setup.H2);
 
-    assertRolledBack(
-        () ->
-            method(
-                it -> {
-                  deposit(it.unwrap(JdbcConnection.class));
-                  ledger.supersede(lease);
-                  it.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
-                }));
+    assertRolledBack(() ->
+        method(it -> {
+          deposit(it.unwrap(JdbcConnection.class));
+          ledger.supersede(lease);
+          it.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+        }));
   }
 }

@@ -39,27 +39,23 @@ class LeaseCheckTest extends FenceFixture {
   void leaseThatEndsWhileTheCheckWaits_doesNotCommit() throws Exception {
     start(Setup.H2);
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  endLeaseDuringNextCheck(lease);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          deposit(it);
+          endLeaseDuringNextCheck(lease);
+        }));
   }
 
   @Test
   void leaseThatEndsAfterAnEarlyCheck_doesNotCommit() throws Exception {
     start(Setup.POSTGRESQL);
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  it.setSchema("pg_catalog");
-                  lease.close();
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          deposit(it);
+          it.setSchema("pg_catalog");
+          lease.close();
+        }));
   }
 
   @Test
@@ -70,21 +66,17 @@ class LeaseCheckTest extends FenceFixture {
 
     endLeaseDuringNextCheck(lease);
     assertRolledBack(() -> plain(cannotRead));
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  throw new AssertionError("The work has started");
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          throw new AssertionError("The work has started");
+        }));
     nextHolder();
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  read(it);
-                  lease.close();
-                  cannotRead.run(it);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          read(it);
+          lease.close();
+          cannotRead.run(it);
+        }));
     nextHolder();
     assertRolledBack(() -> plain(it -> lease.close()));
   }
@@ -99,13 +91,11 @@ class LeaseCheckTest extends FenceFixture {
               ledger.locks.multiLock(
                   newLock().writeLock(), newLock().writeLock(), newLock().writeLock()));
 
-      assertRolledBack(
-          () ->
-              plain(
-                  it -> {
-                    deposit(it);
-                    ledger.supersede(lease.members().get(stale));
-                  }));
+      assertRolledBack(() ->
+          plain(it -> {
+            deposit(it);
+            ledger.supersede(lease.members().get(stale));
+          }));
     }
   }
 
@@ -115,18 +105,16 @@ class LeaseCheckTest extends FenceFixture {
     start(Setup.H2);
     Lease inner = acquire(newLock().writeLock());
 
-    assertRolledBack(
-        () ->
-            plain(
-                outer -> {
-                  database.run(inner, FenceFixture::read);
-                  database.run(
-                      inner,
-                      it -> {
-                        deposit(it);
-                        lose(lease, clientKnows);
-                      });
-                }));
+    assertRolledBack(() ->
+        plain(outer -> {
+          database.run(inner, FenceFixture::read);
+          database.run(
+              inner,
+              it -> {
+                deposit(it);
+                lose(lease, clientKnows);
+              });
+        }));
   }
 
   @Test
@@ -134,14 +122,12 @@ class LeaseCheckTest extends FenceFixture {
     start(Setup.H2);
     Lease inner = acquire(newLock().writeLock());
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    outer -> {
-                      database.run(inner, FenceFixture::deposit);
-                      ledger.supersede(lease);
-                      deposit(outer);
-                    }))
+    assertThatThrownBy(() ->
+            plain(outer -> {
+              database.run(inner, FenceFixture::deposit);
+              ledger.supersede(lease);
+              deposit(outer);
+            }))
         .isInstanceOf(PartlyCommittedException.class);
     assertThat(finalBalance()).isOne();
   }
@@ -187,27 +173,24 @@ class LeaseCheckTest extends FenceFixture {
     lease = acquire(newLock().readLock());
     List<Boolean> keptOut = new ArrayList<>();
 
-    plain(
-        it -> {
-          deposit(it);
-          pool.breakpoint =
-              step -> {
-                if (step.equals("commit")) {
-                  keptOut.add(ledger.keepsSuccessorOut(lease));
-                }
-              };
-        });
+    plain(it -> {
+      deposit(it);
+      pool.breakpoint =
+          step -> {
+            if (step.equals("commit")) {
+              keptOut.add(ledger.keepsSuccessorOut(lease));
+            }
+          };
+    });
     assertThat(keptOut).containsExactly(true);
     assertThat(ledger.token(lease)).isOne();
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      read(it);
-                      deposit(it);
-                      ledger.supersede(lease);
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              read(it);
+              deposit(it);
+              ledger.supersede(lease);
+            }))
         .isInstanceOf(RolledBackException.class);
     assertThat(finalBalance()).isOne();
   }
@@ -218,13 +201,11 @@ class LeaseCheckTest extends FenceFixture {
     start(setup);
     for (Consumer<Lease> loss :
         List.<Consumer<Lease>>of(ledger::supersedeInLockRow, ledger::deleteLockRow)) {
-      assertRolledBack(
-          () ->
-              plain(
-                  it -> {
-                    deposit(it);
-                    loss.accept(lease);
-                  }));
+      assertRolledBack(() ->
+          plain(it -> {
+            deposit(it);
+            loss.accept(lease);
+          }));
       assertRolledBack(() -> plain(FenceFixture::read));
       beginUnseen("UPDATE account SET id = 1");
       assertRolledBack(() -> method(FenceFixture::deposit));
@@ -237,28 +218,24 @@ class LeaseCheckTest extends FenceFixture {
   void successorThatTheSnapshotHides_rejectsTheCommit(Setup setup) throws Exception {
     start(setup);
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  it.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
-                  read(it);
-                  ledger.supersede(lease);
-                  deposit(it);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          it.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+          read(it);
+          ledger.supersede(lease);
+          deposit(it);
+        }));
   }
 
   @Test
   void queryThatOnlyLooksHarmless_isCheckedOnMariadb() throws Exception {
     start(Setup.MARIADB);
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  execute(it, "SELECT * FROM depositing");
-                  ledger.supersede(lease);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          execute(it, "SELECT * FROM depositing");
+          ledger.supersede(lease);
+        }));
   }
 
   @Test
@@ -268,14 +245,12 @@ class LeaseCheckTest extends FenceFixture {
     plain(FenceFixture::deposit);
     nextHolder();
 
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  assertThat(ledger.token(lease)).isEqualTo(lease.fencingToken());
-                  ledger.supersede(lease);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          deposit(it);
+          assertThat(ledger.token(lease)).isEqualTo(lease.fencingToken());
+          ledger.supersede(lease);
+        }));
   }
 
   @ParameterizedTest
@@ -286,11 +261,10 @@ class LeaseCheckTest extends FenceFixture {
     assertRetryable(
         "was created",
         () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  ledger.createGuardTable();
-                }));
+            plain(it -> {
+              deposit(it);
+              ledger.createGuardTable();
+            }));
     assertThat(finalBalance()).isZero();
 
     plain(FenceFixture::read);
@@ -301,16 +275,14 @@ class LeaseCheckTest extends FenceFixture {
   void writeThatAnEndedLeaseCannotCommit_isNotDroppedSilently() throws Exception {
     start(Setup.H2);
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      deposit(it);
-                      it.commit();
-                      deposit(it);
-                      lease.close();
-                      it.setAutoCommit(true);
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              deposit(it);
+              it.commit();
+              deposit(it);
+              lease.close();
+              it.setAutoCommit(true);
+            }))
         .isInstanceOf(PartlyCommittedException.class);
     assertThat(finalBalance()).isOne();
   }
@@ -319,11 +291,10 @@ class LeaseCheckTest extends FenceFixture {
   void guardRowThatHasDisappeared_isStoredAgainByTheCommit() throws Exception {
     start(Setup.MARIADB);
 
-    plain(
-        it -> {
-          deposit(it);
-          ledger.admin.update("DELETE FROM holdfast_guard");
-        });
+    plain(it -> {
+      deposit(it);
+      ledger.admin.update("DELETE FROM holdfast_guard");
+    });
 
     assertThat(ledger.token(lease)).isEqualTo(lease.fencingToken());
   }
@@ -350,14 +321,12 @@ class LeaseCheckTest extends FenceFixture {
     start(Setup.POSTGRESQL);
     beginUnseen("UPDATE account SET id = 1");
 
-    assertThatThrownBy(
-            () ->
-                method(
-                    it -> {
-                      deposit(it);
-                      lease.close();
-                      it.commit();
-                    }))
+    assertThatThrownBy(() ->
+            method(it -> {
+              deposit(it);
+              lease.close();
+              it.commit();
+            }))
         .hasCauseInstanceOf(LockLostException.class);
     assertThat(finalBalance()).isZero();
   }
@@ -367,25 +336,22 @@ class LeaseCheckTest extends FenceFixture {
   void staleHolder_neitherInsertsNorDeletesThroughAResultSet(boolean deletes) throws Exception {
     startAlone(Setup.POSTGRESQL);
 
-    assertRolledBack(
-        () ->
-            method(
-                it -> {
-                  try (Statement statement =
-                          it.createStatement(
-                              ResultSet.TYPE_FORWARD_ONLY, ResultSet.CONCUR_UPDATABLE);
-                      ResultSet row = statement.executeQuery("SELECT * FROM account")) {
-                    row.next();
-                    ledger.supersede(lease);
-                    if (deletes) {
-                      row.deleteRow();
-                    } else {
-                      row.moveToInsertRow();
-                      row.updateInt("id", 2);
-                      row.insertRow();
-                    }
-                  }
-                }));
+    assertRolledBack(() ->
+        method(it -> {
+          try (Statement statement =
+                  it.createStatement(ResultSet.TYPE_FORWARD_ONLY, ResultSet.CONCUR_UPDATABLE);
+              ResultSet row = statement.executeQuery("SELECT * FROM account")) {
+            row.next();
+            ledger.supersede(lease);
+            if (deletes) {
+              row.deleteRow();
+            } else {
+              row.moveToInsertRow();
+              row.updateInt("id", 2);
+              row.insertRow();
+            }
+          }
+        }));
 
     assertThat(ledger.admin.queryForList("SELECT id FROM account", Integer.class))
         .containsExactly(1);

@@ -57,11 +57,10 @@ final class Ledger implements AutoCloseable {
   }
 
   void createGuardTable() {
-    admin.execute(
-        (Connection connection) -> {
-          JdbcGuard.create().createTable(connection);
-          return true;
-        });
+    admin.execute((Connection connection) -> {
+      JdbcGuard.create().createTable(connection);
+      return true;
+    });
   }
 
   String schema() {
@@ -97,12 +96,11 @@ final class Ledger implements AutoCloseable {
   /** Deletes all guard rows, as if they had not changed for a week. */
   void prune() {
     FutureTask<Long> pruning =
-        new FutureTask<>(
-            () -> {
-              JdbcGuard.create().prune(session, Duration.ofDays(7));
-              admin.update("UPDATE holdfast_guard_seen SET seen_at = 0");
-              return JdbcGuard.create().prune(session, Duration.ofDays(7));
-            });
+        new FutureTask<>(() -> {
+          JdbcGuard.create().prune(session, Duration.ofDays(7));
+          admin.update("UPDATE holdfast_guard_seen SET seen_at = 0");
+          return JdbcGuard.create().prune(session, Duration.ofDays(7));
+        });
     // Pruning refuses to run on the thread of a fenced call.
     new Thread(pruning).start();
     assertThat(pruning).succeedsWithin(Duration.ofMinutes(1)).isNotEqualTo(0L);

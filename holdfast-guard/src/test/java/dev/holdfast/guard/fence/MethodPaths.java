@@ -56,25 +56,23 @@ final class MethodPaths {
             1,
             List.of(POSTGRESQL),
             holder ->
-                holder.transactionalMethod(
-                    it -> {
-                      deposit(it);
-                      FencedConnection.require(it).resolve().transaction().checks.beforeCommit();
-                      holder.pool.commitUnseen();
-                    })),
+                holder.transactionalMethod(it -> {
+                  deposit(it);
+                  FencedConnection.require(it).resolve().transaction().checks.beforeCommit();
+                  holder.pool.commitUnseen();
+                })),
         CommitPath.of(
             "wrapper that commits",
             2,
             List.of(POSTGRESQL, MARIADB),
             holder -> {
               holder.beginUnseen();
-              holder.method(
-                  it -> {
-                    deposit(it);
-                    holder.pool.commitUnseen();
-                    deposit(it);
-                    holder.pool.commitUnseen();
-                  });
+              holder.method(it -> {
+                deposit(it);
+                holder.pool.commitUnseen();
+                deposit(it);
+                holder.pool.commitUnseen();
+              });
             }),
         CommitPath.of(
             "wrapper that commits a function",
@@ -82,11 +80,10 @@ final class MethodPaths {
             List.of(POSTGRESQL, MARIADB),
             holder -> {
               holder.beginUnseen();
-              holder.method(
-                  it -> {
-                    execute(it, "SELECT deposit()");
-                    holder.pool.commitUnseen();
-                  });
+              holder.method(it -> {
+                execute(it, "SELECT deposit()");
+                holder.pool.commitUnseen();
+              });
             }),
         CommitPath.of(
             "wrapper that commits the driver's write",
@@ -94,22 +91,20 @@ final class MethodPaths {
             List.of(POSTGRESQL),
             holder -> {
               holder.beginUnseen();
-              holder.method(
-                  it -> {
-                    deposit((Connection) it.unwrap(PGConnection.class));
-                    holder.pool.commitUnseen();
-                  });
+              holder.method(it -> {
+                deposit((Connection) it.unwrap(PGConnection.class));
+                holder.pool.commitUnseen();
+              });
             }),
         CommitPath.of(
             "wrapper that commits after the close",
             1,
             List.of(POSTGRESQL),
             holder -> {
-              holder.method(
-                  it -> {
-                    it.setAutoCommit(false);
-                    deposit(it);
-                  });
+              holder.method(it -> {
+                it.setAutoCommit(false);
+                deposit(it);
+              });
               holder.pool.commitUnseen();
             }),
         CommitPath.of(
@@ -117,11 +112,10 @@ final class MethodPaths {
             1,
             List.of(POSTGRESQL),
             holder -> {
-              holder.method(
-                  it -> {
-                    it.setAutoCommit(false);
-                    execute(it, "SELECT deposit()");
-                  });
+              holder.method(it -> {
+                it.setAutoCommit(false);
+                execute(it, "SELECT deposit()");
+              });
               holder.pool.commitUnseen();
             }),
         CommitPath.of(
@@ -130,12 +124,11 @@ final class MethodPaths {
             List.of(POSTGRESQL, MARIADB),
             holder -> {
               holder.pool.ignoredMethod = "rollback";
-              holder.method(
-                  it -> {
-                    it.setAutoCommit(false);
-                    deposit(it);
-                    it.rollback();
-                  });
+              holder.method(it -> {
+                it.setAutoCommit(false);
+                deposit(it);
+                it.rollback();
+              });
               holder.pool.commitUnseen();
             }),
         CommitPath.of(
@@ -144,13 +137,12 @@ final class MethodPaths {
             List.of(POSTGRESQL, MARIADB, POSTGRESQL_LOCK_ROW),
             holder -> {
               holder.beginUnseen("UPDATE account SET id = 1");
-              holder.method(
-                  it -> {
-                    deposit(it);
-                    holder.pool.commitUnseen();
-                    deposit(it);
-                    holder.pool.commitUnseen();
-                  });
+              holder.method(it -> {
+                deposit(it);
+                holder.pool.commitUnseen();
+                deposit(it);
+                holder.pool.commitUnseen();
+              });
             }),
         CommitPath.of(
             "wrapper with work open, and a view",
@@ -158,11 +150,10 @@ final class MethodPaths {
             List.of(POSTGRESQL_LOCK_ROW),
             holder -> {
               holder.beginUnseen("UPDATE account SET id = 1");
-              holder.method(
-                  it -> {
-                    execute(it, "SELECT * FROM depositing");
-                    holder.pool.commitUnseen();
-                  });
+              holder.method(it -> {
+                execute(it, "SELECT * FROM depositing");
+                holder.pool.commitUnseen();
+              });
             }),
         CommitPath.of(
             "wrapper with a setting open",
@@ -178,11 +169,10 @@ final class MethodPaths {
             List.of(POSTGRESQL),
             holder -> {
               holder.pool.shares = true;
-              holder.transactionalMethod(
-                  it -> {
-                    deposit(it);
-                    use(holder.pool, Connection::commit);
-                  });
+              holder.transactionalMethod(it -> {
+                deposit(it);
+                use(holder.pool, Connection::commit);
+              });
             }),
         CommitPath.of(
             "caller's transaction",

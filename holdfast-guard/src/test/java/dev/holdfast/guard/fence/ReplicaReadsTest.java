@@ -124,16 +124,15 @@ class ReplicaReadsTest extends FenceFixture {
           LAGS,
           () ->
               call()
-                  .run(
-                      () -> {
-                        use(pool, FenceFixture::read);
-                        use(
-                            replicaPool,
-                            it -> {
-                              FencedConnection.require(it).tracked().markRoutedBy(pool);
-                              read(it);
-                            });
-                      }));
+                  .run(() -> {
+                    use(pool, FenceFixture::read);
+                    use(
+                        replicaPool,
+                        it -> {
+                          FencedConnection.require(it).tracked().markRoutedBy(pool);
+                          read(it);
+                        });
+                  }));
     } finally {
       replica.createGuardTable();
     }
@@ -148,11 +147,10 @@ class ReplicaReadsTest extends FenceFixture {
     assertRetryable(
         knowsPrimary ? LAGS : "earlier holder's commit",
         () ->
-            call.run(
-                () -> {
-                  readReplica();
-                  use(pool, FenceFixture::deposit);
-                }));
+            call.run(() -> {
+              readReplica();
+              use(pool, FenceFixture::deposit);
+            }));
     assertThat(finalBalance()).isOne();
     assertThat(replica.token(lease)).isOne();
   }
@@ -248,22 +246,19 @@ class ReplicaReadsTest extends FenceFixture {
     assertRetryable(
         "earlier holder's commit",
         () ->
-            plain(
-                it -> {
-                  read(it);
-                  ledger.depositAsPredecessor(lease);
-                  deposit(it);
-                }));
+            plain(it -> {
+              read(it);
+              ledger.depositAsPredecessor(lease);
+              deposit(it);
+            }));
     assertThat(finalBalance()).isOne();
 
     start(replica);
-    assertRolledBack(
-        () ->
-            plain(
-                it -> {
-                  execute(it, "SELECT * FROM depositing");
-                  ledger.supersede(lease);
-                }));
+    assertRolledBack(() ->
+        plain(it -> {
+          execute(it, "SELECT * FROM depositing");
+          ledger.supersede(lease);
+        }));
   }
 
   @Test
@@ -302,15 +297,14 @@ class ReplicaReadsTest extends FenceFixture {
     clock.duringPause = this::catchUp;
 
     call()
-        .run(
-            () ->
-                use(
-                    new SingleConnectionDataSource(switching, true),
-                    it -> {
-                      it.setAutoCommit(false);
-                      it.setReadOnly(true);
-                      assertThat(read(it)).isOne();
-                    }));
+        .run(() ->
+            use(
+                new SingleConnectionDataSource(switching, true),
+                it -> {
+                  it.setAutoCommit(false);
+                  it.setReadOnly(true);
+                  assertThat(read(it)).isOne();
+                }));
   }
 
   @ParameterizedTest

@@ -87,20 +87,19 @@ class UnfenceableWorkTest extends FenceFixture {
     assertRefused(
         "does not show this user",
         () ->
-            plain(
-                it -> {
-                  deposit(it);
-                  pool.breakpoint =
-                      step -> {
-                        // MySQL has no compound statements, and so takes this path too.
-                        if (step.contains("BEGIN NOT ATOMIC")) {
-                          throw new SQLException("Syntax error", "42000", 1064);
-                        }
-                        if (step.contains("FROM holdfast_guard")) {
-                          throw new SQLException("SELECT denied for holdfast_guard", "42000", 1142);
-                        }
-                      };
-                }));
+            plain(it -> {
+              deposit(it);
+              pool.breakpoint =
+                  step -> {
+                    // MySQL has no compound statements, and so takes this path too.
+                    if (step.contains("BEGIN NOT ATOMIC")) {
+                      throw new SQLException("Syntax error", "42000", 1064);
+                    }
+                    if (step.contains("FROM holdfast_guard")) {
+                      throw new SQLException("SELECT denied for holdfast_guard", "42000", 1142);
+                    }
+                  };
+            }));
   }
 
   @ParameterizedTest
@@ -108,30 +107,28 @@ class UnfenceableWorkTest extends FenceFixture {
   void lostRowLocks_doNotCoverWritesFromASchemaWithoutAGuardTable(String loss) throws Exception {
     start(loss.equals("deadlock") ? Setup.MARIADB : Setup.POSTGRESQL);
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      deposit(it);
-                      if (loss.equals("deadlock")) {
-                        it.setCatalog("mysql");
-                        pool.breakpoint =
-                            step -> {
-                              if (step.equals("SELECT 42")) {
-                                pool.session().rollback();
-                                throw new SQLException("Deadlock", "40001", 1213);
-                              }
-                            };
-                        assertThatThrownBy(() -> execute(it, "SELECT 42")).hasMessage("Deadlock");
-                        execute(it, "SELECT " + ledger.schema() + ".deposit()");
-                      } else {
-                        Savepoint unchecked = it.setSavepoint();
-                        it.setSchema("pg_catalog");
-                        it.rollback(unchecked);
-                        pool.session().setSchema("pg_catalog");
+    assertThatThrownBy(() ->
+            plain(it -> {
+              deposit(it);
+              if (loss.equals("deadlock")) {
+                it.setCatalog("mysql");
+                pool.breakpoint =
+                    step -> {
+                      if (step.equals("SELECT 42")) {
+                        pool.session().rollback();
+                        throw new SQLException("Deadlock", "40001", 1213);
                       }
-                      ledger.supersede(lease);
-                    }))
+                    };
+                assertThatThrownBy(() -> execute(it, "SELECT 42")).hasMessage("Deadlock");
+                execute(it, "SELECT " + ledger.schema() + ".deposit()");
+              } else {
+                Savepoint unchecked = it.setSavepoint();
+                it.setSchema("pg_catalog");
+                it.rollback(unchecked);
+                pool.session().setSchema("pg_catalog");
+              }
+              ledger.supersede(lease);
+            }))
         .hasMessageContaining("cannot be fenced");
     assertThat(finalBalance()).isZero();
   }
@@ -195,14 +192,12 @@ class UnfenceableWorkTest extends FenceFixture {
       assertRefused("still open", () -> call().run(() -> deposit(open)));
 
       open.setAutoCommit(false);
-      assertThatThrownBy(
-              () ->
-                  call()
-                      .run(
-                          () -> {
-                            deposit(open);
-                            throw own;
-                          }))
+      assertThatThrownBy(() ->
+              call()
+                  .run(() -> {
+                    deposit(open);
+                    throw own;
+                  }))
           .isSameAs(own);
       assertThat(finalBalance()).isZero();
     }
@@ -228,22 +223,19 @@ class UnfenceableWorkTest extends FenceFixture {
       throws Exception {
     start(setup);
 
-    assertThatThrownBy(
-            () ->
-                plain(
-                    it -> {
-                      deposit(it);
-                      pool.commitUnseen();
-                      ledger.supersede(lease);
-                    }))
+    assertThatThrownBy(() ->
+            plain(it -> {
+              deposit(it);
+              pool.commitUnseen();
+              ledger.supersede(lease);
+            }))
         .isInstanceOf(PartlyCommittedException.class);
 
     nextHolder();
-    plain(
-        it -> {
-          deposit(it);
-          assertThat(ledger.keepsSuccessorOut(lease)).isTrue();
-        });
+    plain(it -> {
+      deposit(it);
+      assertThat(ledger.keepsSuccessorOut(lease)).isTrue();
+    });
   }
 
   @Test

@@ -83,11 +83,10 @@ class FileGuardOrderTest {
       Operation operation, long token, long rivalToken, Predicate<Thread> waits)
       throws IOException {
     FutureTask<Void> task =
-        new FutureTask<>(
-            () -> {
-              run(operation, token);
-              return null;
-            });
+        new FutureTask<>(() -> {
+          run(operation, token);
+          return null;
+        });
     Thread thread = new Thread(task);
     thread.start();
     Site.poll().until(() -> task.isDone() || waits.test(thread));

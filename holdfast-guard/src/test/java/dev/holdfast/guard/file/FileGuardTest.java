@@ -108,13 +108,12 @@ class FileGuardTest {
   @Test
   void failedUpdate_keepsTheContent_andReleasesTheLock() throws IOException {
     guard.write(TOKEN, bytes("old"));
-    assertThatThrownBy(
-            () ->
-                guard.update(
-                    TOKEN,
-                    content -> {
-                      throw new IllegalStateException("no");
-                    }))
+    assertThatThrownBy(() ->
+            guard.update(
+                TOKEN,
+                content -> {
+                  throw new IllegalStateException("no");
+                }))
         .isInstanceOf(IllegalStateException.class);
     assertThat(file).hasContent("old");
     guard.update(TOKEN, content -> bytes(new String(content, StandardCharsets.UTF_8) + "er"));
@@ -128,13 +127,12 @@ class FileGuardTest {
       List<Future<Void>> futures = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
         futures.add(
-            threads.submit(
-                () -> {
-                  for (int n = 0; n < 25; n++) {
-                    FileGuard.of(file).update(TOKEN, FileGuardTest::increment);
-                  }
-                  return null;
-                }));
+            threads.submit(() -> {
+              for (int n = 0; n < 25; n++) {
+                FileGuard.of(file).update(TOKEN, FileGuardTest::increment);
+              }
+              return null;
+            }));
       }
       for (Future<Void> one : futures) {
         one.get(60, TimeUnit.SECONDS);
@@ -157,17 +155,16 @@ class FileGuardTest {
     ExecutorService other = Executors.newSingleThreadExecutor();
     try {
       Future<Void> first =
-          other.submit(
-              () -> {
-                guard.update(
-                    TOKEN,
-                    content -> {
-                      updateStarted.countDown();
-                      awaitOrFail(end);
-                      return content;
-                    });
-                return null;
-              });
+          other.submit(() -> {
+            guard.update(
+                TOKEN,
+                content -> {
+                  updateStarted.countDown();
+                  awaitOrFail(end);
+                  return content;
+                });
+            return null;
+          });
       assertThat(updateStarted.await(10, TimeUnit.SECONDS)).isTrue();
       Thread.currentThread().interrupt();
       assertThatThrownBy(() -> guard.write(TOKEN, bytes("x"))).isInstanceOf(IOException.class);
@@ -238,19 +235,18 @@ class FileGuardTest {
     Set<String> observedPermissions = ConcurrentHashMap.newKeySet();
     AtomicBoolean end = new AtomicBoolean();
     Thread watcher =
-        new Thread(
-            () -> {
-              while (!end.get()) {
-                try {
-                  if (Files.size(temp) > 0) {
-                    observedPermissions.add(
-                        PosixFilePermissions.toString(Files.getPosixFilePermissions(temp)));
-                  }
-                } catch (IOException missing) {
-                  Thread.onSpinWait();
-                }
+        new Thread(() -> {
+          while (!end.get()) {
+            try {
+              if (Files.size(temp) > 0) {
+                observedPermissions.add(
+                    PosixFilePermissions.toString(Files.getPosixFilePermissions(temp)));
               }
-            });
+            } catch (IOException missing) {
+              Thread.onSpinWait();
+            }
+          }
+        });
     watcher.start();
     try {
       while (observedPermissions.isEmpty()) {
@@ -291,13 +287,12 @@ class FileGuardTest {
         Method update = type.getMethod("update", long.class, UnaryOperator.class);
         UnaryOperator<byte[]> increment = FileGuardTest::increment;
         futures.add(
-            threads.submit(
-                () -> {
-                  for (int n = 0; n < 50; n++) {
-                    update.invoke(loadedGuard, TOKEN, increment);
-                  }
-                  return null;
-                }));
+            threads.submit(() -> {
+              for (int n = 0; n < 50; n++) {
+                update.invoke(loadedGuard, TOKEN, increment);
+              }
+              return null;
+            }));
       }
       for (Future<Void> future : futures) {
         future.get(60, TimeUnit.SECONDS);

@@ -39,16 +39,15 @@ class EndedTransactionTest {
                           : method.invoke(h2, args)));
 
       assertThatIllegalStateException()
-          .isThrownBy(
-              () ->
-                  database.run(
-                      locks.lock("a"),
-                      connection -> {
-                        try (Statement insert = connection.createStatement()) {
-                          insert.execute("INSERT INTO deposit VALUES (1)");
-                        }
-                        toRollBack.set(connection);
-                      }));
+          .isThrownBy(() ->
+              database.run(
+                  locks.lock("a"),
+                  connection -> {
+                    try (Statement insert = connection.createStatement()) {
+                      insert.execute("INSERT INTO deposit VALUES (1)");
+                    }
+                    toRollBack.set(connection);
+                  }));
 
       assertThat(toRollBack).hasValue(null);
       try (ResultSet rows = statement.executeQuery("SELECT * FROM deposit")) {

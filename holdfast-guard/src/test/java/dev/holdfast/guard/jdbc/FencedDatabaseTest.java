@@ -109,14 +109,13 @@ class FencedDatabaseTest {
           first.commit();
           assertThat(Site.rows(on(first))).isEqualTo(rows);
         });
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    locks.multiLock(List.of(locks.lock("a"), locks.lock("b"))),
-                    it -> {
-                      deposit(it, "b");
-                      bank.recordHigherToken("a");
-                    }))
+    assertThatThrownBy(() ->
+            database.run(
+                locks.multiLock(List.of(locks.lock("a"), locks.lock("b"))),
+                it -> {
+                  deposit(it, "b");
+                  bank.recordHigherToken("a");
+                }))
         .isInstanceOf(RolledBackException.class)
         .hasMessageContainingAll("lock 'a'", "was rolled back", "not undone");
     assertThat(bank.committedBalance("b")).isZero();
@@ -126,14 +125,13 @@ class FencedDatabaseTest {
   void ownException_rollsBack_andPassesUnchanged() {
     start(Database.H2, Store.MEMORY);
     IOException own = new IOException();
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    locks.lock("a"),
-                    it -> {
-                      deposit(it, "a");
-                      throw own;
-                    }))
+    assertThatThrownBy(() ->
+            database.run(
+                locks.lock("a"),
+                it -> {
+                  deposit(it, "a");
+                  throw own;
+                }))
         .isSameAs(own);
     assertThat(bank.committedBalance("a")).isZero();
   }
@@ -141,23 +139,20 @@ class FencedDatabaseTest {
   @Test
   void commitOnAnotherThread_isFenced_andItsRejectionCannotBeSwallowed() {
     start(Database.H2, Store.MEMORY);
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    locks.lock("a"),
-                    it -> {
-                      deposit(it, "a");
-                      it.commit();
-                      bank.recordHigherToken("a");
-                      assertThatThrownBy(
-                              () ->
-                                  onAnotherThread(
-                                      () -> {
-                                        it.setAutoCommit(true);
-                                        return deposit(it, "a");
-                                      }))
-                          .hasCauseInstanceOf(PartlyCommittedException.class);
-                    }))
+    assertThatThrownBy(() ->
+            database.run(
+                locks.lock("a"),
+                it -> {
+                  deposit(it, "a");
+                  it.commit();
+                  bank.recordHigherToken("a");
+                  assertThatThrownBy(() ->
+                          onAnotherThread(() -> {
+                            it.setAutoCommit(true);
+                            return deposit(it, "a");
+                          }))
+                      .hasCauseInstanceOf(PartlyCommittedException.class);
+                }))
         .isInstanceOf(PartlyCommittedException.class);
     assertThat(bank.committedBalance("a")).isOne();
   }
@@ -166,20 +161,19 @@ class FencedDatabaseTest {
   @EnumSource(names = {"POSTGRESQL", "MARIADB"})
   void lostAnswerToTheCommit_isUnknown(Database product) {
     start(product, Store.MEMORY);
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    locks.lock("a"),
-                    it -> {
-                      deposit(it, "a");
-                      bank.spy.listener =
-                          (step, driver) -> {
-                            if (step.equals("commit")) {
-                              driver.commit();
-                              driver.close();
-                            }
-                          };
-                    }))
+    assertThatThrownBy(() ->
+            database.run(
+                locks.lock("a"),
+                it -> {
+                  deposit(it, "a");
+                  bank.spy.listener =
+                      (step, driver) -> {
+                        if (step.equals("commit")) {
+                          driver.commit();
+                          driver.close();
+                        }
+                      };
+                }))
         .isInstanceOf(CommitUnknownException.class);
     assertThat(bank.committedBalance("a")).isOne();
   }
@@ -188,30 +182,26 @@ class FencedDatabaseTest {
   void commitThatPostgresqlRefuses_isAnSqlException() {
     start(Database.POSTGRESQL, Store.MEMORY);
     bank.externalJdbc.execute("CREATE TABLE once (id INT UNIQUE DEFERRABLE INITIALLY DEFERRED)");
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    locks.lock("a"), it -> on(it).update("INSERT INTO once VALUES (1), (1)")))
+    assertThatThrownBy(() ->
+            database.run(locks.lock("a"), it -> on(it).update("INSERT INTO once VALUES (1), (1)")))
         .isInstanceOf(SQLException.class)
         .hasMessageContaining("duplicate key");
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    locks.lock("a"),
-                    it -> {
-                      deposit(it, "a");
-                      assertThatThrownBy(() -> on(it).execute("SELECT 1 / 0")).isNotNull();
-                    }))
+    assertThatThrownBy(() ->
+            database.run(
+                locks.lock("a"),
+                it -> {
+                  deposit(it, "a");
+                  assertThatThrownBy(() -> on(it).execute("SELECT 1 / 0")).isNotNull();
+                }))
         .isInstanceOf(SQLException.class)
         .hasMessageContaining("transaction is aborted");
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    locks.lock("a"),
-                    it -> {
-                      assertThatThrownBy(() -> on(it).execute("SELECT ln(0)")).isNotNull();
-                      it.commit();
-                    }))
+    assertThatThrownBy(() ->
+            database.run(
+                locks.lock("a"),
+                it -> {
+                  assertThatThrownBy(() -> on(it).execute("SELECT ln(0)")).isNotNull();
+                  it.commit();
+                }))
         .isInstanceOf(SQLException.class)
         .hasMessageContaining("transaction is aborted");
     assertThat(bank.committedBalance("a")).isZero();
@@ -291,14 +281,13 @@ class FencedDatabaseTest {
       assertThat(driver.isReadOnly()).isFalse();
       assertThat(driver.getTransactionIsolation()).isEqualTo(isolation);
 
-      assertThatThrownBy(
-              () ->
-                  shared.run(
-                      locks.lock("a"),
-                      it -> {
-                        deposit(it, "a");
-                        bank.recordHigherToken("a");
-                      }))
+      assertThatThrownBy(() ->
+              shared.run(
+                  locks.lock("a"),
+                  it -> {
+                    deposit(it, "a");
+                    bank.recordHigherToken("a");
+                  }))
           .isInstanceOf(RolledBackException.class)
           .hasMessageNotContaining("rolled back");
       assertThatThrownBy(driver::commit).isInstanceOf(SQLException.class);
@@ -310,19 +299,18 @@ class FencedDatabaseTest {
   @Tag("slow")
   void idleTimeout_endsTheTransaction_andIsNamed() {
     start(Database.POSTGRESQL, Store.MEMORY);
-    assertThatThrownBy(
-            () ->
-                database
-                    .withIdleTimeout(Duration.ofSeconds(1))
-                    .run(
-                        locks.lock("a"),
-                        it -> {
-                          deposit(it, "a");
-                          // Waits for the row until the database has ended that transaction.
-                          bank.externalJdbc.update("UPDATE account SET balance = balance + 10");
-                          // The client starts to count idle time later than the server.
-                          bank.externalJdbc.execute("SELECT pg_sleep(1)");
-                        }))
+    assertThatThrownBy(() ->
+            database
+                .withIdleTimeout(Duration.ofSeconds(1))
+                .run(
+                    locks.lock("a"),
+                    it -> {
+                      deposit(it, "a");
+                      // Waits for the row until the database has ended that transaction.
+                      bank.externalJdbc.update("UPDATE account SET balance = balance + 10");
+                      // The client starts to count idle time later than the server.
+                      bank.externalJdbc.execute("SELECT pg_sleep(1)");
+                    }))
         .isInstanceOf(SQLException.class)
         .hasMessageContaining("withIdleTimeout");
     assertThat(bank.committedBalance("a")).isEqualTo(10);

@@ -163,13 +163,12 @@ class FencedTableTest {
     try (Connection laterHolder = database.begin()) {
       assertThat(reports.check(laterHolder, ID, 34)).isTrue();
       Future<Boolean> earlierWrite =
-          executor.submit(
-              () -> {
-                try (Connection connection = database.connect()) {
-                  writeStarted.countDown();
-                  return reports.update(connection, ID, 33, "body = ?", "late");
-                }
-              });
+          executor.submit(() -> {
+            try (Connection connection = database.connect()) {
+              writeStarted.countDown();
+              return reports.update(connection, ID, 33, "body = ?", "late");
+            }
+          });
       assertThat(writeStarted.await(10, TimeUnit.SECONDS)).isTrue();
       String bodyBeforeUpdate = body(laterHolder);
       reports.update(laterHolder, ID, 34, "body = ?", bodyBeforeUpdate + " and more");

@@ -209,15 +209,13 @@ class JdbcGuardTest {
     try {
       List<Future<Void>> creations =
           IntStream.range(0, 4)
-              .mapToObj(
-                  i ->
-                      threads.submit(
-                          () -> {
-                            try (Connection connection = database.connect()) {
-                              other.createTable(connection);
-                            }
-                            return (Void) null;
-                          }))
+              .mapToObj(i ->
+                  threads.submit(() -> {
+                    try (Connection connection = database.connect()) {
+                      other.createTable(connection);
+                    }
+                    return (Void) null;
+                  }))
               .toList();
       for (Future<Void> creation : creations) {
         creation.get();

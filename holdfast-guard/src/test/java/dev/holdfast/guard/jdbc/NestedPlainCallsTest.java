@@ -49,11 +49,10 @@ class NestedPlainCallsTest {
   private DistributedLock lock(String members) {
     List<DistributedLock> all =
         Arrays.stream(members.split(" "))
-            .map(
-                it -> {
-                  DistributedReadWriteLock both = locks.readWriteLock(it.substring(1));
-                  return it.startsWith("R") ? both.readLock() : both.writeLock();
-                })
+            .map(it -> {
+              DistributedReadWriteLock both = locks.readWriteLock(it.substring(1));
+              return it.startsWith("R") ? both.readLock() : both.writeLock();
+            })
             .toList();
     return all.size() == 1 ? all.get(0) : locks.multiLock(all);
   }
@@ -141,16 +140,15 @@ class NestedPlainCallsTest {
     reader.unlock();
 
     writer.lock();
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    writer,
-                    it -> {
-                      add(it);
-                      reader.lock();
-                      writer.unlock();
-                      bank.recordHigherToken("a");
-                    }))
+    assertThatThrownBy(() ->
+            database.run(
+                writer,
+                it -> {
+                  add(it);
+                  reader.lock();
+                  writer.unlock();
+                  bank.recordHigherToken("a");
+                }))
         .isInstanceOf(RolledBackException.class);
     reader.unlock();
     assertThat(bank.committedBalance("a")).isEqualTo(2);

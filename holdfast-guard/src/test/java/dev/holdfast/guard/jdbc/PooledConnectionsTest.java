@@ -37,15 +37,14 @@ class PooledConnectionsTest {
         List<Future<Void>> futures = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
           futures.add(
-              threads.submit(
-                  () -> {
-                    try (Connection connection = pool.getConnection()) {
-                      connection.setAutoCommit(false);
-                      guard.check(connection, resource, 7);
-                      connection.commit();
-                    }
-                    return null;
-                  }));
+              threads.submit(() -> {
+                try (Connection connection = pool.getConnection()) {
+                  connection.setAutoCommit(false);
+                  guard.check(connection, resource, 7);
+                  connection.commit();
+                }
+                return null;
+              }));
         }
         for (Future<Void> future : futures) {
           future.get(30, TimeUnit.SECONDS);

@@ -49,15 +49,14 @@ class TokenColumnTest {
   static Stream<Arguments> narrowColumns() {
     return Stream.concat(
         GuardDatabase.mysqlFamily()
-            .flatMap(
-                database ->
-                    Stream.of(
-                        arguments(database, "INT", 2147483647L),
-                        arguments(database, "INT UNSIGNED", 4294967295L),
-                        arguments(database, "MEDIUMINT", 8388607L),
-                        arguments(database, "DECIMAL(10)", 9999999999L),
-                        arguments(database, "DECIMAL(10, 2) UNSIGNED", 99999999L),
-                        arguments(database, "FLOAT", 16777216L))),
+            .flatMap(database ->
+                Stream.of(
+                    arguments(database, "INT", 2147483647L),
+                    arguments(database, "INT UNSIGNED", 4294967295L),
+                    arguments(database, "MEDIUMINT", 8388607L),
+                    arguments(database, "DECIMAL(10)", 9999999999L),
+                    arguments(database, "DECIMAL(10, 2) UNSIGNED", 99999999L),
+                    arguments(database, "FLOAT", 16777216L))),
         Stream.of(
             arguments(GuardDatabase.POSTGRESQL, "INT", 2147483647L),
             arguments(GuardDatabase.POSTGRESQL, "DOUBLE PRECISION", 9007199254740992L),

@@ -112,11 +112,10 @@ class PausedWriterTest {
         long thirdToken = lease.fencingToken();
         CountDownLatch checkStarted = new CountDownLatch(1);
         Future<Long> counterValue =
-            executor.submit(
-                () -> {
-                  checkStarted.countDown();
-                  return writer.read(connection, thirdToken);
-                });
+            executor.submit(() -> {
+              checkStarted.countDown();
+              return writer.read(connection, thirdToken);
+            });
         assertThat(checkStarted.await(10, TimeUnit.SECONDS)).isTrue();
         holder.resume();
         assertThat(runStep(holder, "commit")).isEqualTo("done");

@@ -178,13 +178,12 @@ class RedisGuardTest {
     try (StatefulRedisConnection<String, String> connection = client.connect()) {
       RedisCommands<String, String> commands = connection.sync();
       RedisGuard lettuceGuard =
-          RedisGuard.over(
-              (script, keys, arguments) ->
-                  commands.eval(
-                      script,
-                      ScriptOutputType.MULTI,
-                      keys.toArray(new String[0]),
-                      arguments.toArray(new String[0])));
+          RedisGuard.over((script, keys, arguments) ->
+              commands.eval(
+                  script,
+                  ScriptOutputType.MULTI,
+                  keys.toArray(new String[0]),
+                  arguments.toArray(new String[0])));
       lettuceGuard.set("lettuce", HIGH_TOKEN, "x");
       assertThat(lettuceGuard.get("lettuce", HIGH_TOKEN)).hasValue("x");
       assertThatThrownBy(() -> lettuceGuard.set("lettuce", LOW_TOKEN, "late"))

@@ -39,18 +39,15 @@ class JdbcTemplateGuardTest {
     JdbcTemplateGuard guard = new JdbcTemplateGuard(jdbc);
     String insert = "INSERT INTO " + table + " (body, fence) VALUES (?, 0)";
 
-    transactions.executeWithoutResult(
-        status -> {
-          guard.check(resource, 34);
-          jdbc.update(insert, "by 34");
-        });
-    assertThatThrownBy(
-            () ->
-                transactions.executeWithoutResult(
-                    status -> {
-                      jdbc.update(insert, "late");
-                      guard.check(resource, 33);
-                    }))
+    transactions.executeWithoutResult(status -> {
+      guard.check(resource, 34);
+      jdbc.update(insert, "by 34");
+    });
+    assertThatThrownBy(() ->
+            transactions.executeWithoutResult(status -> {
+              jdbc.update(insert, "late");
+              guard.check(resource, 33);
+            }))
         .isInstanceOf(StaleTokenException.class);
 
     String count = "SELECT COUNT(*) FROM " + table;
@@ -79,16 +76,14 @@ class JdbcTemplateGuardTest {
     JdbcTemplateGuard guard = new JdbcTemplateGuard(new JdbcTemplate(source));
     String inner = GuardDatabase.uniqueName("inner");
 
-    outer.executeWithoutResult(
-        status -> {
-          guard.check(resource, 34);
-          nested.executeWithoutResult(
-              nestedStatus -> {
-                guard.check(resource, 34);
-                guard.check(inner, 34);
-                nestedStatus.setRollbackOnly();
-              });
-        });
+    outer.executeWithoutResult(status -> {
+      guard.check(resource, 34);
+      nested.executeWithoutResult(nestedStatus -> {
+        guard.check(resource, 34);
+        guard.check(inner, 34);
+        nestedStatus.setRollbackOnly();
+      });
+    });
 
     try (Connection connection = database.connect()) {
       assertThat(JdbcGuard.create().acceptedToken(connection, resource)).hasValue(34);

@@ -96,11 +96,10 @@ public abstract class AbstractBank implements AutoCloseable {
   }
 
   public final void createGuardTable() {
-    externalJdbc.execute(
-        (Connection connection) -> {
-          JdbcGuard.create().createTable(connection);
-          return true;
-        });
+    externalJdbc.execute((Connection connection) -> {
+      JdbcGuard.create().createTable(connection);
+      return true;
+    });
   }
 
   public boolean hasGuardTable() {
@@ -188,13 +187,12 @@ public abstract class AbstractBank implements AutoCloseable {
       assertThat(externalJdbc.update(grant, lockKey(id))).isOne();
       return;
     }
-    externalJdbc.execute(
-        (Connection connection) -> {
-          connection.setAutoCommit(false);
-          JdbcGuard.create().check(connection, id, Long.MAX_VALUE);
-          connection.commit();
-          return true;
-        });
+    externalJdbc.execute((Connection connection) -> {
+      connection.setAutoCommit(false);
+      JdbcGuard.create().check(connection, id, Long.MAX_VALUE);
+      connection.commit();
+      return true;
+    });
   }
 
   private static Object lockKey(String id) {

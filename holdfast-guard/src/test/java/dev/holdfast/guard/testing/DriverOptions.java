@@ -48,14 +48,13 @@ final class DriverOptions {
     Map<String, String> drawn = new TreeMap<>();
     long salt = random.nextLong();
     choices(database)
-        .forEach(
-            (name, values) -> {
-              // A new version's further options do not change the draws of the others.
-              SplittableRandom own = new SplittableRandom(salt + name.hashCode());
-              if (own.nextInt(3) == 0) {
-                drawn.put(name, values.get(own.nextInt(values.size())));
-              }
-            });
+        .forEach((name, values) -> {
+          // A new version's further options do not change the draws of the others.
+          SplittableRandom own = new SplittableRandom(salt + name.hashCode());
+          if (own.nextInt(3) == 0) {
+            drawn.put(name, values.get(own.nextInt(values.size())));
+          }
+        });
     if (!Depth.isSearch()) {
       // Nagle's algorithm only delays packets, and makes a case several times slower.
       drawn.remove("tcpNoDelay");

@@ -74,11 +74,10 @@ record EarlierRelease(Release release) {
   public static void main(String[] arguments) throws ReflectiveOperationException, SQLException {
     // The threads of a half-started application would keep the JVM alive.
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              failure.printStackTrace();
-              System.exit(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          failure.printStackTrace();
+          System.exit(1);
+        });
     assertThat(FencedDatabase.class.getResource("FencedDatabase.class").getPath())
         .contains("/target/compat/");
     Applications applications =

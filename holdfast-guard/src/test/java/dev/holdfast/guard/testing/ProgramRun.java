@@ -120,18 +120,16 @@ public final class ProgramRun {
 
   private void callInScope(Caller caller, Runnable call) {
     try {
-      wrapper.inScope(
-          () -> {
-            if (caller != Caller.SCOPE) {
-              bank.add(Program.CALLERS_ROW, 1);
-            }
-            call.run();
-            betweenSteps.run();
-            if (caller == Caller.WRITES_AND_ROLLS_BACK
-                || (caller == Caller.SCOPE && thrown != null)) {
-              throw new PlannedException();
-            }
-          });
+      wrapper.inScope(() -> {
+        if (caller != Caller.SCOPE) {
+          bank.add(Program.CALLERS_ROW, 1);
+        }
+        call.run();
+        betweenSteps.run();
+        if (caller == Caller.WRITES_AND_ROLLS_BACK || (caller == Caller.SCOPE && thrown != null)) {
+          throw new PlannedException();
+        }
+      });
     } catch (RuntimeException e) {
       caught(e);
     }
@@ -206,17 +204,16 @@ public final class ProgramRun {
 
   private void script(Step step, JdbcTemplate jdbc) {
     try {
-      jdbc.execute(
-          (Statement statement) -> {
-            // MySQL's driver would prepare the string on the server to fetch through a cursor.
-            statement.setFetchSize(0);
-            // Some drivers report a later statement's error only with its result.
-            boolean rows = statement.execute(step.sql());
-            while (rows || statement.getUpdateCount() != -1) {
-              rows = statement.getMoreResults();
-            }
-            return true;
-          });
+      jdbc.execute((Statement statement) -> {
+        // MySQL's driver would prepare the string on the server to fetch through a cursor.
+        statement.setFetchSize(0);
+        // Some drivers report a later statement's error only with its result.
+        boolean rows = statement.execute(step.sql());
+        while (rows || statement.getUpdateCount() != -1) {
+          rows = statement.getMoreResults();
+        }
+        return true;
+      });
     } catch (RuntimeException e) {
       uncheckableScriptFailed |= step.op() == Op.UNCHECKABLE_SCRIPT;
       throw e;
@@ -235,40 +232,38 @@ public final class ProgramRun {
   }
 
   private void savepoint(Step step, JdbcTemplate jdbc) {
-    jdbc.execute(
-        (Connection connection) -> {
-          if (wrapper.traits.has(Traits.Trait.REPEATABLE_READ)) {
-            // In a wrapper's transaction, fencing takes the snapshot before the savepoint.
-            connection.createStatement().execute("SELECT 1");
-          }
-          Savepoint savepoint = connection.setSavepoint();
-          run(step.body(), jdbc);
-          if (step.op() == Op.SAVEPOINT_RELEASED) {
-            connection.releaseSavepoint(savepoint);
-          } else {
-            connection.rollback(savepoint);
-          }
-          return true;
-        });
+    jdbc.execute((Connection connection) -> {
+      if (wrapper.traits.has(Traits.Trait.REPEATABLE_READ)) {
+        // In a wrapper's transaction, fencing takes the snapshot before the savepoint.
+        connection.createStatement().execute("SELECT 1");
+      }
+      Savepoint savepoint = connection.setSavepoint();
+      run(step.body(), jdbc);
+      if (step.op() == Op.SAVEPOINT_RELEASED) {
+        connection.releaseSavepoint(savepoint);
+      } else {
+        connection.rollback(savepoint);
+      }
+      return true;
+    });
   }
 
   private void control(Step step, JdbcTemplate jdbc) {
-    jdbc.execute(
-        (Connection connection) -> {
-          switch (step.op()) {
-            case COMMIT -> connection.commit();
-            case ROLLBACK -> connection.rollback();
-            default -> {
-              connection.setAutoCommit(true);
-              try {
-                run(step.body(), jdbc);
-              } finally {
-                connection.setAutoCommit(false);
-              }
-            }
+    jdbc.execute((Connection connection) -> {
+      switch (step.op()) {
+        case COMMIT -> connection.commit();
+        case ROLLBACK -> connection.rollback();
+        default -> {
+          connection.setAutoCommit(true);
+          try {
+            run(step.body(), jdbc);
+          } finally {
+            connection.setAutoCommit(false);
           }
-          return true;
-        });
+        }
+      }
+      return true;
+    });
   }
 
   private static void transact(Connection connection, boolean commit, Runnable work)

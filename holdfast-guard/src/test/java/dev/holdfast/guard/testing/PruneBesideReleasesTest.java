@@ -38,10 +38,9 @@ class PruneBesideReleasesTest {
 
   static Stream<Arguments> clients() {
     return EarlierRelease.compared().stream()
-        .flatMap(
-            release ->
-                Stream.of(GuardDatabase.POSTGRESQL, GuardDatabase.MARIADB)
-                    .map(database -> Arguments.of(release, database)));
+        .flatMap(release ->
+            Stream.of(GuardDatabase.POSTGRESQL, GuardDatabase.MARIADB)
+                .map(database -> Arguments.of(release, database)));
   }
 
   @ParameterizedTest

@@ -34,11 +34,10 @@ public final class Site implements AutoCloseable {
       cluster.createDatabase(target, name);
       admins.put(target, new SingleConnectionDataSource(cluster.adminUrl(target, name), true));
       Database.jdbc(url(target))
-          .execute(
-              (Connection connection) -> {
-                createTables(target, connection);
-                return true;
-              });
+          .execute((Connection connection) -> {
+            createTables(target, connection);
+            return true;
+          });
     }
   }
 

@@ -39,11 +39,10 @@ final class Successor {
   boolean awaitEndOr(BooleanSupplier blocked) {
     long start = System.nanoTime();
     Site.poll()
-        .until(
-            () ->
-                call.isDone()
-                    || blocked.getAsBoolean()
-                    || System.nanoTime() - start > HEAD_START.toNanos());
+        .until(() ->
+            call.isDone()
+                || blocked.getAsBoolean()
+                || System.nanoTime() - start > HEAD_START.toNanos());
     return call.isDone();
   }
 

@@ -100,26 +100,25 @@ public final class LockObservations {
     observation.start();
     CompletableFuture<Lease> result = new CompletableFuture<>();
     var unused =
-        acquisition.whenComplete(
-            (lease, failure) -> {
-              try {
-                if (failure == null) {
-                  recordAcquired(context, lease);
-                } else if (failure instanceof LockNotAcquiredException) {
-                  context.busy();
-                } else {
-                  observation.error(failure);
-                }
-                observation.stop();
-              } finally {
-                // Complete even if an observation handler has thrown.
-                if (failure == null) {
-                  result.complete(lease);
-                } else {
-                  result.completeExceptionally(failure);
-                }
-              }
-            });
+        acquisition.whenComplete((lease, failure) -> {
+          try {
+            if (failure == null) {
+              recordAcquired(context, lease);
+            } else if (failure instanceof LockNotAcquiredException) {
+              context.busy();
+            } else {
+              observation.error(failure);
+            }
+            observation.stop();
+          } finally {
+            // Complete even if an observation handler has thrown.
+            if (failure == null) {
+              result.complete(lease);
+            } else {
+              result.completeExceptionally(failure);
+            }
+          }
+        });
     return result;
   }
 

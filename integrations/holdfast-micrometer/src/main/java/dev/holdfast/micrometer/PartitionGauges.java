@@ -48,12 +48,11 @@ final class PartitionGauges {
   /** At the limit, removes the gauges of the groups that this client has left. */
   private boolean makeRoom(Set<String> running) {
     if (gaugesByGroup.size() == GROUPS_MAX) {
-      gaugesByGroup.forEach(
-          (group, gauges) -> {
-            if (!running.contains(group)) {
-              gauges.forEach(registry::remove);
-            }
-          });
+      gaugesByGroup.forEach((group, gauges) -> {
+        if (!running.contains(group)) {
+          gauges.forEach(registry::remove);
+        }
+      });
       gaugesByGroup.keySet().retainAll(running);
     }
     boolean hasRoom = gaugesByGroup.size() < GROUPS_MAX;

@@ -85,11 +85,10 @@ class LockMetricsTest {
           .isNotNull();
       registry.getMeters().stream()
           .collect(Collectors.groupingBy(it -> it.getId().getName()))
-          .forEach(
-              (name, meters) ->
-                  assertThat(meters.stream().map(LockMetricsTest::tagKeys).distinct())
-                      .as(name)
-                      .hasSize(1));
+          .forEach((name, meters) ->
+              assertThat(meters.stream().map(LockMetricsTest::tagKeys).distinct())
+                  .as(name)
+                  .hasSize(1));
       assertThat(client.status().held()).isEmpty();
     }
   }
@@ -168,14 +167,9 @@ class LockMetricsTest {
       assertThat(registry.get("holdfast.session.validity").timeGauge().value()).isPositive();
       await()
           .atMost(TIMEOUT)
-          .until(
-              () ->
-                  registry
-                          .get("holdfast.session.renewals")
-                          .tag("outcome", "success")
-                          .timer()
-                          .count()
-                      > 0);
+          .until(() ->
+              registry.get("holdfast.session.renewals").tag("outcome", "success").timer().count()
+                  > 0);
       await().atMost(TIMEOUT).until(() -> sumOfGauges("holdfast.lock.held") == 0);
       await().atMost(TIMEOUT).until(() -> sumOfGauges("holdfast.lock.waiting") == 0);
     }
@@ -189,9 +183,8 @@ class LockMetricsTest {
       client.lock("order:2").acquire(TIMEOUT).close();
       await()
           .atMost(TIMEOUT)
-          .until(
-              () ->
-                  registry.get("holdfast.lock.acquire").tags("lock", "order").timer().count() == 2);
+          .until(() ->
+              registry.get("holdfast.lock.acquire").tags("lock", "order").timer().count() == 2);
       assertThat(
               registry
                   .get("holdfast.lock.hold")

@@ -57,11 +57,10 @@ class PartitionGaugesTest {
   private void awaitGauges(String group, int configured, int owned, int failing, int members) {
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(Stream.of("configured", "owned", "failing", "members"))
-                    .map(meter -> value(meter, group))
-                    .containsExactly(configured, owned, failing, members));
+        .untilAsserted(() ->
+            assertThat(Stream.of("configured", "owned", "failing", "members"))
+                .map(meter -> value(meter, group))
+                .containsExactly(configured, owned, failing, members));
   }
 
   private double oldestLease() {
@@ -113,13 +112,12 @@ class PartitionGaugesTest {
     String group = "a \"b\"\n";
     client
         .partitions(group, 3)
-        .start(
-            partition -> {
-              if (partition.index() == 1) {
-                throw new IllegalStateException("expected by the test");
-              }
-              IDLE.run(partition);
-            });
+        .start(partition -> {
+          if (partition.index() == 1) {
+            throw new IllegalStateException("expected by the test");
+          }
+          IDLE.run(partition);
+        });
     watch();
 
     awaitGauges(group, 3, 2, 1, 1);

@@ -52,15 +52,13 @@ class PrometheusTest {
           "holdfast_lock_acquire_seconds_count{kind=\"lock\",lock=\"%s\",outcome=\"%s\"";
       await()
           .atMost(TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThat(registry.scrape())
-                      .contains(
-                          sampleFormat.formatted("none", "acquired")
-                              + ",store=\"one\",via=\"store\"} 1")
-                      .contains(
-                          sampleFormat.formatted("orders", "busy")
-                              + ",store=\"two\",via=\"none\"} 1"));
+          .untilAsserted(() ->
+              assertThat(registry.scrape())
+                  .contains(
+                      sampleFormat.formatted("none", "acquired")
+                          + ",store=\"one\",via=\"store\"} 1")
+                  .contains(
+                      sampleFormat.formatted("orders", "busy") + ",store=\"two\",via=\"none\"} 1"));
     }
     assertThat(registrationFailures).isEmpty();
   }

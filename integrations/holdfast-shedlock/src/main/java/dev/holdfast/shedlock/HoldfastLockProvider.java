@@ -143,10 +143,9 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
       Thread.currentThread().interrupt();
       return Optional.empty();
     }
-    return lease.flatMap(
-        held ->
-            oldProvider == null
-                ? JobLock.begin(configuration, held, storeEnforcesMinimumHold)
-                : BothLocks.begin(configuration, held, storeEnforcesMinimumHold, oldProvider));
+    return lease.flatMap(held ->
+        oldProvider == null
+            ? JobLock.begin(configuration, held, storeEnforcesMinimumHold)
+            : BothLocks.begin(configuration, held, storeEnforcesMinimumHold, oldProvider));
   }
 }

@@ -142,10 +142,9 @@ class RollingDeployTest {
 
   @Test
   void oldProviderFails_releasesHoldfastDespiteLockAtLeastFor() {
-    DATABASE.withoutOldTable(
-        () ->
-            assertThatThrownBy(() -> both.lock(job(LONG, LONG)))
-                .hasStackTraceContaining("does not exist"));
+    DATABASE.withoutOldTable(() ->
+        assertThatThrownBy(() -> both.lock(job(LONG, LONG)))
+            .hasStackTraceContaining("does not exist"));
 
     assertBothFree();
   }

@@ -175,12 +175,11 @@ public class HoldfastTemplate {
     }
 
     private Call with(Consumer<TemplateCall> option) {
-      return new Call(
-          () -> {
-            TemplateCall call = calls.get();
-            option.accept(call);
-            return call;
-          });
+      return new Call(() -> {
+        TemplateCall call = calls.get();
+        option.accept(call);
+        return call;
+      });
     }
 
     /**

@@ -53,10 +53,9 @@ public class LockedConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static DataSourcePostProcessor holdfastDataSourcePostProcessor(
       ConfigurableListableBeanFactory factory) {
-    return new DataSourcePostProcessor(
-        () ->
-            Switches.isOn(factory, Switches.FENCED_TEMPLATE)
-                || LockedBeans.findFenced(factory).isPresent());
+    return new DataSourcePostProcessor(() ->
+        Switches.isOn(factory, Switches.FENCED_TEMPLATE)
+            || LockedBeans.findFenced(factory).isPresent());
   }
 
   @Bean

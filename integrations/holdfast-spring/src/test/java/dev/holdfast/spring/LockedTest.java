@@ -135,13 +135,12 @@ class LockedTest {
   void lock_isHeldDuringTheCall_andFreeAfterIt() throws Exception {
     assertThat(service.<Boolean>call("a", () -> isFree("a"))).isFalse();
     assertThat(isFree("a")).isTrue();
-    assertThatThrownBy(
-            () ->
-                service.call(
-                    "a",
-                    () -> {
-                      throw new IllegalStateException("method failed");
-                    }))
+    assertThatThrownBy(() ->
+            service.call(
+                "a",
+                () -> {
+                  throw new IllegalStateException("method failed");
+                }))
         .hasMessage("method failed");
     assertThat(isFree("a")).isTrue();
   }
@@ -210,9 +209,8 @@ class LockedTest {
   void lostLock_interruptsTheMethod_isReported_andClearsTheInterruptFlag() {
     assertThatThrownBy(() -> service.interrupted("f"))
         .isInstanceOf(InterruptedException.class)
-        .satisfies(
-            failure ->
-                assertThat(failure.getSuppressed()[0]).isInstanceOf(LockLostException.class));
+        .satisfies(failure ->
+            assertThat(failure.getSuppressed()[0]).isInstanceOf(LockLostException.class));
     assertThat(Thread.currentThread().isInterrupted()).isFalse();
   }
 

@@ -163,11 +163,10 @@ class NamesTest {
             "use an ID",
             IntStream.range(0, 1025).toArray(),
             "1 to 1024 members");
-    problems.forEach(
-        (ids, message) ->
-            assertThatThrownBy(() -> shop.products(ids, () -> "ran"))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining(message));
+    problems.forEach((ids, message) ->
+        assertThatThrownBy(() -> shop.products(ids, () -> "ran"))
+            .isInstanceOf(IllegalArgumentException.class)
+            .hasMessageContaining(message));
     assertThatThrownBy(() -> shop.pairs(List.of(1), List.of(2)))
         .hasMessageContaining("second collection");
     assertThatThrownBy(() -> shop.concatenated(List.of(1, 2)))

@@ -148,16 +148,15 @@ class ReleaseAfterTransactionTest {
 
   /** The manager sees no existing transaction, so a nested one acts like REQUIRES_NEW. */
   private void transaction(Executable work) {
-    template.executeWithoutResult(
-        status -> {
-          try {
-            work.execute();
-          } catch (RuntimeException | Error unchecked) {
-            throw unchecked;
-          } catch (Throwable checked) {
-            throw new AssertionError(checked);
-          }
-        });
+    template.executeWithoutResult(status -> {
+      try {
+        work.execute();
+      } catch (RuntimeException | Error unchecked) {
+        throw unchecked;
+      } catch (Throwable checked) {
+        throw new AssertionError(checked);
+      }
+    });
   }
 
   private boolean isLocked(String name) {
@@ -171,16 +170,15 @@ class ReleaseAfterTransactionTest {
 
   @Test
   void lock_isHeldThroughTheCommit_andReentered() {
-    transaction(
-        () -> {
-          Lease lease = service.keep("a");
-          assertThat(Locks.currentLease()).isEmpty();
-          assertThat(service.keep("a")).isSameAs(lease);
-          transaction(() -> assertThat(service.keep("a")).isSameAs(lease));
-          service.afterMethod();
-          service.keepRead();
-          assertThat(Locks.acquireForTransaction(client, "a", Duration.ZERO)).isSameAs(lease);
-        });
+    transaction(() -> {
+      Lease lease = service.keep("a");
+      assertThat(Locks.currentLease()).isEmpty();
+      assertThat(service.keep("a")).isSameAs(lease);
+      transaction(() -> assertThat(service.keep("a")).isSameAs(lease));
+      service.afterMethod();
+      service.keepRead();
+      assertThat(Locks.acquireForTransaction(client, "a", Duration.ZERO)).isSameAs(lease);
+    });
     assertThat(commits).containsExactly(true, true);
     assertThat(isLocked("a")).isFalse();
   }
@@ -255,14 +253,11 @@ class ReleaseAfterTransactionTest {
     Executable work =
         () -> {
           Lease lease = service.keep("a");
-          assertThatThrownBy(
-                  () ->
-                      service.interruptible(
-                          () -> {
-                            observer.revoke(
-                                "a", lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
-                            boolean unused = new CountDownLatch(1).await(1, MINUTES);
-                          }))
+          assertThatThrownBy(() ->
+                  service.interruptible(() -> {
+                    observer.revoke("a", lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
+                    boolean unused = new CountDownLatch(1).await(1, MINUTES);
+                  }))
               .isInstanceOf(InterruptedException.class);
         };
     assertThatThrownBy(() -> transaction(work)).isInstanceOf(LockLostException.class);
@@ -270,11 +265,10 @@ class ReleaseAfterTransactionTest {
 
   @Test
   void nestedCall_extendsTheHoldOfItsEnclosingCall() {
-    transaction(
-        () -> {
-          service.byDefault(List.of("a", "b"), () -> service.keep("a"));
-          service.keep("b");
-        });
+    transaction(() -> {
+      service.byDefault(List.of("a", "b"), () -> service.keep("a"));
+      service.keep("b");
+    });
     assertThat(commits).containsExactly(true);
   }
 
@@ -307,16 +301,15 @@ class ReleaseAfterTransactionTest {
 
   @Test
   void overlappingNames_andPermits_areKept() {
-    transaction(
-        () -> {
-          service.keepAll(List.of("a", "b"));
-          service.keepAll(List.of("b", "c"));
-          service.keep("c");
-          service.keepPermit();
-          service.keepPermit();
-          assertThat(List.of("a", "b", "c")).allMatch(this::isLocked);
-          assertThat(observer.semaphore("a").availablePermits()).isZero();
-        });
+    transaction(() -> {
+      service.keepAll(List.of("a", "b"));
+      service.keepAll(List.of("b", "c"));
+      service.keep("c");
+      service.keepPermit();
+      service.keepPermit();
+      assertThat(List.of("a", "b", "c")).allMatch(this::isLocked);
+      assertThat(observer.semaphore("a").availablePermits()).isZero();
+    });
     assertThat(List.of("a", "b", "c")).noneMatch(this::isLocked);
     assertThat(observer.semaphore("a").availablePermits()).isOne();
   }
@@ -329,33 +322,29 @@ class ReleaseAfterTransactionTest {
 
   @Test
   void callsThatCannotReenter_failAtOnce() {
-    transaction(
-        () -> {
-          service.keepRead();
-          assertThatThrownBy(() -> service.keep("a"))
-              .isInstanceOf(ReentrantWaitException.class)
-              .hasMessageContaining("transaction's first call");
-        });
-    transaction(
-        () -> {
-          service.keep("a");
-          assertThatThrownBy(() -> service.stage(() -> {}))
-              .isInstanceOf(ReentrantWaitException.class);
-        });
+    transaction(() -> {
+      service.keepRead();
+      assertThatThrownBy(() -> service.keep("a"))
+          .isInstanceOf(ReentrantWaitException.class)
+          .hasMessageContaining("transaction's first call");
+    });
+    transaction(() -> {
+      service.keep("a");
+      assertThatThrownBy(() -> service.stage(() -> {})).isInstanceOf(ReentrantWaitException.class);
+    });
   }
 
   @Test
   void shutdown_waitsForTheTransaction_whichMayStillLock() throws Exception {
     GuardedCalls calls = context.getBean(GuardedCalls.class);
     Thread stopper = new Thread(calls::stop);
-    transaction(
-        () -> {
-          service.keep("a");
-          stopper.start();
-          await().until(() -> stopper.getState() == Thread.State.TIMED_WAITING);
-          assertThat(calls.isRunning()).isFalse();
-          service.keep("b");
-        });
+    transaction(() -> {
+      service.keep("a");
+      stopper.start();
+      await().until(() -> stopper.getState() == Thread.State.TIMED_WAITING);
+      assertThat(calls.isRunning()).isFalse();
+      service.keep("b");
+    });
     stopper.join(MINUTES.toMillis(1));
     assertThat(stopper.isAlive()).isFalse();
     assertThat(commits).containsExactly(true);
@@ -388,13 +377,12 @@ class ReleaseAfterTransactionTest {
     DistributedLock lock = client.lock("a");
     transaction(() -> Locks.acquireForTransaction(client, "a", Duration.ZERO));
     transaction(() -> Locks.releaseAfterTransaction(lock.acquire(Duration.ZERO)));
-    transaction(
-        () -> {
-          for (int i = 0; i < 2; i++) {
-            assertThat(lock.tryLock()).isTrue();
-            Locks.unlockAfterTransaction(lock);
-          }
-        });
+    transaction(() -> {
+      for (int i = 0; i < 2; i++) {
+        assertThat(lock.tryLock()).isTrue();
+        Locks.unlockAfterTransaction(lock);
+      }
+    });
     assertThat(commits).containsExactly(true, true, true);
     assertThat(isLocked("a")).isFalse();
   }

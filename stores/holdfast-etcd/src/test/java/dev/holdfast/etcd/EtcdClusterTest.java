@@ -84,10 +84,9 @@ class EtcdClusterTest {
       await()
           .during(TTL)
           .atMost(TTL.multipliedBy(2))
-          .until(
-              () ->
-                  held.isHeld()
-                      || (mayRevoke && frozen.raw().metric(REVOKED_AS_EXPIRED) > revokedBefore));
+          .until(() ->
+              held.isHeld()
+                  || (mayRevoke && frozen.raw().metric(REVOKED_AS_EXPIRED) > revokedBefore));
     }
   }
 

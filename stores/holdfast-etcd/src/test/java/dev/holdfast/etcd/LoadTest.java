@@ -41,12 +41,11 @@ class LoadTest {
   private volatile long nanosPerByte;
 
   LoadTest() {
-    proxy.rewriteChunks(
-        chunk -> {
-          bytes.addAndGet(chunk.length);
-          LockSupport.parkNanos(chunk.length * nanosPerByte);
-          return chunk;
-        });
+    proxy.rewriteChunks(chunk -> {
+      bytes.addAndGet(chunk.length);
+      LockSupport.parkNanos(chunk.length * nanosPerByte);
+      return chunk;
+    });
   }
 
   @AfterEach
@@ -151,10 +150,9 @@ class LoadTest {
     long requestsBefore = transactionCount();
     // At most 50 kB per second.
     nanosPerByte = 20_000;
-    held.forEach(
-        lease -> {
-          var unused = lease.join().closeAsync();
-        });
+    held.forEach(lease -> {
+      var unused = lease.join().closeAsync();
+    });
     holderClient.close();
     assertThat(allOf(waits)).succeedsWithin(WAIT);
     assertThat(unrelatedLease.isHeld()).isTrue();

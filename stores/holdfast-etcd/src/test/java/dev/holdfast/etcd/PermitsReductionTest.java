@@ -181,9 +181,8 @@ class PermitsReductionTest {
 
     await().atMost(WAIT).until(() -> waiters.stream().allMatch(CompletableFuture::isDone));
     assertThat(waiters)
-        .allSatisfy(
-            each ->
-                assertThatThrownBy(each::join).hasCauseInstanceOf(PermitsNotSetException.class));
+        .allSatisfy(each ->
+            assertThatThrownBy(each::join).hasCauseInstanceOf(PermitsNotSetException.class));
     assertThat(held.isHeld()).isTrue();
     awaitKeys(1);
   }

@@ -35,11 +35,10 @@ class ProtocolPageTest {
   private static List<String> normalize(String text) {
     return text.lines()
         .filter(line -> !line.isBlank())
-        .map(
-            line ->
-                line.replaceAll("\\b[0-9a-f]{16}\\b", "SESSION")
-                    .replaceAll("[A-Za-z0-9_-]{16}\\.\\d+", "REQUEST")
-                    .replaceAll("(since|host|pid)=\\S+", "$1=…"))
+        .map(line ->
+            line.replaceAll("\\b[0-9a-f]{16}\\b", "SESSION")
+                .replaceAll("[A-Za-z0-9_-]{16}\\.\\d+", "REQUEST")
+                .replaceAll("(since|host|pid)=\\S+", "$1=…"))
         .toList();
   }
 
@@ -63,12 +62,11 @@ class ProtocolPageTest {
       CompletableFuture<Lease> waiting =
           reports.lock("orders").acquireAsync(WAIT).toCompletableFuture();
       Awaitility.await()
-          .until(
-              () ->
-                  !server.raw().keys("hf/session/").stream()
-                      .filter(stored -> stored.key().endsWith("/wait"))
-                      .toList()
-                      .isEmpty());
+          .until(() ->
+              !server.raw().keys("hf/session/").stream()
+                  .filter(stored -> stored.key().endsWith("/wait"))
+                  .toList()
+                  .isEmpty());
       Matcher transcript = TRANSCRIPT.matcher(Files.readString(PAGE));
       assertThat(transcript.find()).isTrue();
       for (String commandAndOutput : transcript.group(1).substring(2).split("(?m)^\\$ ", -1)) {

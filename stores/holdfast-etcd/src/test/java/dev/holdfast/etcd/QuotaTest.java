@@ -64,10 +64,9 @@ class QuotaTest {
     long unrenewedExpiryBoundNanos = System.nanoTime() + TTL.toNanos();
     await()
         .atMost(WAIT)
-        .until(
-            () ->
-                !lease.isHeld()
-                    || System.nanoTime() + lease.remaining().toNanos() > unrenewedExpiryBoundNanos);
+        .until(() ->
+            !lease.isHeld()
+                || System.nanoTime() + lease.remaining().toNanos() > unrenewedExpiryBoundNanos);
     assertThat(lease.isHeld()).isTrue();
   }
 

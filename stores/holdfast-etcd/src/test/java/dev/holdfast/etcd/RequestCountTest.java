@@ -73,10 +73,9 @@ class RequestCountTest {
       // The server writes its cluster version once, up to a few seconds after it starts. Wait for
       // that write, so that it is not counted.
       await()
-          .until(
-              () ->
-                  raw.metrics().keySet().stream()
-                      .anyMatch(metric -> metric.startsWith("etcd_cluster_version")));
+          .until(() ->
+              raw.metrics().keySet().stream()
+                  .anyMatch(metric -> metric.startsWith("etcd_cluster_version")));
       if (raised) {
         try (LockClient operator = LockClient.connect(server.uri() + "?timeout=1m")) {
           operator.raiseTokens(1L << 60);

@@ -102,12 +102,8 @@ class TxnLimitTest {
     Permits all = client.semaphore("p").acquire(2 * COUNT_ABOVE_LIMIT);
     var requests =
         IntStream.range(0, 2 * COUNT_ABOVE_LIMIT)
-            .mapToObj(
-                i ->
-                    other
-                        .semaphore("p")
-                        .acquireAsync(2, WAIT.multipliedBy(3))
-                        .toCompletableFuture())
+            .mapToObj(i ->
+                other.semaphore("p").acquireAsync(2, WAIT.multipliedBy(3)).toCompletableFuture())
             .toList();
     await()
         .atMost(WAIT)

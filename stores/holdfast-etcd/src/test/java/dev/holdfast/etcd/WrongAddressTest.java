@@ -92,12 +92,11 @@ class WrongAddressTest {
       assertThatThrownBy(() -> connect("etcds://" + server.hostAndPort()))
           .isInstanceOf(StoreUnavailableException.class)
           .hasStackTraceContaining("CallFailedException")
-          .satisfies(
-              failure -> {
-                for (Throwable t = failure; t != null; t = t.getCause()) {
-                  assertThat(String.valueOf(t.getMessage())).doesNotContain("Pipeline");
-                }
-              });
+          .satisfies(failure -> {
+            for (Throwable t = failure; t != null; t = t.getCause()) {
+              assertThat(String.valueOf(t.getMessage())).doesNotContain("Pipeline");
+            }
+          });
     }
   }
 }

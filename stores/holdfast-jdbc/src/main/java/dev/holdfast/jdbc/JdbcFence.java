@@ -276,24 +276,22 @@ public final class JdbcFence implements AutoCloseable {
         .map(LeaseFence::lease)
         .filter(lease -> lease.name().equals(name) && !lease.isHeld())
         .findFirst()
-        .map(
-            lease ->
-                lease
-                        .lossReason()
-                        .map(reason -> "was lost (" + reason + ")")
-                        .orElse("was released or has expired")
-                    + LeaseTimes.clauseOf(lost).map(clause -> " after its " + clause).orElse(""))
-        .map(
-            end -> {
-              LockLostException reworded =
-                  new LockLostException(
-                      "Lease of '%s' %s, so %s".formatted(name, end, outcome()),
-                      name,
-                      lost.store(),
-                      lost.reason());
-              Arrays.stream(lost.getSuppressed()).forEach(reworded::addSuppressed);
-              return reworded;
-            })
+        .map(lease ->
+            lease
+                    .lossReason()
+                    .map(reason -> "was lost (" + reason + ")")
+                    .orElse("was released or has expired")
+                + LeaseTimes.clauseOf(lost).map(clause -> " after its " + clause).orElse(""))
+        .map(end -> {
+          LockLostException reworded =
+              new LockLostException(
+                  "Lease of '%s' %s, so %s".formatted(name, end, outcome()),
+                  name,
+                  lost.store(),
+                  lost.reason());
+          Arrays.stream(lost.getSuppressed()).forEach(reworded::addSuppressed);
+          return reworded;
+        })
         .orElse(lost);
   }
 
@@ -315,14 +313,13 @@ public final class JdbcFence implements AutoCloseable {
     try {
       AtomicReference<Grant> found = new AtomicReference<>(Grant.ABSENT);
       ReplayBarrier barrier = ReplayBarrier.prepare(connection);
-      runner.run(
-          batch -> {
-            if (dialect.has(Trait.UNBOUNDED_LOCK_WAITS)) {
-              batch.limitTime(lock.sessionTtl());
-            }
-            lock.lock(batch, found::set);
-            dialect.readTransactionId(batch, id -> transactionId = id);
-          });
+      runner.run(batch -> {
+        if (dialect.has(Trait.UNBOUNDED_LOCK_WAITS)) {
+          batch.limitTime(lock.sessionTtl());
+        }
+        lock.lock(batch, found::set);
+        dialect.readTransactionId(batch, id -> transactionId = id);
+      });
       Grant grant = found.get();
       if (grant == Grant.VALID) {
         barrier.raise();

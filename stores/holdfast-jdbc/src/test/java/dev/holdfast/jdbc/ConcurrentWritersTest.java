@@ -137,27 +137,26 @@ class ConcurrentWritersTest {
     for (int thread = 0; thread < 12 * clients.size(); thread++) {
       LockClient client = clients.get(thread % clients.size());
       Random random = new Random(thread);
-      threads.add(
-          () -> {
-            int acquired = 0;
-            for (int i = 0; i < 40; i++) {
-              int name = random.nextInt(names);
-              Duration wait = random.nextBoolean() ? Duration.ZERO : Duration.ofSeconds(60);
-              Optional<Lease> attempt = client.lock("job-" + name).tryAcquire(wait);
-              assertThat(attempt.isPresent() || wait.isZero()).isTrue();
-              if (attempt.isPresent()) {
-                try (Lease lease = attempt.get()) {
-                  assertThat(holders.incrementAndGet(name)).isOne();
-                  long token = lease.fencingToken();
-                  assertThat(tokens.getAndSet(name, token)).isLessThan(token);
-                  LockSupport.parkNanos(100_000);
-                  holders.decrementAndGet(name);
-                }
-                acquired++;
-              }
+      threads.add(() -> {
+        int acquired = 0;
+        for (int i = 0; i < 40; i++) {
+          int name = random.nextInt(names);
+          Duration wait = random.nextBoolean() ? Duration.ZERO : Duration.ofSeconds(60);
+          Optional<Lease> attempt = client.lock("job-" + name).tryAcquire(wait);
+          assertThat(attempt.isPresent() || wait.isZero()).isTrue();
+          if (attempt.isPresent()) {
+            try (Lease lease = attempt.get()) {
+              assertThat(holders.incrementAndGet(name)).isOne();
+              long token = lease.fencingToken();
+              assertThat(tokens.getAndSet(name, token)).isLessThan(token);
+              LockSupport.parkNanos(100_000);
+              holders.decrementAndGet(name);
             }
-            return acquired;
-          });
+            acquired++;
+          }
+        }
+        return acquired;
+      });
     }
 
     assertThat(StoreFixture.inParallel(threads)).allMatch(acquired -> acquired > 0);

@@ -37,31 +37,29 @@ class ContentionTest {
     AtomicInteger fastCycles = new AtomicInteger();
     List<Callable<Boolean>> tasks = new ArrayList<>();
     for (LockClient fast : List.of(database.client(), database.client())) {
-      tasks.add(
-          () -> {
-            fast.semaphore("busy").acquire(1).close();
-            running.countDown();
-            for (; !done.get(); fastCycles.incrementAndGet()) {
-              fast.semaphore("busy").acquire(1).close();
-            }
-            return true;
-          });
+      tasks.add(() -> {
+        fast.semaphore("busy").acquire(1).close();
+        running.countDown();
+        for (; !done.get(); fastCycles.incrementAndGet()) {
+          fast.semaphore("busy").acquire(1).close();
+        }
+        return true;
+      });
     }
-    tasks.add(
-        () -> {
-          try {
-            assertThat(running.await(1, MINUTES)).isTrue();
-            // Only cycles that had competition count.
-            for (int contended = 0; contended < 5; ) {
-              int before = fastCycles.get();
-              slow.semaphore("busy").acquire(1).close();
-              contended += fastCycles.get() > before ? 1 : 0;
-            }
-            return true;
-          } finally {
-            done.set(true);
-          }
-        });
+    tasks.add(() -> {
+      try {
+        assertThat(running.await(1, MINUTES)).isTrue();
+        // Only cycles that had competition count.
+        for (int contended = 0; contended < 5; ) {
+          int before = fastCycles.get();
+          slow.semaphore("busy").acquire(1).close();
+          contended += fastCycles.get() > before ? 1 : 0;
+        }
+        return true;
+      } finally {
+        done.set(true);
+      }
+    });
 
     StoreFixture.inParallel(tasks);
 

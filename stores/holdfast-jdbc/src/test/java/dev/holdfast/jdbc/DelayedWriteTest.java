@@ -71,11 +71,8 @@ class DelayedWriteTest {
     RawSession session = database.session(network.dataSource());
     String clock = database.isPostgres() ? "clock_timestamp()" : "UTC_TIMESTAMP(6)";
     HeldWrite insert = network.holdNextWrite();
-    network.rewrite(
-        text ->
-            text.startsWith("INSERT")
-                ? text.replace(clock, clock + " + INTERVAL '1' MINUTE")
-                : text);
+    network.rewrite(text ->
+        text.startsWith("INSERT") ? text.replace(clock, clock + " + INTERVAL '1' MINUTE") : text);
     CompletionStage<RequestAnswer> answer = session.spi().request(tryOnce("job"));
     insert.awaitArrival();
     network.rewrite(UnaryOperator.identity());
@@ -136,11 +133,10 @@ class DelayedWriteTest {
     String clock = database.isPostgres() ? "clock_timestamp()" : "UTC_TIMESTAMP(6)";
     AtomicInteger inserts = new AtomicInteger();
     // The write that should shut the delayed one out misses its own time limit.
-    network.rewrite(
-        text ->
-            text.startsWith("INSERT") && inserts.incrementAndGet() == 2
-                ? text.replace(clock, clock + " + INTERVAL '1' MINUTE")
-                : text);
+    network.rewrite(text ->
+        text.startsWith("INSERT") && inserts.incrementAndGet() == 2
+            ? text.replace(clock, clock + " + INTERVAL '1' MINUTE")
+            : text);
 
     HeldWrite insert = timeOutAnAcquireAndReleaseIt(network, session);
 

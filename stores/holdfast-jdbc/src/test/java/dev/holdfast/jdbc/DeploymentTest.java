@@ -67,14 +67,13 @@ class DeploymentTest {
   void groupReplication_isRefusedWithSeveralPrimaries_andNamedWithStaleFailovers()
       throws SQLException {
     try (StoreFixture database = new StoreFixture(MYSQL)) {
-      database.useOwnServer(
-          program ->
-              DatabaseServer.startWith(
-                  program,
-                  "--log-bin=binlog",
-                  "--plugin-load-add=group_replication.so",
-                  "--group-replication-start-on-boot=OFF",
-                  "--group-replication-group-name=aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa"));
+      database.useOwnServer(program ->
+          DatabaseServer.startWith(
+              program,
+              "--log-bin=binlog",
+              "--plugin-load-add=group_replication.so",
+              "--group-replication-start-on-boot=OFF",
+              "--group-replication-group-name=aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa"));
       LockClient running = database.client();
       assertThat(finding(running, "replication").status()).isEqualTo(Status.OK);
 

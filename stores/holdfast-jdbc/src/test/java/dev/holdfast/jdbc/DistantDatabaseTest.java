@@ -80,13 +80,12 @@ class DistantDatabaseTest {
   private static AtomicInteger countRoundTripsOfFirstConnection(TcpProxy proxy) {
     AtomicInteger count = new AtomicInteger();
     AtomicReference<Direction> last = new AtomicReference<>(Direction.TO_SERVER);
-    proxy.observeChunks(
-        (direction, chunk) -> {
-          boolean turned = last.getAndSet(direction) != direction;
-          if (turned && direction == Direction.TO_CLIENT && proxy.connectionsAccepted() == 1) {
-            count.incrementAndGet();
-          }
-        });
+    proxy.observeChunks((direction, chunk) -> {
+      boolean turned = last.getAndSet(direction) != direction;
+      if (turned && direction == Direction.TO_CLIENT && proxy.connectionsAccepted() == 1) {
+        count.incrementAndGet();
+      }
+    });
     return count;
   }
 }

@@ -60,14 +60,13 @@ class FailedAttemptTest extends InterceptedSession {
   void releaseWhoseWritesAndMarkFail_isNotConfirmed(StoreFixture database) throws Exception {
     open(database);
     Request held = session.acquire("job");
-    network.rewrite(
-        text -> {
-          boolean marksTheEntry = text.contains("GREATEST(version + 1");
-          if (marksTheEntry) {
-            session.skipPastTheTimeout();
-          }
-          return text.startsWith("UPDATE") ? text + " AND FALSE" : text;
-        });
+    network.rewrite(text -> {
+      boolean marksTheEntry = text.contains("GREATEST(version + 1");
+      if (marksTheEntry) {
+        session.skipPastTheTimeout();
+      }
+      return text.startsWith("UPDATE") ? text + " AND FALSE" : text;
+    });
 
     assertUnavailable(session.spi().release(held.resource(), held.id()));
   }

@@ -138,11 +138,10 @@ class FailoverRulesTest {
     AtomicInteger scans = new AtomicInteger();
     // Fails the scan, also when it is repeated on a new connection, and changes the server's
     // identity.
-    network.rewrite(
-        text ->
-            text.contains("POSITION(? IN state)") && scans.incrementAndGet() <= 2
-                ? "INVALID " + text
-                : text.replace("SELECT CONCAT_WS(' ',", "SELECT CONCAT_WS(' ', 'promoted',"));
+    network.rewrite(text ->
+        text.contains("POSITION(? IN state)") && scans.incrementAndGet() <= 2
+            ? "INVALID " + text
+            : text.replace("SELECT CONCAT_WS(' ',", "SELECT CONCAT_WS(' ', 'promoted',"));
 
     session.renewHolding(kept);
 

@@ -131,13 +131,12 @@ class FloorTest {
     assertThat(handoff.deliver()).isZero();
     await(released);
     Waits.await("the successor")
-        .untilAsserted(
-            () ->
-                assertThat(database.row("job").entries())
-                    .filteredOn(entry -> !entry.released() && !entry.id().equals(held.id()))
-                    .extracting(Entry::sequence)
-                    .singleElement()
-                    .matches(sequence -> sequence > floor));
+        .untilAsserted(() ->
+            assertThat(database.row("job").entries())
+                .filteredOn(entry -> !entry.released() && !entry.id().equals(held.id()))
+                .extracting(Entry::sequence)
+                .singleElement()
+                .matches(sequence -> sequence > floor));
   }
 
   @OnEachDatabase
@@ -201,14 +200,13 @@ class FloorTest {
     for (int client = 0; client < clients; client++) {
       RawSession session = database.session(network.dataSource());
       long first = base + client;
-      raisers.add(
-          () -> {
-            IntStream.range(0, raises)
-                .mapToObj(i -> session.store().raiseSequences(first + (long) i * clients))
-                .toList()
-                .forEach(raise -> await(raise));
-            return true;
-          });
+      raisers.add(() -> {
+        IntStream.range(0, raises)
+            .mapToObj(i -> session.store().raiseSequences(first + (long) i * clients))
+            .toList()
+            .forEach(raise -> await(raise));
+        return true;
+      });
     }
     int before = network.statements().size();
 
@@ -268,12 +266,11 @@ class FloorTest {
       StatementInterceptor network, int count, ThrowingRunnable action) {
     Waits.await(count + " statements")
         .pollInSameThread()
-        .untilAsserted(
-            () -> {
-              int before = network.statements().size();
-              action.run();
-              assertThat(network.statements().stream().skip(before)).hasSize(count);
-            });
+        .untilAsserted(() -> {
+          int before = network.statements().size();
+          action.run();
+          assertThat(network.statements().stream().skip(before)).hasSize(count);
+        });
   }
 
   private static long raiseByADay(StoreFixture database, RawSession session) throws SQLException {

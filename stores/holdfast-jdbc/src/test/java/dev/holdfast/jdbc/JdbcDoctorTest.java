@@ -118,10 +118,8 @@ class JdbcDoctorTest {
     try (DatabaseServer server = DatabaseServer.startWith(POSTGRESQL, "--wal_level=logical");
         TestTables tables = new TestTables(server)) {
       try (DatabaseServer unused = server.startStandby()) {
-        tables.run(
-            t ->
-                t.sql()
-                    .queryString("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')"));
+        tables.run(t ->
+            t.sql().queryString("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')"));
         execute(tables, "CREATE PUBLICATION feed");
         execute(
             tables,

@@ -87,16 +87,14 @@ public abstract class JdbcUnderTest implements StoreUnderTest {
     long now = tables.run(t -> t.reader().read(List.of(), List.of(), List.of()).clock());
     return rows.stream()
         .filter(row -> row.key().isResource())
-        .flatMap(
-            row ->
-                row.entries().stream()
-                    .filter(
-                        entry ->
-                            entry.holdUntil() > now
-                                || (sessions.contains(entry.session())
-                                    && !entry.released()
-                                    && !entry.isPastDeadline(now)))
-                    .map(entry -> row.key() + " " + entry.id()))
+        .flatMap(row ->
+            row.entries().stream()
+                .filter(entry ->
+                    entry.holdUntil() > now
+                        || (sessions.contains(entry.session())
+                            && !entry.released()
+                            && !entry.isPastDeadline(now)))
+                .map(entry -> row.key() + " " + entry.id()))
         .toList();
   }
 

@@ -27,10 +27,8 @@ class KeptFenceTest {
 
   static Stream<Arguments> singleAndGroupedWrites() {
     return Stream.of(Isolation.values())
-        .flatMap(
-            level ->
-                Stream.of(
-                    Arguments.of(level, List.of("a")), Arguments.of(level, List.of("a", "b"))));
+        .flatMap(level ->
+            Stream.of(Arguments.of(level, List.of("a")), Arguments.of(level, List.of("a", "b"))));
   }
 
   @ParameterizedTest

@@ -67,13 +67,12 @@ class LostWritesTest extends InterceptedSession {
           backup.version(),
           RowReader.PAGE_SIZE);
       AtomicBoolean failNextRead = new AtomicBoolean(true);
-      network.rewrite(
-          text -> {
-            if (text.contains("THEN NULL ELSE state") && failNextRead.getAndSet(false)) {
-              throw new IllegalStateException("The driver has failed");
-            }
-            return onAnotherServer(text);
-          });
+      network.rewrite(text -> {
+        if (text.contains("THEN NULL ELSE state") && failNextRead.getAndSet(false)) {
+          throw new IllegalStateException("The driver has failed");
+        }
+        return onAnotherServer(text);
+      });
 
       session.renew();
 

@@ -80,11 +80,10 @@ class NotificationTest {
     inUse.close();
     database.awaitEntries("in use", 0);
     Waits.await("caching again")
-        .until(
-            () -> {
-              caching.lock("later").acquire().close();
-              return database.row("later").entries().size() == 1;
-            });
+        .until(() -> {
+          caching.lock("later").acquire().close();
+          return database.row("later").entries().size() == 1;
+        });
   }
 
   @Test
@@ -132,12 +131,11 @@ class NotificationTest {
 
   static void awaitListenerSocket(LockClient client) {
     Waits.await("a read from the listener's socket")
-        .until(
-            () ->
-                Thread.getAllStackTraces().entrySet().stream()
-                    .filter(it -> it.getKey().getName().endsWith("-listen-" + client.name()))
-                    .flatMap(it -> Stream.of(it.getValue()))
-                    .anyMatch(it -> it.getClassName().contains("ListenerSocketFactory")));
+        .until(() ->
+            Thread.getAllStackTraces().entrySet().stream()
+                .filter(it -> it.getKey().getName().endsWith("-listen-" + client.name()))
+                .flatMap(it -> Stream.of(it.getValue()))
+                .anyMatch(it -> it.getClassName().contains("ListenerSocketFactory")));
   }
 
   /** Also checks the driver's timeout on which {@link ListenerSocketFactory} relies. */

@@ -63,9 +63,8 @@ class PausedClientTest {
       child.pause();
       // A statement that the server has received may still be running.
       Waits.await("all rows to be unlocked")
-          .until(
-              () ->
-                  isUnlocked(database, resources) && isUnlocked(database, database.sessionTable()));
+          .until(() ->
+              isUnlocked(database, resources) && isUnlocked(database, database.sessionTable()));
     }
 
     LockClient successor = database.client();

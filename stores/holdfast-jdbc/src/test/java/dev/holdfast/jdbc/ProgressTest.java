@@ -193,30 +193,28 @@ class ProgressTest {
     List<Callable<Integer>> tasks = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       RawSession near = database.session();
-      tasks.add(
-          () -> {
-            while (!done.get()) {
-              Request request = waitFor("job");
-              near.send(request);
-              near.release(request);
-            }
-            return 0;
-          });
+      tasks.add(() -> {
+        while (!done.get()) {
+          Request request = waitFor("job");
+          near.send(request);
+          near.release(request);
+        }
+        return 0;
+      });
     }
-    tasks.add(
-        () -> {
-          try {
-            int before = resourceWrites(network);
-            for (int i = 0; i < 2; i++) {
-              Request request = waitFor("job");
-              slow.send(request);
-              assertThat(slow.release(request)).isEqualTo(ReleaseAnswer.Outcome.RELEASED);
-            }
-            return resourceWrites(network) - before;
-          } finally {
-            done.set(true);
-          }
-        });
+    tasks.add(() -> {
+      try {
+        int before = resourceWrites(network);
+        for (int i = 0; i < 2; i++) {
+          Request request = waitFor("job");
+          slow.send(request);
+          assertThat(slow.release(request)).isEqualTo(ReleaseAnswer.Outcome.RELEASED);
+        }
+        return resourceWrites(network) - before;
+      } finally {
+        done.set(true);
+      }
+    });
 
     int writes = StoreFixture.inParallel(tasks).get(3);
     assertThat(writes).isLessThanOrEqualTo(4 * 10);
@@ -242,13 +240,12 @@ class ProgressTest {
       LockClient client =
           database.closeLater(
               JdbcLocks.builder(network.dataSource(), database.pollingOptions()).connect());
-      readers.add(
-          () -> {
-            for (int round = 0; round < rounds; round++) {
-              client.readWriteLock("catalog").readLock().acquire().close();
-            }
-            return true;
-          });
+      readers.add(() -> {
+        for (int round = 0; round < rounds; round++) {
+          client.readWriteLock("catalog").readLock().acquire().close();
+        }
+        return true;
+      });
     }
     int before = network.statements().size();
 
@@ -323,10 +320,9 @@ class ProgressTest {
     }
     proxy.delay(Direction.TO_SERVER, Duration.ofMillis(1));
 
-    leases.forEach(
-        lease -> {
-          var unused = lease.join().closeAsync();
-        });
+    leases.forEach(lease -> {
+      var unused = lease.join().closeAsync();
+    });
     client.close();
 
     assertThat(database.count(database.sessionTable())).isZero();

@@ -96,10 +96,9 @@ class SemisynchronousTest {
   private static StoreFixture start(DatabaseProgram program, String... filter) {
     String[] options = {"--log-bin=binlog", "--server-id=1", "--sync-binlog=1"};
     StoreFixture database = new StoreFixture(program);
-    database.useOwnServer(
-        each ->
-            DatabaseServer.startWith(
-                each, Stream.of(options, filter).flatMap(Stream::of).toArray(String[]::new)));
+    database.useOwnServer(each ->
+        DatabaseServer.startWith(
+            each, Stream.of(options, filter).flatMap(Stream::of).toArray(String[]::new)));
     return database;
   }
 

@@ -110,11 +110,10 @@ class SessionExpiryTest {
     RawSession session = database.session(network.dataSource());
     expire(database, session);
     CompletableFuture<Boolean> bothStarted = new CompletableFuture<>();
-    network.rewrite(
-        text -> {
-          await(bothStarted);
-          return text;
-        });
+    network.rewrite(text -> {
+      await(bothStarted);
+      return text;
+    });
 
     var first = session.spi().renew();
     var second = session.spi().renew();

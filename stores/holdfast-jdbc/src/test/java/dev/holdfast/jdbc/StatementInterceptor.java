@@ -112,13 +112,12 @@ final class StatementInterceptor {
   /** Runs the action once, on the client's thread, before the next statement with this text. */
   void beforeNext(String part, Runnable action) {
     AtomicBoolean pending = new AtomicBoolean(true);
-    rewrite(
-        text -> {
-          if (text.contains(part) && pending.getAndSet(false)) {
-            action.run();
-          }
-          return text;
-        });
+    rewrite(text -> {
+      if (text.contains(part) && pending.getAndSet(false)) {
+        action.run();
+      }
+      return text;
+    });
   }
 
   /** The server's ids of the connections so far. A client opens the one for lock calls first. */

@@ -66,33 +66,30 @@ final class TestTables implements AutoCloseable {
 
   /** The rows that have a state. */
   List<Row> usedRows() {
-    return run(
-        t ->
-            t.sql()
-                .query(
-                    "SELECT name, version, fence, state FROM %s WHERE length(state) > 0"
-                        .formatted(names.resource()),
-                    row ->
-                        Row.parse(
-                            RowKey.parse(row.getBytes(1)).orElseThrow(),
-                            row.getLong(2),
-                            row.getLong(3),
-                            row.getBytes(4))));
+    return run(t ->
+        t.sql()
+            .query(
+                "SELECT name, version, fence, state FROM %s WHERE length(state) > 0"
+                    .formatted(names.resource()),
+                row ->
+                    Row.parse(
+                        RowKey.parse(row.getBytes(1)).orElseThrow(),
+                        row.getLong(2),
+                        row.getLong(3),
+                        row.getBytes(4))));
   }
 
   /** The ids of the unexpired sessions. */
   List<String> sessions() {
-    return run(
-        t -> {
-          List<String> all =
-              t.sql()
-                  .query(
-                      "SELECT id FROM " + names.session(),
-                      row -> new String(row.getBytes(1), UTF_8));
-          all.removeAll(t.sessions().expired(Integer.MAX_VALUE));
-          all.remove(SessionTable.FLOOR_ID);
-          return all;
-        });
+    return run(t -> {
+      List<String> all =
+          t.sql()
+              .query(
+                  "SELECT id FROM " + names.session(), row -> new String(row.getBytes(1), UTF_8));
+      all.removeAll(t.sessions().expired(Integer.MAX_VALUE));
+      all.remove(SessionTable.FLOOR_ID);
+      return all;
+    });
   }
 
   void deleteRow(RowKey key) {

@@ -245,9 +245,8 @@ class TlsAddressTest {
             "name the issuer",
             address(scheme, "127.0.0.1:" + tls, options, issuer),
             "use a host name")
-        .forEach(
-            (address, remedy) ->
-                assertThatThrownBy(() -> LockClient.connect(address)).hasMessageContaining(remedy));
+        .forEach((address, remedy) ->
+            assertThatThrownBy(() -> LockClient.connect(address)).hasMessageContaining(remedy));
   }
 
   @Test

@@ -92,9 +92,8 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
             this::beginPauses);
     this.shards =
         IntStream.range(0, ShardKeys.shardCount(options.topology() == Topology.CLUSTER))
-            .mapToObj(
-                number ->
-                    new RedisShard(number, options, context, errors, connectionManager, shared))
+            .mapToObj(number ->
+                new RedisShard(number, options, context, errors, connectionManager, shared))
             .toList();
     this.context = context;
     this.redissonCommands =
@@ -265,11 +264,10 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
     return shards
         .get(attempt * shards.size() / CONNECT_ATTEMPTS)
         .connect()
-        .exceptionallyCompose(
-            failure ->
-                shards.size() > 1 && attempt + 1 < CONNECT_ATTEMPTS && !isRefused(failure)
-                    ? connect(attempt + 1)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            shards.size() > 1 && attempt + 1 < CONNECT_ATTEMPTS && !isRefused(failure)
+                ? connect(attempt + 1)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private static boolean isRefused(Throwable failure) {
@@ -342,18 +340,16 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
             .map(shard -> shard.admin().readActivity(limit).toCompletableFuture())
             .toList();
     return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
-        .handle(
-            (done, failure) ->
-                reads.stream().filter(read -> !read.isCompletedExceptionally()).toList())
-        .thenCompose(
-            answered ->
-                answered.isEmpty()
-                    ? reads.get(0)
-                    : CompletableFuture.completedFuture(
-                        answered.stream()
-                            .flatMap(read -> read.getNow(List.of()).stream())
-                            .limit(limit)
-                            .toList()));
+        .handle((done, failure) ->
+            reads.stream().filter(read -> !read.isCompletedExceptionally()).toList())
+        .thenCompose(answered ->
+            answered.isEmpty()
+                ? reads.get(0)
+                : CompletableFuture.completedFuture(
+                    answered.stream()
+                        .flatMap(read -> read.getNow(List.of()).stream())
+                        .limit(limit)
+                        .toList()));
   }
 
   private CompletionStage<ListPage> listHoldfastLayout(NamePattern pattern, String cursor) {
@@ -381,11 +377,10 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
         .get(shardOf(resource))
         .admin()
         .revoke(resource, sequence, token, force)
-        .thenCompose(
-            reply ->
-                redissonCommands == null
-                    ? CompletableFuture.completedFuture(reply)
-                    : redissonCommands.revoke(resource.name(), sequence, reply));
+        .thenCompose(reply ->
+            redissonCommands == null
+                ? CompletableFuture.completedFuture(reply)
+                : redissonCommands.revoke(resource.name(), sequence, reply));
   }
 
   @Override
@@ -405,11 +400,10 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
   public CompletionStage<Void> close() {
     connectionManager
         .close()
-        .whenComplete(
-            (done, failure) -> {
-              shards.forEach(RedisShard::clearSessions);
-              closed.complete(null);
-            });
+        .whenComplete((done, failure) -> {
+          shards.forEach(RedisShard::clearSessions);
+          closed.complete(null);
+        });
     return closed.copy();
   }
 }

@@ -266,10 +266,9 @@ class ClusterTest {
       for (CompletionStage<RequestAnswer> reply : replies) {
         assertThatThrownBy(() -> get(reply))
             .isInstanceOf(StoreUnavailableException.class)
-            .matches(
-                failure ->
-                    migrated == MigratedKeys.ALL
-                        || b.store().isMoving((StoreUnavailableException) failure));
+            .matches(failure ->
+                migrated == MigratedKeys.ALL
+                    || b.store().isMoving((StoreUnavailableException) failure));
       }
       if (migrated != MigratedKeys.ALL) {
         assertThat(raw.info("commandstats").get("cmdstat_evalsha"))

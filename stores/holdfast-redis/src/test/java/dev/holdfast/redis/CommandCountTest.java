@@ -171,13 +171,12 @@ class CommandCountTest {
       a.session()
           .request(tryOnceRequest(id, name))
           .thenCompose(granted -> a.session().release(Peer.lock(name), new RequestId(id)))
-          .whenComplete(
-              (reply, failure) -> {
-                if (failure == null && reply.outcome() == ReleaseAnswer.Outcome.RELEASED) {
-                  released.incrementAndGet();
-                }
-                inFlight.release();
-              });
+          .whenComplete((reply, failure) -> {
+            if (failure == null && reply.outcome() == ReleaseAnswer.Outcome.RELEASED) {
+              released.incrementAndGet();
+            }
+            inFlight.release();
+          });
     }
     inFlight.acquire(500);
     assertThat(released).hasValue(100_000);

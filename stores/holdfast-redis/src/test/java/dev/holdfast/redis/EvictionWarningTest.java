@@ -100,15 +100,14 @@ class EvictionWarningTest {
         RedisServer promoted = group.failOver();
         await()
             .atMost(WAIT_TIMEOUT)
-            .untilAsserted(
-                () -> {
-                  assertThat(warningClient.storeWarnings())
-                      .singleElement()
-                      .asString()
-                      .contains(hostAndPort(promoted));
-                  assertThatThrownBy(() -> refusingClient.list("*").toList())
-                      .hasMessageContaining("eviction=refuse");
-                });
+            .untilAsserted(() -> {
+              assertThat(warningClient.storeWarnings())
+                  .singleElement()
+                  .asString()
+                  .contains(hostAndPort(promoted));
+              assertThatThrownBy(() -> refusingClient.list("*").toList())
+                  .hasMessageContaining("eviction=refuse");
+            });
 
         command(promoted, "CONFIG", "SET", "maxmemory-policy", "noeviction");
         command(promoted, "CLIENT", "KILL", "USER", "default");

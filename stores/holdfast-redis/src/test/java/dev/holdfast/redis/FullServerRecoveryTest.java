@@ -61,10 +61,9 @@ class FullServerRecoveryTest {
         leases.forEach(lease -> assertThat(lease).succeedsWithin(WAIT_TIMEOUT));
         limit = reduceMemoryLimit(raw);
         assertFull(client);
-        leases.forEach(
-            lease -> {
-              var unused = lease.join().closeAsync();
-            });
+        leases.forEach(lease -> {
+          var unused = lease.join().closeAsync();
+        });
       }
       assertThat(keyCount(raw)).isLessThan(PERMANENT_KEYS);
       assertThat(usedMemory(raw)).isLessThan(limit);
@@ -173,11 +172,10 @@ class FullServerRecoveryTest {
     try (Peer peer = Peer.connect(uri + Peer.LONG_TIMEOUT, "killed")) {
       List<CompletableFuture<?>> calls =
           IntStream.range(0, LOCKS)
-              .<CompletableFuture<?>>mapToObj(
-                  i ->
-                      peer.session()
-                          .request(Peer.tryOnceRequest("r" + i, PADDING + i))
-                          .toCompletableFuture())
+              .<CompletableFuture<?>>mapToObj(i ->
+                  peer.session()
+                      .request(Peer.tryOnceRequest("r" + i, PADDING + i))
+                      .toCompletableFuture())
               .toList();
       calls.forEach(call -> assertThat(call).succeedsWithin(WAIT_TIMEOUT));
       expireSession(peer, raw, sessionTable);

@@ -281,10 +281,8 @@ class FullServerTest {
     long oldDeadlineNanos = System.nanoTime() + TTL.toNanos();
     await()
         .atMost(WAIT_TIMEOUT)
-        .until(
-            () ->
-                !lease.isHeld()
-                    || System.nanoTime() + lease.remaining().toNanos() > oldDeadlineNanos);
+        .until(() ->
+            !lease.isHeld() || System.nanoTime() + lease.remaining().toNanos() > oldDeadlineNanos);
     assertThat(lease.lossReason()).isEmpty();
     assertThat(lease.isHeld()).isTrue();
     servers.forEach(FullServerTest::assertFull);

@@ -221,15 +221,14 @@ class HandoverTest {
       save(previous);
       nextAdmin.command("CLIENT", "PAUSE", "30000", "WRITE");
       Future<?> failover =
-          threads.submit(
-              () -> {
-                awaitWrite(previous);
-                previous.kill();
-                await().atMost(WAIT).until(() -> !isAttached(holder));
-                previous.restartWithData();
-                await().atMost(WAIT).until(() -> isAttached(holder));
-                return nextAdmin.command("CLIENT", "UNPAUSE");
-              });
+          threads.submit(() -> {
+            awaitWrite(previous);
+            previous.kill();
+            await().atMost(WAIT).until(() -> !isAttached(holder));
+            previous.restartWithData();
+            await().atMost(WAIT).until(() -> isAttached(holder));
+            return nextAdmin.command("CLIENT", "UNPAUSE");
+          });
 
       assertThat(lock.tryLock(WAIT, Duration.ofMinutes(5))).isTrue();
       failover.get();

@@ -46,12 +46,11 @@ class LatchRestartTest {
 
   private void awaitWaiterCount(long count) {
     await()
-        .until(
-            () -> {
-              try (RawRedis raw = server.raw()) {
-                return raw.command("HLEN", WAITERS_KEY).equals(count);
-              }
-            });
+        .until(() -> {
+          try (RawRedis raw = server.raw()) {
+            return raw.command("HLEN", WAITERS_KEY).equals(count);
+          }
+        });
   }
 
   @Test

@@ -87,10 +87,9 @@ class PlannedFailoverTest {
   private void awaitRefusedPromotion() {
     await()
         .atMost(WAIT)
-        .until(
-            () ->
-                group.replicas().stream()
-                    .anyMatch(replica -> !List.of().equals(command(replica, "ACL", "LOG"))));
+        .until(() ->
+            group.replicas().stream()
+                .anyMatch(replica -> !List.of().equals(command(replica, "ACL", "LOG"))));
   }
 
   private boolean isFailingOver() {
@@ -102,13 +101,11 @@ class PlannedFailoverTest {
     await()
         .atMost(WAIT)
         .ignoreExceptions()
-        .until(
-            () ->
-                replicas.stream()
-                    .anyMatch(
-                        replica ->
-                            String.valueOf(command(replica, "INFO", "replication"))
-                                .contains("role:master")));
+        .until(() ->
+            replicas.stream()
+                .anyMatch(replica ->
+                    String.valueOf(command(replica, "INFO", "replication"))
+                        .contains("role:master")));
   }
 
   @ParameterizedTest
@@ -204,11 +201,10 @@ class PlannedFailoverTest {
   @Test
   @Tag("full")
   void recoveryDuringAStuckFailover_losesNoLease() throws Exception {
-    keepsLeasesInAStuckFailover(
-        () -> {
-          command(group.primary(), "DEBUG", "CHANGE-REPL-ID");
-          killLockConnections(group.primary());
-        });
+    keepsLeasesInAStuckFailover(() -> {
+      command(group.primary(), "DEBUG", "CHANGE-REPL-ID");
+      killLockConnections(group.primary());
+    });
   }
 
   private static void killLockConnections(RedisServer server) {

@@ -77,16 +77,14 @@ class ProtocolPageTest {
     List<ConsoleExample> examples = readExamples();
     assertThat(examples).hasSizeGreaterThan(10);
     return examples.stream()
-        .map(
-            example ->
-                DynamicTest.dynamicTest(
-                    example.command(), () -> check(example, server.port(), billing, reports)))
-        .onClose(
-            () -> {
-              closeQuietly(billing);
-              closeQuietly(reports);
-              server.close();
-            });
+        .map(example ->
+            DynamicTest.dynamicTest(
+                example.command(), () -> check(example, server.port(), billing, reports)))
+        .onClose(() -> {
+          closeQuietly(billing);
+          closeQuietly(reports);
+          server.close();
+        });
   }
 
   /** Creates a latch with a count of 3, counts it down once, and adds one waiter. */

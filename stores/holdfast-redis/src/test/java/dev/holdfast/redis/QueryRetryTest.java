@@ -164,18 +164,17 @@ class QueryRetryTest {
     try (LockClient client = LockClient.connect(uri)) {
       client.semaphore("name").trySetPermits(3);
       CompletableFuture<Integer> iterations =
-          CompletableFuture.supplyAsync(
-              () -> {
-                int count = 0;
-                for (boolean last = false; !last; count++) {
-                  last = failoverDone.get();
-                  client.semaphore("name").availablePermits();
-                  client.lock("other" + count).isLocked();
-                  client.countDownLatch("name").getCount();
-                  client.list("name").forEach(each -> {});
-                }
-                return count;
-              });
+          CompletableFuture.supplyAsync(() -> {
+            int count = 0;
+            for (boolean last = false; !last; count++) {
+              last = failoverDone.get();
+              client.semaphore("name").availablePermits();
+              client.lock("other" + count).isLocked();
+              client.countDownLatch("name").getCount();
+              client.list("name").forEach(each -> {});
+            }
+            return count;
+          });
       failOver.run();
       failoverDone.set(true);
       assertThat(iterations.get(60, TimeUnit.SECONDS)).isPositive();

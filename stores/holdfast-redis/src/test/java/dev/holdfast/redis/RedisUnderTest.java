@@ -198,18 +198,16 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
    */
   @Override
   public List<String> leftovers() {
-    return onEachPrimary(
-        raw -> {
-          // Cache the live sessions. Their Redis hash also holds the sweep index, so reading it
-          // once per key would be quadratic.
-          Map<String, List<String>> liveSessionsByTable = new HashMap<>();
-          return keys(raw, "*").stream()
-              .filter(
-                  key ->
-                      !PERMANENT_KEY.matcher(key).matches()
-                          && !isAllowedLeftover(raw, key, liveSessionsByTable))
-              .toList();
-        });
+    return onEachPrimary(raw -> {
+      // Cache the live sessions. Their Redis hash also holds the sweep index, so reading it
+      // once per key would be quadratic.
+      Map<String, List<String>> liveSessionsByTable = new HashMap<>();
+      return keys(raw, "*").stream()
+          .filter(key ->
+              !PERMANENT_KEY.matcher(key).matches()
+                  && !isAllowedLeftover(raw, key, liveSessionsByTable))
+          .toList();
+    });
   }
 
   private static boolean isAllowedLeftover(
@@ -257,16 +255,12 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
   @Override
   public int awaiting(ResourceId latch) {
-    return onEachPrimary(
-            raw ->
-                keysOf(raw, "dw", latch).stream()
-                    .map(
-                        key ->
-                            awaiting(
-                                raw,
-                                key,
-                                liveSessions(raw, key.substring(0, key.indexOf("}:") + 2) + "s")))
-                    .toList())
+    return onEachPrimary(raw ->
+            keysOf(raw, "dw", latch).stream()
+                .map(key ->
+                    awaiting(
+                        raw, key, liveSessions(raw, key.substring(0, key.indexOf("}:") + 2) + "s")))
+                .toList())
         .stream()
         .mapToInt(Integer::intValue)
         .sum();
@@ -307,20 +301,16 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
 
   @Override
   public List<String> sessions() {
-    return onEachPrimary(
-        raw ->
-            keys(raw, "{hf:*}:s").stream()
-                .flatMap(key -> liveSessions(raw, key).stream())
-                .toList());
+    return onEachPrimary(raw ->
+        keys(raw, "{hf:*}:s").stream().flatMap(key -> liveSessions(raw, key).stream()).toList());
   }
 
   @Override
   public void endSession(String sessionId) {
-    onEachPrimary(
-        raw -> {
-          keys(raw, "{hf:*}:s").forEach(key -> raw.command("HDEL", key, sessionId));
-          return List.of();
-        });
+    onEachPrimary(raw -> {
+      keys(raw, "{hf:*}:s").forEach(key -> raw.command("HDEL", key, sessionId));
+      return List.of();
+    });
   }
 
   @Override
@@ -331,13 +321,12 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
           case SEMAPHORE -> List.of("m", "mq", "mw", "mh");
           case LATCH -> List.of("d", "dc", "dw");
         };
-    onEachPrimary(
-        raw -> {
-          kinds.stream()
-              .flatMap(keyKind -> keysOf(raw, keyKind, resource).stream())
-              .forEach(key -> raw.command("DEL", key));
-          return List.of();
-        });
+    onEachPrimary(raw -> {
+      kinds.stream()
+          .flatMap(keyKind -> keysOf(raw, keyKind, resource).stream())
+          .forEach(key -> raw.command("DEL", key));
+      return List.of();
+    });
   }
 
   /** Starts the same topology, of which the primaries restart. */
@@ -357,13 +346,12 @@ public abstract sealed class RedisUnderTest implements StoreUnderTest {
     // A Cluster must form again, and a replica must reconnect.
     Waits.await("all primaries to accept writes")
         .ignoreExceptionsInstanceOf(HoldfastException.class)
-        .until(
-            () -> {
-              try (LockClient client = LockClient.connect(uri)) {
-                client.raiseTokens(1);
-                return true;
-              }
-            });
+        .until(() -> {
+          try (LockClient client = LockClient.connect(uri)) {
+            client.raiseTokens(1);
+            return true;
+          }
+        });
   }
 
   @Override

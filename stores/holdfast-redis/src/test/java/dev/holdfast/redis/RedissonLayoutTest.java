@@ -214,11 +214,10 @@ class RedissonLayoutTest {
       await()
           .atMost(WAIT)
           .pollInterval(Duration.ofMillis(500))
-          .until(
-              () -> {
-                proxy.cut();
-                return hashTtlMillis() == -2;
-              });
+          .until(() -> {
+            proxy.cut();
+            return hashTtlMillis() == -2;
+          });
       assertThat(lease.isHeld()).isFalse();
     }
   }

@@ -209,13 +209,12 @@ class ReplicasTest {
     for (int i = 0; i < 64; i++) {
       String name = "k" + i;
       rounds.add(
-          threads.submit(
-              () -> {
-                for (int round = 0; round < 20; round++) {
-                  client.lock(name).acquire().close();
-                }
-                return null;
-              }));
+          threads.submit(() -> {
+            for (int round = 0; round < 20; round++) {
+              client.lock(name).acquire().close();
+            }
+            return null;
+          }));
     }
     for (Future<?> round : rounds) {
       round.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -278,11 +277,10 @@ class ReplicasTest {
     long deadline = deadlineNanos(lease);
     await()
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              assertThat(isValidBeyond(lease, deadline)).isFalse();
-              return !lease.isHeld();
-            });
+        .until(() -> {
+          assertThat(isValidBeyond(lease, deadline)).isFalse();
+          return !lease.isHeld();
+        });
   }
 
   @Test
@@ -312,11 +310,10 @@ class ReplicasTest {
     replica.resume();
     await()
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              assertThat(lease.isHeld()).isTrue();
-              return isValidBeyond(lease, deadline);
-            });
+        .until(() -> {
+          assertThat(lease.isHeld()).isTrue();
+          return isValidBeyond(lease, deadline);
+        });
   }
 
   @Test

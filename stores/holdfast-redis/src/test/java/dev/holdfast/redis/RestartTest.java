@@ -411,22 +411,21 @@ class RestartTest {
     for (int i = 0; i < 3; i++) {
       DistributedLock lock = redis.rival().lock("n");
       workers.add(
-          threads.submit(
-              () -> {
-                while (!stop.get()) {
-                  try (Lease lease = lock.acquire(ofMinutes(2))) {
-                    overlaps.addAndGet(working.getAndIncrement());
-                    tokens.add(lease.fencingToken());
-                    // Work that outlasts a restart, and never checks its lease.
-                    Thread.sleep(500);
-                    working.decrementAndGet();
-                  } catch (ReleaseUnknownException e) {
-                    // After a slow restart, the release can begin before the lease is reclaimed.
-                    unknownReleases.add(e);
-                  }
-                }
-                return null;
-              }));
+          threads.submit(() -> {
+            while (!stop.get()) {
+              try (Lease lease = lock.acquire(ofMinutes(2))) {
+                overlaps.addAndGet(working.getAndIncrement());
+                tokens.add(lease.fencingToken());
+                // Work that outlasts a restart, and never checks its lease.
+                Thread.sleep(500);
+                working.decrementAndGet();
+              } catch (ReleaseUnknownException e) {
+                // After a slow restart, the release can begin before the lease is reclaimed.
+                unknownReleases.add(e);
+              }
+            }
+            return null;
+          }));
     }
     try {
       for (int restart = 0; restart < 10; restart++) {

@@ -58,13 +58,12 @@ class RestrictedServerTest {
       assertCanLock(client);
       await()
           .atMost(WAIT_TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThat(log.messages())
-                      .filteredOn(warning -> warning.contains(hostAndPort(server)))
-                      .singleElement()
-                      .asString()
-                      .contains("forbids " + command));
+          .untilAsserted(() ->
+              assertThat(log.messages())
+                  .filteredOn(warning -> warning.contains(hostAndPort(server)))
+                  .singleElement()
+                  .asString()
+                  .contains("forbids " + command));
     }
   }
 
@@ -141,10 +140,9 @@ class RestrictedServerTest {
       assertThat(peer.log.events())
           .filteredOn(Event.Attached.class::isInstance)
           .first()
-          .satisfies(
-              event ->
-                  assertThat(((Event.Attached) event).missing())
-                      .containsExactly(new RequestId("lost")));
+          .satisfies(event ->
+              assertThat(((Event.Attached) event).missing())
+                  .containsExactly(new RequestId("lost")));
     }
   }
 
@@ -167,10 +165,9 @@ class RestrictedServerTest {
       command(server, "CLIENT", "KILL", "USER", "default");
       await()
           .atMost(WAIT_TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> client.lock("n").tryLock())
-                      .hasMessageContaining("has no vote"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> client.lock("n").tryLock())
+                  .hasMessageContaining("has no vote"));
       assertThat(client.storeWarnings()).singleElement().asString().contains("run_id");
     }
   }

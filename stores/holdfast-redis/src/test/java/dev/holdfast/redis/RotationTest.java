@@ -111,13 +111,12 @@ class RotationTest {
     try (RedisServer server = server();
         LockClient client =
             lenientBuilder("redis://other@" + hostAndPort(server))
-                .credentials(
-                    () -> {
-                      if (calls.incrementAndGet() == 2) {
-                        throw new IOException("the token service is down");
-                      }
-                      return new Credentials("app", password.get());
-                    })
+                .credentials(() -> {
+                  if (calls.incrementAndGet() == 2) {
+                    throw new IOException("the token service is down");
+                  }
+                  return new Credentials("app", password.get());
+                })
                 .connect()) {
       command(server, "CLIENT", "KILL", "USER", "app");
       assertCanLock(client);
@@ -136,11 +135,10 @@ class RotationTest {
   @Test
   void wrongSuppliedPassword_namesTheSupplier_andNotTheSecret() {
     try (RedisServer server = server()) {
-      assertThatThrownBy(
-              () ->
-                  lenientBuilder(server.uri())
-                      .credentials(() -> Credentials.ofPassword("wrong-secret"))
-                      .connect())
+      assertThatThrownBy(() ->
+              lenientBuilder(server.uri())
+                  .credentials(() -> Credentials.ofPassword("wrong-secret"))
+                  .connect())
           .isInstanceOf(StoreRefusedException.class)
           .hasMessageContaining("credentials supplier")
           .hasMessageNotContaining("wrong-secret");

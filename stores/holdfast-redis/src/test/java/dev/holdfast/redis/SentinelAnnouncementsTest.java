@@ -132,13 +132,12 @@ class SentinelAnnouncementsTest {
       await().atMost(WAIT).until(() -> !primaryPort(sentinel).equals(oldPort));
       await()
           .atMost(WAIT)
-          .until(
-              () -> {
-                if (time.elapsedNanos() < ofSeconds(4).toNanos()) {
-                  time.advance(ofMillis(100));
-                }
-                return request.isDone() && opening.isDone();
-              });
+          .until(() -> {
+            if (time.elapsedNanos() < ofSeconds(4).toNanos()) {
+              time.advance(ofMillis(100));
+            }
+            return request.isDone() && opening.isDone();
+          });
       assertThat(request).isCompletedExceptionally();
       assertThat(opening).isCompletedExceptionally();
     } finally {

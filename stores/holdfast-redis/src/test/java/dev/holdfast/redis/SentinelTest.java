@@ -240,13 +240,12 @@ class SentinelTest {
     for (RedisServer server : group.sentinels()) {
       await()
           .atMost(Duration.ofSeconds(10))
-          .untilAsserted(
-              () -> {
-                try (RawRedis raw = server.raw()) {
-                  assertThat(String.valueOf(raw.command("CLIENT", "LIST")))
-                      .doesNotContain("holdfast:leaver");
-                }
-              });
+          .untilAsserted(() -> {
+            try (RawRedis raw = server.raw()) {
+              assertThat(String.valueOf(raw.command("CLIENT", "LIST")))
+                  .doesNotContain("holdfast:leaver");
+            }
+          });
     }
   }
 

@@ -146,11 +146,10 @@ class TlsTest {
       admin.command("CLIENT", "KILL", "USER", "default");
       await()
           .atMost(Duration.ofSeconds(30))
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> client.lock("n").isLocked())
-                      .isInstanceOf(StoreUnavailableException.class)
-                      .hasMessageContaining("key=" + files.clientKey()));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> client.lock("n").isLocked())
+                  .isInstanceOf(StoreUnavailableException.class)
+                  .hasMessageContaining("key=" + files.clientKey()));
       Files.writeString(files.clientKey(), key);
       client.lock("n").acquire(Duration.ofSeconds(30)).close();
     }

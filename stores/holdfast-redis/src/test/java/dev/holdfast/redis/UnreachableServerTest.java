@@ -121,10 +121,9 @@ class UnreachableServerTest {
     try (ServerSocket other = new ServerSocket(0, 50, LOOPBACK)) {
       Thread server = new Thread(() -> respondToAll(other, response));
       server.start();
-      assertThatThrownBy(
-              () ->
-                  LockClient.connect(
-                      "redis://127.0.0.1:" + other.getLocalPort() + "?connectTimeout=5s"))
+      assertThatThrownBy(() ->
+              LockClient.connect(
+                  "redis://127.0.0.1:" + other.getLocalPort() + "?connectTimeout=5s"))
           .isInstanceOf(StoreUnavailableException.class)
           .hasMessageStartingWith(
               "Redis at 127.0.0.1:" + other.getLocalPort() + " can't be reached: ")

@@ -44,10 +44,9 @@ class BurstTest extends ServerFixture {
     assertThat(requestNodeCount()).isEqualTo(count + 500);
     long total = bytes.get();
     Stream.concat(held.stream(), duringStall.stream())
-        .forEach(
-            lease -> {
-              var unused = lease.join().closeAsync();
-            });
+        .forEach(lease -> {
+          var unused = lease.join().closeAsync();
+        });
     client.close();
     await(() -> requestNodeCount() == 0);
     return total;
@@ -76,10 +75,9 @@ class BurstTest extends ServerFixture {
     unrelatedLease.close();
     waits.stream()
         .filter(wait -> !wait.isCompletedExceptionally())
-        .forEach(
-            lease -> {
-              var unused = lease.join().closeAsync();
-            });
+        .forEach(lease -> {
+          var unused = lease.join().closeAsync();
+        });
     client.close();
     await(() -> requestNodeCount() == 0);
   }
@@ -102,15 +100,13 @@ class BurstTest extends ServerFixture {
     AtomicLong requests = new AtomicLong();
     server.observe(request -> requests.incrementAndGet());
     // At most 50 kB per second.
-    proxy.rewriteChunks(
-        chunk -> {
-          LockSupport.parkNanos(chunk.length * 20_000L);
-          return chunk;
-        });
-    held.forEach(
-        lease -> {
-          var unused = lease.join().closeAsync();
-        });
+    proxy.rewriteChunks(chunk -> {
+      LockSupport.parkNanos(chunk.length * 20_000L);
+      return chunk;
+    });
+    held.forEach(lease -> {
+      var unused = lease.join().closeAsync();
+    });
     first.close();
     assertThat(all(waits)).succeedsWithin(LONG_WAIT);
     assertThat(unrelatedLease.isHeld()).isTrue();

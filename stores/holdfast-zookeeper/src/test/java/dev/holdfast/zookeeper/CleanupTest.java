@@ -36,11 +36,10 @@ class CleanupTest extends ServerFixture {
       client.lock("k" + i).acquire(WAIT).close();
     }
     client.close();
-    await(
-        () -> {
-          server.reapContainers();
-          return !children("/").contains("hf");
-        });
+    await(() -> {
+      server.reapContainers();
+      return !children("/").contains("hf");
+    });
   }
 
   @Test
@@ -90,11 +89,10 @@ class CleanupTest extends ServerFixture {
         new SessionCalls(
             connector.open(WAIT, event -> {}).get(), options, new NodePaths("/hf", false), context);
     calls.multi(List.of(SessionCalls.touch("/hf")), calls.deadline()).get();
-    await(
-        () -> {
-          Sweeper.sweep(calls, NodePaths.bucket("k")).get();
-          return children(path("k")).isEmpty();
-        });
+    await(() -> {
+      Sweeper.sweep(calls, NodePaths.bucket("k")).get();
+      return children(path("k")).isEmpty();
+    });
     assertThat(children(latch)).contains("state");
     server.tree().getNode(latch + "/state").stat.setMtime(0);
     Sweeper.sweep(calls, NodePaths.bucket("k")).get();
@@ -115,13 +113,12 @@ class CleanupTest extends ServerFixture {
     job.kill();
     await(() -> server.getSessionTracker().globalSessions().isEmpty());
     assertThat(children(path("k"))).singleElement().asString().startsWith("v1~hold~");
-    await(
-        () -> {
-          try (LockClient shortLivedClient =
-              LockClient.connect(uri(server.getClientPort(), LONG_TTL))) {
-            return shortLivedClient.lock("k").tryAcquire(Duration.ZERO).isPresent();
-          }
-        });
+    await(() -> {
+      try (LockClient shortLivedClient =
+          LockClient.connect(uri(server.getClientPort(), LONG_TTL))) {
+        return shortLivedClient.lock("k").tryAcquire(Duration.ZERO).isPresent();
+      }
+    });
     assertThat(System.currentTimeMillis() - start).isGreaterThanOrEqualTo(7_000);
   }
 

@@ -122,14 +122,13 @@ class ReleaseSignalTest extends ServerFixture {
 
   private void assertThirdWaitsForFirst() {
     long session = server.tree().getNode(nodes.get(2)).stat.getEphemeralOwner();
-    await(
-        () ->
-            server
-                .tree()
-                .getWatchesByPath()
-                .toMap()
-                .getOrDefault(nodes.get(0), Set.of())
-                .contains(session));
+    await(() ->
+        server
+            .tree()
+            .getWatchesByPath()
+            .toMap()
+            .getOrDefault(nodes.get(0), Set.of())
+            .contains(session));
     assertThat(third).isNotDone();
     first.close();
     assertThat(third).succeedsWithin(WAIT);

@@ -112,11 +112,10 @@ public abstract class ServerFixture {
   /** A proxy that adds up the bytes of both directions. */
   protected final TcpProxy countingProxy(AtomicLong bytes) {
     TcpProxy proxy = proxy();
-    proxy.rewriteChunks(
-        chunk -> {
-          bytes.addAndGet(chunk.length);
-          return chunk;
-        });
+    proxy.rewriteChunks(chunk -> {
+      bytes.addAndGet(chunk.length);
+      return chunk;
+    });
     return proxy;
   }
 
@@ -170,24 +169,22 @@ public abstract class ServerFixture {
 
   protected final AtomicBoolean loseNextResponse(TcpProxy proxy, int type) {
     AtomicBoolean lost = new AtomicBoolean();
-    server.observe(
-        request -> {
-          if (request.type == type && lost.compareAndSet(false, true)) {
-            proxy.cutClientSide();
-          }
-        });
+    server.observe(request -> {
+      if (request.type == type && lost.compareAndSet(false, true)) {
+        proxy.cutClientSide();
+      }
+    });
     return lost;
   }
 
   /** Records the types of all further requests, except pings and session closes. */
   protected final List<Integer> recordRequests() {
     List<Integer> types = new CopyOnWriteArrayList<>();
-    server.observe(
-        request -> {
-          if (request.type != ZooDefs.OpCode.ping && request.type != ZooDefs.OpCode.closeSession) {
-            types.add(request.type);
-          }
-        });
+    server.observe(request -> {
+      if (request.type != ZooDefs.OpCode.ping && request.type != ZooDefs.OpCode.closeSession) {
+        types.add(request.type);
+      }
+    });
     return types;
   }
 }

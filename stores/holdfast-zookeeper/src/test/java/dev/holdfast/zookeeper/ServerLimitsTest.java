@@ -91,13 +91,12 @@ class ServerLimitsTest extends ServerFixture {
     rawClient()
         .multi(
             IntStream.range(0, 1200)
-                .mapToObj(
-                    i ->
-                        Op.create(
-                            path("k") + "/" + "x".repeat(60) + i,
-                            new byte[0],
-                            ZooDefs.Ids.OPEN_ACL_UNSAFE,
-                            CreateMode.PERSISTENT))
+                .mapToObj(i ->
+                    Op.create(
+                        path("k") + "/" + "x".repeat(60) + i,
+                        new byte[0],
+                        ZooDefs.Ids.OPEN_ACL_UNSAFE,
+                        CreateMode.PERSISTENT))
                 .toList());
     for (DistributedLock lock : List.of(defaultLayoutLock, curatorLayoutLock)) {
       assertThatThrownBy(() -> lock.acquire(WAIT))

@@ -114,11 +114,10 @@ class SessionLossTest extends ServerFixture {
     Thread thread = new Thread(attempt);
     thread.start();
     awaitChildren(path("k"), 2);
-    await(
-        () -> {
-          thread.interrupt();
-          return attempt.isDone();
-        });
+    await(() -> {
+      thread.interrupt();
+      return attempt.isDone();
+    });
     assertThat(lost).isTrue();
     assertThatThrownBy(attempt::get).hasCauseInstanceOf(InterruptedException.class);
     holder.close();

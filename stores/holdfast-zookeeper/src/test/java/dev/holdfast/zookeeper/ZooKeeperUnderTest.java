@@ -200,14 +200,13 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
   }
 
   private List<String> list(String path) {
-    return unchecked(
-        () -> {
-          try {
-            return raw.getChildren(path, false);
-          } catch (KeeperException.NoNodeException missing) {
-            return List.of();
-          }
-        });
+    return unchecked(() -> {
+      try {
+        return raw.getChildren(path, false);
+      } catch (KeeperException.NoNodeException missing) {
+        return List.of();
+      }
+    });
   }
 
   @Override
@@ -233,14 +232,13 @@ public abstract sealed class ZooKeeperUnderTest implements StoreUnderTest {
         if (NodePaths.sessionId(client.getSessionId()).equals(sessionId)) {
           servers.expire().accept(client);
           Waits.await("the client to learn of the expiry")
-              .until(
-                  () -> {
-                    // Skips the random pause before the reconnect.
-                    if (thread.getState() == Thread.State.TIMED_WAITING) {
-                      thread.interrupt();
-                    }
-                    return !thread.isAlive();
-                  });
+              .until(() -> {
+                // Skips the random pause before the reconnect.
+                if (thread.getState() == Thread.State.TIMED_WAITING) {
+                  thread.interrupt();
+                }
+                return !thread.isAlive();
+              });
         }
       }
     }

@@ -369,10 +369,8 @@ public final class Bench implements Callable<Integer> {
             ? redis
             : RedisVersion.DISTRIBUTION
                 .executable()
-                .orElseThrow(
-                    () ->
-                        new IllegalStateException(
-                            "No redis-server in PATH; specify one with --redis"));
+                .orElseThrow(() ->
+                    new IllegalStateException("No redis-server in PATH; specify one with --redis"));
     Duration sliceDefault =
         quick ? Duration.ofMillis(500) : Duration.ofSeconds(micro || !deposit.isEmpty() ? 2 : 1);
     Duration fixedSlice = slice == null && !against.isEmpty() ? COMPARISON_SLICE : slice;

@@ -95,12 +95,11 @@ public final class DoctorTask implements AdminCommand.Task {
     findings.stream()
         .collect(
             Collectors.groupingBy(StoreFinding::server, LinkedHashMap::new, Collectors.toList()))
-        .forEach(
-            (server, group) -> {
-              command.print(Printable.text(server.isEmpty() ? store : server));
-              group.forEach(finding -> print(finding, command));
-              command.print("");
-            });
+        .forEach((server, group) -> {
+          command.print(Printable.text(server.isEmpty() ? store : server));
+          group.forEach(finding -> print(finding, command));
+          command.print("");
+        });
   }
 
   private static void print(StoreFinding finding, AdminCommand command) {

@@ -35,10 +35,9 @@ enum LockColumn {
   static List<List<String>> table(List<LockColumn> columns, List<LockSummary> locks, Instant now) {
     List<LockColumn> shown =
         columns.stream()
-            .filter(
-                column ->
-                    (column != MIN_HOLD && column != CACHE)
-                        || locks.stream().anyMatch(lock -> !column.cell(lock, now).equals(NONE)))
+            .filter(column ->
+                (column != MIN_HOLD && column != CACHE)
+                    || locks.stream().anyMatch(lock -> !column.cell(lock, now).equals(NONE)))
             .toList();
     List<List<String>> rows = new ArrayList<>();
     rows.add(shown.stream().map(column -> column.name().replace('_', '-')).toList());
@@ -61,11 +60,8 @@ enum LockColumn {
               holder.map(it -> it.party().pid()).filter(pid -> pid != 0).map(Object::toString);
           case SINCE -> holder.map(it -> Printable.time(it.since(), now));
           case HELD ->
-              holder.map(
-                  it ->
-                      it.since().equals(Instant.EPOCH)
-                          ? "unknown"
-                          : formatElapsed(it.since(), now));
+              holder.map(it ->
+                  it.since().equals(Instant.EPOCH) ? "unknown" : formatElapsed(it.since(), now));
           case EXPIRES_IN -> holder.map(it -> Printable.duration(it.remaining()));
           case TOKEN -> holder.map(it -> Long.toString(it.fencingToken()));
           case WAITING -> formatWaiterCount(lock);
@@ -91,11 +87,10 @@ enum LockColumn {
   private static Optional<String> formatMinimumHold(LockView.Holder holder, Instant now) {
     return holder
         .minimumHoldUntil()
-        .map(
-            until ->
-                holder.minimumHoldOnly()
-                    ? Printable.duration(holder.remaining()) + " (holder gone)"
-                    : formatElapsed(now, until));
+        .map(until ->
+            holder.minimumHoldOnly()
+                ? Printable.duration(holder.remaining()) + " (holder gone)"
+                : formatElapsed(now, until));
   }
 
   private static String formatElapsed(Instant start, Instant end) {

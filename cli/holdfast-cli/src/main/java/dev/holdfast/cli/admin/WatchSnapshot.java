@@ -124,9 +124,8 @@ record WatchSnapshot(Instant time, List<LockSummary> locks, long total, String e
 
   private static List<List<String>> crop(List<List<String>> rows, int columns, int cellWidth) {
     return rows.stream()
-        .map(
-            row ->
-                row.stream().limit(columns).map(cell -> Columns.truncate(cell, cellWidth)).toList())
+        .map(row ->
+            row.stream().limit(columns).map(cell -> Columns.truncate(cell, cellWidth)).toList())
         .toList();
   }
 }

@@ -80,12 +80,11 @@ record Spawn(
    * not mark its own descriptors close-on-exec.
    */
   private void arrangeDescriptors(Libc libc, Memory actions) {
-    descriptors.forEach(
-        (childFd, parentFd) -> {
-          if (!childFd.equals(parentFd)) {
-            libc.call("posix_spawn_file_actions_adddup2", actions, parentFd, childFd);
-          }
-        });
+    descriptors.forEach((childFd, parentFd) -> {
+      if (!childFd.equals(parentFd)) {
+        libc.call("posix_spawn_file_actions_adddup2", actions, parentFd, childFd);
+      }
+    });
     int highest = 0;
     String[] open = new File("/proc/self/fd").list();
     for (String name : open == null ? new String[] {"1024"} : open) {

@@ -30,9 +30,8 @@ public final class JsonNotices implements Notices {
     Map<String, Object> line = new LinkedHashMap<>();
     line.put("event", event);
     line.put("time", Instant.now().toString());
-    fields.forEach(
-        (name, value) ->
-            line.put(name, value instanceof String text ? Printable.maskPasswords(text) : value));
+    fields.forEach((name, value) ->
+        line.put(name, value instanceof String text ? Printable.maskPasswords(text) : value));
     out.print(JsonLine.of(line) + "\n");
     out.flush();
   }
@@ -53,11 +52,10 @@ public final class JsonNotices implements Notices {
   @Override
   public void waiting(String lock, Duration waited, Optional<LockView> view, OptionalInt position) {
     Map<String, Object> fields = fields("lock", lock, "waitedMillis", waited.toMillis());
-    view.ifPresent(
-        lockView -> {
-          fields.put("holders", lockView.holders().stream().map(ViewJson::holder).toList());
-          fields.put("queueLength", lockView.queue().size());
-        });
+    view.ifPresent(lockView -> {
+      fields.put("holders", lockView.holders().stream().map(ViewJson::holder).toList());
+      fields.put("queueLength", lockView.queue().size());
+    });
     position.ifPresent(number -> fields.put("place", number));
     emit("waiting", fields);
   }

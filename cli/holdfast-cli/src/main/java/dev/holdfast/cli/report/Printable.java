@@ -52,14 +52,13 @@ public final class Printable {
     StringBuilder line = new StringBuilder();
     maskPasswords(text)
         .codePoints()
-        .forEach(
-            c -> {
-              if (isVisible(c)) {
-                line.appendCodePoint(c);
-              } else {
-                line.append("\\u{%x}".formatted(c));
-              }
-            });
+        .forEach(c -> {
+          if (isVisible(c)) {
+            line.appendCodePoint(c);
+          } else {
+            line.append("\\u{%x}".formatted(c));
+          }
+        });
     return line.toString();
   }
 

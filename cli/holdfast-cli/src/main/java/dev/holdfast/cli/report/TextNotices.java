@@ -72,13 +72,12 @@ public final class TextNotices implements Notices {
             .append(')');
       }
     }
-    position.ifPresent(
-        number ->
-            text.append("; place ")
-                .append(number)
-                .append(" of ")
-                .append(view.queue().size())
-                .append(" in the queue"));
+    position.ifPresent(number ->
+        text.append("; place ")
+            .append(number)
+            .append(" of ")
+            .append(view.queue().size())
+            .append(" in the queue"));
   }
 
   private static ZonedDateTime local(Instant time) {

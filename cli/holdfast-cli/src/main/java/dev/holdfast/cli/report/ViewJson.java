@@ -28,11 +28,10 @@ public final class ViewJson {
     putUnits(fields, holder.units());
     holder
         .minimumHoldUntil()
-        .ifPresent(
-            until -> {
-              fields.put("minimumHoldUntil", until.toString());
-              fields.put("minimumHoldOnly", holder.minimumHoldOnly());
-            });
+        .ifPresent(until -> {
+          fields.put("minimumHoldUntil", until.toString());
+          fields.put("minimumHoldOnly", holder.minimumHoldOnly());
+        });
     holder.cacheTime().ifPresent(time -> fields.put("cacheMillis", time.toMillis()));
     return fields;
   }

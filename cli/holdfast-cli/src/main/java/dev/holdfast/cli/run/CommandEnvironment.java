@@ -53,14 +53,13 @@ final class CommandEnvironment {
   private static String escape(String name) {
     StringBuilder text = new StringBuilder();
     name.codePoints()
-        .forEach(
-            c -> {
-              if (Character.isWhitespace(c) || Character.isISOControl(c) || c == '=' || c == '%') {
-                text.append("%%%02X".formatted(c));
-              } else {
-                text.appendCodePoint(c);
-              }
-            });
+        .forEach(c -> {
+          if (Character.isWhitespace(c) || Character.isISOControl(c) || c == '=' || c == '%') {
+            text.append("%%%02X".formatted(c));
+          } else {
+            text.appendCodePoint(c);
+          }
+        });
     return text.toString();
   }
 }

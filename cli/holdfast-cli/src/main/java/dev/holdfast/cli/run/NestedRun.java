@@ -33,12 +33,11 @@ final class NestedRun {
         .filter(holder -> !holder.minimumHoldOnly())
         .filter(holder -> !mayWait || holderAwaitsThisProcess(holder, environment))
         .findFirst()
-        .map(
-            holder ->
-                ("Lock '%s' is held by an enclosing 'holdfast run' (token %d), and locks are not"
-                        + " reentrant across processes. Remove one of the two runs, or give them"
-                        + " different names.")
-                    .formatted(lock.name(), holder.fencingToken()));
+        .map(holder ->
+            ("Lock '%s' is held by an enclosing 'holdfast run' (token %d), and locks are not"
+                    + " reentrant across processes. Remove one of the two runs, or give them"
+                    + " different names.")
+                .formatted(lock.name(), holder.fencingToken()));
   }
 
   /** Tries the cheap read of the first holders and waiters before a full inspection. */

@@ -159,11 +159,10 @@ public final class Run {
   private Optional<Duration> expiresIn(Lease lease, LockClient client) {
     return options
         .leaseTime()
-        .map(
-            time ->
-                time.compareTo(client.sessionTtl()) < 0
-                    ? lease.remaining()
-                    : time.minus(time.dividedBy(100)));
+        .map(time ->
+            time.compareTo(client.sessionTtl()) < 0
+                ? lease.remaining()
+                : time.minus(time.dividedBy(100)));
   }
 
   private int reportNotGranted(Throwable cause) {

@@ -105,12 +105,11 @@ class GuardCheckTest {
       sql.update(update);
       for (int i = 0; i < 8; i++) {
         new Thread(
-                new FutureTask<>(
-                    () -> {
-                      try (Connection another = connect(server)) {
-                        return new Sql(another).update(update);
-                      }
-                    }))
+                new FutureTask<>(() -> {
+                  try (Connection another = connect(server)) {
+                    return new Sql(another).update(update);
+                  }
+                }))
             .start();
       }
       StoreFinding crowded =

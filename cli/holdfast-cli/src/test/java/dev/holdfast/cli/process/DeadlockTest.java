@@ -195,10 +195,8 @@ class DeadlockTest {
         () ->
             client
                 .list("a")
-                .anyMatch(
-                    lock ->
-                        lock.waiting() == 50
-                            && lock.holder().orElseThrow().fencingToken() == token),
+                .anyMatch(lock ->
+                    lock.waiting() == 50 && lock.holder().orElseThrow().fencingToken() == token),
         () -> "the report");
 
     assertThat(cli("ls").awaitExit().expect(0).out()).containsPattern(token + " +50");

@@ -166,13 +166,12 @@ class PartitionsTest {
             client
                 .partitions("leaving", 6)
                 .stopTimeout(Duration.ofHours(1))
-                .start(
-                    partition -> {
-                      if (partition.index() == 3) {
-                        finish.await();
-                      }
-                      IDLE.run(partition);
-                    })) {
+                .start(partition -> {
+                  if (partition.index() == 3) {
+                    finish.await();
+                  }
+                  IDLE.run(partition);
+                })) {
       try {
         awaitShares(6, member);
         var unused = member.closeAsync();

@@ -87,11 +87,10 @@ class CommandCheckTest {
   void missingInterpreter_isNotExecutable() throws IOException {
     Path program = file(first.resolve("tool"), "#!/no/such/interpreter -x\n", true);
     assertThat(new CommandCheck(Map.of()).problem(program.toString()))
-        .hasValueSatisfying(
-            problem -> {
-              assertThat(problem.code()).isEqualTo(ExitCode.NOT_EXECUTABLE);
-              assertThat(problem.message()).contains("/no/such/interpreter");
-            });
+        .hasValueSatisfying(problem -> {
+          assertThat(problem.code()).isEqualTo(ExitCode.NOT_EXECUTABLE);
+          assertThat(problem.message()).contains("/no/such/interpreter");
+        });
   }
 
   @Test
@@ -103,10 +102,9 @@ class CommandCheckTest {
             "KEY=secret backup", "-- env KEY=... COMMAND",
             "source", "-- sh -c 'source ...'",
             "KEY=secret", "-- env KEY=... COMMAND")
-        .forEach(
-            (command, hint) ->
-                assertThat(new CommandCheck(Map.of()).problem(command).orElseThrow().message())
-                    .endsWith(hint)
-                    .doesNotContain("secret"));
+        .forEach((command, hint) ->
+            assertThat(new CommandCheck(Map.of()).problem(command).orElseThrow().message())
+                .endsWith(hint)
+                .doesNotContain("secret"));
   }
 }

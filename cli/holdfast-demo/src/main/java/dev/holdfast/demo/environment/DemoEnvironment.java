@@ -140,10 +140,8 @@ public final class DemoEnvironment implements AutoCloseable {
   public void awaitEndOfGracePeriod(String lane, RedisNode node) throws InterruptedException {
     String holders =
         awaitGrants(node.uri() + variant().urlOptions()).stream()
-            .map(
-                it ->
-                    "; %s holds this one, token %s"
-                        .formatted(it.party().client(), it.fencingToken()))
+            .map(it ->
+                "; %s holds this one, token %s".formatted(it.party().client(), it.fencingToken()))
             .collect(Collectors.joining());
     recordNote(lane, "grants locks again" + holders);
   }

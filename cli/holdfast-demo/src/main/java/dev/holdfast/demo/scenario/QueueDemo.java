@@ -89,10 +89,9 @@ final class QueueDemo implements Demo {
             "queue: " + title(), measurements.stream().map(QueueDemo::toSeries).toList());
     List<String> summary =
         measurements.stream()
-            .map(
-                each ->
-                    "%s: %s commands for %s acquisitions"
-                        .formatted(each.variant().title(), each.commands(), each.acquisitions()))
+            .map(each ->
+                "%s: %s commands for %s acquisitions"
+                    .formatted(each.variant().title(), each.commands(), each.acquisitions()))
             .toList();
     return new DemoResult(passed, picture.lines(), picture.svg(), summary);
   }

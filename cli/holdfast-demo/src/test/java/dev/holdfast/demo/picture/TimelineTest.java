@@ -68,11 +68,10 @@ class TimelineTest {
   void overlap_isOneIntervalThatEndsAtTheFirstRelease() {
     assertThat(pausedHolder().overlaps())
         .singleElement()
-        .satisfies(
-            bar -> {
-              assertThat(bar.from()).isEqualTo(2);
-              assertThat(bar.to()).isEqualTo(3);
-            });
+        .satisfies(bar -> {
+          assertThat(bar.from()).isEqualTo(2);
+          assertThat(bar.to()).isEqualTo(3);
+        });
   }
 
   @Test

@@ -297,15 +297,14 @@ public final class AutoCommit {
   private void abort() {
     streaming.clear();
     if (isEmulated()) {
-      FencedTransaction.quietly(
-          () -> {
-            // If the rollback fails, auto-commit must stay off: turning it on would commit.
-            SqlReset pending = reset;
-            reset = null;
-            tracked.transaction().end.rollback();
-            reset = pending;
-            restore();
-          });
+      FencedTransaction.quietly(() -> {
+        // If the rollback fails, auto-commit must stay off: turning it on would commit.
+        SqlReset pending = reset;
+        reset = null;
+        tracked.transaction().end.rollback();
+        reset = pending;
+        restore();
+      });
     }
   }
 

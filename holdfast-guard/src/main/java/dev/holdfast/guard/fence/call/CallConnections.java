@@ -108,10 +108,9 @@ public final class CallConnections {
     boolean conflicts = !dialect.has(Trait.NO_SNAPSHOT_CONFLICTS);
     return stream()
         .filter(it -> it != own && it.transaction().fences(call))
-        .anyMatch(
-            it ->
-                it.transaction().checks.isCheckedAhead()
-                    || (conflicts && isolationKeepsSnapshot(it.target)));
+        .anyMatch(it ->
+            it.transaction().checks.isCheckedAhead()
+                || (conflicts && isolationKeepsSnapshot(it.target)));
   }
 
   public static boolean isolationKeepsSnapshot(Connection connection) {

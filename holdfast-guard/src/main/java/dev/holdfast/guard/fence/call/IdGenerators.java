@@ -21,10 +21,9 @@ final class IdGenerators {
 
   static boolean isCommitting() {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames
-                    .limit(MAX_FRAMES)
-                    .anyMatch(it -> CLASSES.stream().anyMatch(it.getClassName()::startsWith)));
+        .walk(frames ->
+            frames
+                .limit(MAX_FRAMES)
+                .anyMatch(it -> CLASSES.stream().anyMatch(it.getClassName()::startsWith)));
   }
 }

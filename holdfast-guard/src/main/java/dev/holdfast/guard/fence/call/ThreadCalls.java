@@ -42,10 +42,9 @@ public final class ThreadCalls {
   }
 
   public static void runUnfenced(FencedCall.SqlAction work) throws SQLException {
-    callUnfenced(
-        () -> {
-          work.run();
-          return true;
-        });
+    callUnfenced(() -> {
+      work.run();
+      return true;
+    });
   }
 }

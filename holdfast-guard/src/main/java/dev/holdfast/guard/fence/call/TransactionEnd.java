@@ -154,16 +154,15 @@ public final class TransactionEnd {
   void handOver() {
     FencedCall call = transaction.owner();
     if (call != null && transaction.hasPendingWork()) {
-      call.runOrReject(
-          () -> {
-            if (opener.fence() != null && opener.requireFence().isFailed()) {
-              return;
-            }
-            checks.allowCommit(transaction.kind().mayWrite(), CheckTiming.MIDWAY);
-            if (checks.verdict() == Verdict.DISCARD) {
-              connection.target.rollback();
-            }
-          });
+      call.runOrReject(() -> {
+        if (opener.fence() != null && opener.requireFence().isFailed()) {
+          return;
+        }
+        checks.allowCommit(transaction.kind().mayWrite(), CheckTiming.MIDWAY);
+        if (checks.verdict() == Verdict.DISCARD) {
+          connection.target.rollback();
+        }
+      });
       if (opener.fenceIs(TransactionFence::locksGuardRows) || checks.verdict() == Verdict.CHANGE) {
         call.connections.markHandedOver();
       }

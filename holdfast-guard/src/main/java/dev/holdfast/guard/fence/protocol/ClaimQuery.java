@@ -64,15 +64,14 @@ final class ClaimQuery {
     }
     ClaimQuery query = new ClaimQuery(session);
     ReplayBarrier barrier = ReplayBarrier.prepare(session.connection);
-    session.run(
-        batch -> {
-          batch.limitLockWait(last.maxWait);
-          claims.forEach(claim -> query.record(batch, claim, earlier.row(claim).exists()));
-          for (Claim claim : claims) {
-            query.lockToken(batch, claim, false);
-            batch.skipLastIf(() -> query.admits(claim));
-          }
-        });
+    session.run(batch -> {
+      batch.limitLockWait(last.maxWait);
+      claims.forEach(claim -> query.record(batch, claim, earlier.row(claim).exists()));
+      for (Claim claim : claims) {
+        query.lockToken(batch, claim, false);
+        batch.skipLastIf(() -> query.admits(claim));
+      }
+    });
     barrier.raise();
     if (!claims.stream().allMatch(query::admits)) {
       throw last.rejectAsRetryable("its token was not stored in " + session.table.name);

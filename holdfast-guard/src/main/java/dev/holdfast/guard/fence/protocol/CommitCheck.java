@@ -108,12 +108,11 @@ final class CommitCheck {
       session.mark.forget();
       session.ownership.abort();
       ClaimQuery query = new ClaimQuery(session);
-      session.run(
-          batch -> {
-            session.preparation.begin(batch, Duration.ZERO);
-            query.readTokens(batch, tokens);
-            query.readGrants(batch, proof.lockRows());
-          });
+      session.run(batch -> {
+        session.preparation.begin(batch, Duration.ZERO);
+        query.readTokens(batch, tokens);
+        query.readGrants(batch, proof.lockRows());
+      });
       for (Claim claim : proof.lockRows()) {
         if (!query.showsGrant(claim)) {
           throw claim.reject(claim.requireLockRow().lost());

@@ -174,22 +174,21 @@ public final class Fencer {
     session.writes.start();
     Optional<Boolean> unused = session.writes.hasWritten();
     String name = "holdfast-probe:" + UUID.randomUUID();
-    session.mark.read(
-        batch -> {
-          batch.limitLockWait(Duration.ofSeconds(1));
-          if (guarded && primary) {
-            table.raise(batch, name, GuardTable.NO_TOKEN, false, () -> {});
-          }
-          if (guarded) {
-            table.read(batch, name, "", primary ? session.dialect.sql.forShare() : "", row -> {});
-          }
-          for (String lockTable : lockTables) {
-            if (survey.tables().contains(lockTable)) {
-              byte[] noKey = {};
-              batch.query(
-                  LockRow.query(batch, lockTable, primary), row -> {}, noKey, noKey, noKey, noKey);
-            }
-          }
-        });
+    session.mark.read(batch -> {
+      batch.limitLockWait(Duration.ofSeconds(1));
+      if (guarded && primary) {
+        table.raise(batch, name, GuardTable.NO_TOKEN, false, () -> {});
+      }
+      if (guarded) {
+        table.read(batch, name, "", primary ? session.dialect.sql.forShare() : "", row -> {});
+      }
+      for (String lockTable : lockTables) {
+        if (survey.tables().contains(lockTable)) {
+          byte[] noKey = {};
+          batch.query(
+              LockRow.query(batch, lockTable, primary), row -> {}, noKey, noKey, noKey, noKey);
+        }
+      }
+    });
   }
 }

@@ -123,14 +123,11 @@ final class KeptTransaction {
 
   private ClaimQuery readRows() throws SQLException {
     ClaimQuery query = new ClaimQuery(session);
-    session.run(
-        batch -> {
-          claims.forEach(
-              it ->
-                  sql.readLocker(
-                      batch, session.table.name, it.lease.name(), id -> lockers.put(it, id)));
-          query.readTokens(batch, claims);
-        });
+    session.run(batch -> {
+      claims.forEach(it ->
+          sql.readLocker(batch, session.table.name, it.lease.name(), id -> lockers.put(it, id)));
+      query.readTokens(batch, claims);
+    });
     return query;
   }
 
@@ -226,11 +223,10 @@ final class KeptTransaction {
     SqlTransactions.execute(session.connection, "SAVEPOINT holdfast_kept");
     SQLException failure = null;
     try {
-      session.run(
-          batch -> {
-            batch.limitLockWait(last.maxWait);
-            statements.accept(batch);
-          });
+      session.run(batch -> {
+        batch.limitLockWait(last.maxWait);
+        statements.accept(batch);
+      });
     } catch (SQLException error) {
       failure = error;
     }

@@ -140,30 +140,28 @@ final class Opening {
     AtomicBoolean changed = new AtomicBoolean();
     boolean merged = !unrecorded.isEmpty() && canClaimInOneStatement(unrecorded);
     try {
-      session.run(
-          batch -> {
-            if (merged) {
-              begin(batch, session.preparation.idleTimeoutFor(lockRows));
-              batch.limitLockWait(last.maxWait);
-              unrecorded.forEach(it -> query.claim(batch, it, requirement));
-              query.readGrants(batch, lockRows);
-            } else if (!unrecorded.isEmpty()) {
-              record(batch, query, unrecorded, lockRows, requirement);
-            } else {
-              begin(batch, Duration.ZERO);
-              query.readGrants(batch, lockRows);
-            }
-            // Pgpool-II may send this query to a standby, and PostgreSQL's check writes only after
-            // a write.
-            query.readTokens(
-                batch, recorded, session.dialect.has(Trait.ROUTED_QUERIES) ? "" : requirement, "");
-            absent.forEach(
-                table -> session.dialect.findTable(batch, table, () -> changed.set(true)));
-            session.ownership.commit(batch);
-            if (prepare != null) {
-              session.preparation.beginWork(batch, prepare, lockRows);
-            }
-          });
+      session.run(batch -> {
+        if (merged) {
+          begin(batch, session.preparation.idleTimeoutFor(lockRows));
+          batch.limitLockWait(last.maxWait);
+          unrecorded.forEach(it -> query.claim(batch, it, requirement));
+          query.readGrants(batch, lockRows);
+        } else if (!unrecorded.isEmpty()) {
+          record(batch, query, unrecorded, lockRows, requirement);
+        } else {
+          begin(batch, Duration.ZERO);
+          query.readGrants(batch, lockRows);
+        }
+        // Pgpool-II may send this query to a standby, and PostgreSQL's check writes only after
+        // a write.
+        query.readTokens(
+            batch, recorded, session.dialect.has(Trait.ROUTED_QUERIES) ? "" : requirement, "");
+        absent.forEach(table -> session.dialect.findTable(batch, table, () -> changed.set(true)));
+        session.ownership.commit(batch);
+        if (prepare != null) {
+          session.preparation.beginWork(batch, prepare, lockRows);
+        }
+      });
       if (!changed.get()
           && query.showsGrants(lockRows)
           && (unrecorded.isEmpty()
@@ -264,13 +262,12 @@ final class Opening {
             && !new UnconfirmedServer(session, claims).mayFollowAnother();
     ClaimQuery query = new ClaimQuery(session);
     try {
-      session.run(
-          batch -> {
-            begin(batch, Duration.ZERO);
-            batch.limitLockWait(last.maxWait);
-            query.readTokens(batch, claims, "", locks ? session.dialect.sql.forShare() : "");
-            session.ownership.commit(batch);
-          });
+      session.run(batch -> {
+        begin(batch, Duration.ZERO);
+        batch.limitLockWait(last.maxWait);
+        query.readTokens(batch, claims, "", locks ? session.dialect.sql.forShare() : "");
+        session.ownership.commit(batch);
+      });
     } catch (SQLException error) {
       if (!session.dialect.isMissingTable(error) || !tryRollBack(error)) {
         throw error;
@@ -286,13 +283,12 @@ final class Opening {
     }
     // A router may have sent the plain queries to a lagging standby, but not the locking ones.
     ClaimQuery locking = new ClaimQuery(session);
-    session.run(
-        batch -> {
-          begin(batch, session.preparation.idleTimeoutFor(expected));
-          batch.limitLockWait(last.maxWait);
-          locking.lockGrants(batch, expected);
-          session.ownership.commit(batch);
-        });
+    session.run(batch -> {
+      begin(batch, session.preparation.idleTimeoutFor(expected));
+      batch.limitLockWait(last.maxWait);
+      locking.lockGrants(batch, expected);
+      session.ownership.commit(batch);
+    });
     List<Claim> granted = expected.stream().filter(locking::showsGrant).toList();
     if (!granted.isEmpty() && intent.replicas() != null) {
       awaitShown(granted, ReplicaWait.LAGS);
@@ -352,16 +348,10 @@ final class Opening {
     for (int attempt = 1; ; attempt++) {
       ClaimQuery query = new ClaimQuery(session);
       try {
-        session.run(
-            batch -> {
-              record(
-                  batch,
-                  query,
-                  claims,
-                  lockRows,
-                  Primaries.requirement(session.dialect, List.of()));
-              session.ownership.commit(batch);
-            });
+        session.run(batch -> {
+          record(batch, query, claims, lockRows, Primaries.requirement(session.dialect, List.of()));
+          session.ownership.commit(batch);
+        });
         if (query.noteRecorded(claims, server)) {
           return true;
         }
@@ -408,13 +398,12 @@ final class Opening {
   private ClaimQuery read(List<Claim> grants, List<Claim> tokens) throws SQLException {
     ClaimQuery query = new ClaimQuery(session);
     if (!grants.isEmpty() || !tokens.isEmpty()) {
-      session.run(
-          batch -> {
-            begin(batch, Duration.ZERO);
-            query.readGrants(batch, grants);
-            query.readTokens(batch, tokens);
-            session.ownership.commit(batch);
-          });
+      session.run(batch -> {
+        begin(batch, Duration.ZERO);
+        query.readGrants(batch, grants);
+        query.readTokens(batch, tokens);
+        session.ownership.commit(batch);
+      });
     }
     return query;
   }

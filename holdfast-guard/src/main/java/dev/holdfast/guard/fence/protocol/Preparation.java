@@ -128,16 +128,15 @@ final class Preparation {
             ? Duration.ZERO
             : idleTimeoutFor(blockingRows(proof));
     if (stage != Stage.PREPARED || !idle.isZero()) {
-      session.run(
-          batch -> {
-            if (stage != Stage.PREPARED) {
-              session.dialect.prepareTransaction(batch);
-            }
-            limitIdle(batch, idle);
-            if (marks) {
-              session.mark.add(batch);
-            }
-          });
+      session.run(batch -> {
+        if (stage != Stage.PREPARED) {
+          session.dialect.prepareTransaction(batch);
+        }
+        limitIdle(batch, idle);
+        if (marks) {
+          session.mark.add(batch);
+        }
+      });
       if (marks) {
         session.mark.finishWithJdbc();
       }

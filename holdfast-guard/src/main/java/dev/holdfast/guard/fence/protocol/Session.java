@@ -93,17 +93,16 @@ final class Session {
   Survey survey(Set<String> lockTables, boolean commit) throws SQLException {
     Set<String> found = new HashSet<>();
     AtomicBoolean readOnly = new AtomicBoolean();
-    run(
-        batch -> {
-          batch.query(
-              dialect.onPrimary("SELECT " + dialect.isReadOnlySession()),
-              row -> readOnly.set(row[0] != 0));
-          dialect.findTable(batch, table.name, () -> found.add(table.name));
-          lockTables.forEach(name -> dialect.findTable(batch, name, () -> found.add(name)));
-          if (commit) {
-            ownership.commit(batch);
-          }
-        });
+    run(batch -> {
+      batch.query(
+          dialect.onPrimary("SELECT " + dialect.isReadOnlySession()),
+          row -> readOnly.set(row[0] != 0));
+      dialect.findTable(batch, table.name, () -> found.add(table.name));
+      lockTables.forEach(name -> dialect.findTable(batch, name, () -> found.add(name)));
+      if (commit) {
+        ownership.commit(batch);
+      }
+    });
     return new Survey(found, readOnly.get());
   }
 

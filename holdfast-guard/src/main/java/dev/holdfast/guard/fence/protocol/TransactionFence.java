@@ -232,11 +232,10 @@ public final class TransactionFence implements AutoCloseable {
     }
     List<long[]> answers = new ArrayList<>();
     for (Session each : List.of(session, other.session)) {
-      each.run(
-          batch -> {
-            each.preparation.begin(batch, Duration.ZERO);
-            batch.query(each.dialect.sql.location(), answers::add);
-          });
+      each.run(batch -> {
+        each.preparation.begin(batch, Duration.ZERO);
+        batch.query(each.dialect.sql.location(), answers::add);
+      });
     }
     // SET TRANSACTION may follow.
     session.ownership.commit();

@@ -185,10 +185,9 @@ public final class GuardRowHistory {
   /** The reads from the server, and from its possible replicas. */
   private Stream<Map.Entry<Server, Row>> readsToValidate(Server server) {
     return reads.entrySet().stream()
-        .filter(
-            it ->
-                it.getKey().equals(server)
-                    || (it.getKey().mayCopy(server) && !isRecordedOn(it.getKey())));
+        .filter(it ->
+            it.getKey().equals(server)
+                || (it.getKey().mayCopy(server) && !isRecordedOn(it.getKey())));
   }
 
   /** Whether recording the token on one of these servers would validate a read. */

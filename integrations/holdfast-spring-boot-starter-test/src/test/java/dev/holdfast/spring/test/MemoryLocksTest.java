@@ -25,39 +25,34 @@ class MemoryLocksTest {
 
   @Test
   void eachContext_hasItsOwnInMemoryStore() {
-    runner.run(
-        one ->
-            runner.run(
-                other ->
-                    assertThat(one.getBean(LockClient.class).store())
-                        .startsWith("memory://test-")
-                        .isNotEqualTo(other.getBean(LockClient.class).store())));
+    runner.run(one ->
+        runner.run(other ->
+            assertThat(one.getBean(LockClient.class).store())
+                .startsWith("memory://test-")
+                .isNotEqualTo(other.getBean(LockClient.class).store())));
   }
 
   @Test
   void applicationsDatabase_isReplacedToo() {
     runner
         .withPropertyValues("holdfast.url=", "holdfast.store=jdbc", "holdfast.jdbc.table-prefix=a")
-        .run(
-            context ->
-                assertThat(context.getBean(LockClient.class).store()).startsWith("memory://test-"));
+        .run(context ->
+            assertThat(context.getBean(LockClient.class).store()).startsWith("memory://test-"));
   }
 
   @Test
   void partitions_allRunInTheContext() {
-    runner.run(
-        context -> {
-          CountDownLatch workers = new CountDownLatch(3);
-          context
-              .getBean(HoldfastTemplate.class)
-              .partitions("outbox", 3)
-              .start(
-                  partition -> {
-                    workers.countDown();
-                    partition.sleep(Duration.ofDays(1));
-                  });
-          assertThat(workers.await(30, TimeUnit.SECONDS)).isTrue();
-        });
+    runner.run(context -> {
+      CountDownLatch workers = new CountDownLatch(3);
+      context
+          .getBean(HoldfastTemplate.class)
+          .partitions("outbox", 3)
+          .start(partition -> {
+            workers.countDown();
+            partition.sleep(Duration.ofDays(1));
+          });
+      assertThat(workers.await(30, TimeUnit.SECONDS)).isTrue();
+    });
   }
 
   @Test
@@ -71,15 +66,13 @@ class MemoryLocksTest {
   void propertyOrConnectionDetails_overrideTheInMemoryStore() {
     runner
         .withPropertyValues("holdfast.test.memory=false")
-        .run(
-            context ->
-                assertThat(context.getBean(LockClient.class).store())
-                    .isEqualTo("memory://application-store"));
+        .run(context ->
+            assertThat(context.getBean(LockClient.class).store())
+                .isEqualTo("memory://application-store"));
     runner
         .withBean(HoldfastConnectionDetails.class, () -> () -> "memory://custom-store")
-        .run(
-            context ->
-                assertThat(context.getBean(LockClient.class).store())
-                    .isEqualTo("memory://custom-store"));
+        .run(context ->
+            assertThat(context.getBean(LockClient.class).store())
+                .isEqualTo("memory://custom-store"));
   }
 }

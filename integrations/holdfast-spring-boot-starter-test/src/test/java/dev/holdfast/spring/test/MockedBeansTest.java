@@ -66,12 +66,11 @@ class MockedBeansTest {
             AutoConfigurations.of(
                 MemoryLocksAutoConfiguration.class, HoldfastAutoConfiguration.class))
         .withPropertyValues("holdfast.spring.strict=true")
-        .withInitializer(
-            context -> {
-              var beans = context.getBeanFactory();
-              ((BeanDefinitionRegistry) beans)
-                  .registerBeanDefinition("service", new RootBeanDefinition(type));
-              beans.registerSingleton("service", replacement);
-            });
+        .withInitializer(context -> {
+          var beans = context.getBeanFactory();
+          ((BeanDefinitionRegistry) beans)
+              .registerBeanDefinition("service", new RootBeanDefinition(type));
+          beans.registerSingleton("service", replacement);
+        });
   }
 }

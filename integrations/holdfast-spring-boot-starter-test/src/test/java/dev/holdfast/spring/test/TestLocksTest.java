@@ -53,12 +53,11 @@ class TestLocksTest {
     CompletableFuture<List<Boolean>> activeAndLocked = new CompletableFuture<>();
     locks
         .partitions("outbox", 1)
-        .start(
-            partition -> {
-              TestLocks.revoke(locks, "outbox/0");
-              activeAndLocked.complete(
-                  List.of(partition.isActive(), locks.lock("outbox/0").isLocked()));
-            });
+        .start(partition -> {
+          TestLocks.revoke(locks, "outbox/0");
+          activeAndLocked.complete(
+              List.of(partition.isActive(), locks.lock("outbox/0").isLocked()));
+        });
 
     assertThat(activeAndLocked)
         .succeedsWithin(Duration.ofMinutes(1))

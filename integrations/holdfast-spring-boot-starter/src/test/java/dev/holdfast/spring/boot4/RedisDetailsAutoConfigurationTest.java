@@ -42,10 +42,9 @@ class RedisDetailsAutoConfigurationTest {
   void staticPrimaryAndReplicas_areRefused() {
     runner
         .withPropertyValues("spring.data.redis.masterreplica.nodes=localhost:1,localhost:2")
-        .run(
-            it ->
-                assertThatThrownBy(() -> it.getBean(RedisDetails.class).address())
-                    .isInstanceOf(HoldfastConfigurationException.class)
-                    .hasMessageContaining("cannot find the primary after a failover"));
+        .run(it ->
+            assertThatThrownBy(() -> it.getBean(RedisDetails.class).address())
+                .isInstanceOf(HoldfastConfigurationException.class)
+                .hasMessageContaining("cannot find the primary after a failover"));
   }
 }

@@ -161,10 +161,9 @@ final class OldLock {
     // Clear the interrupt flag during the unlock, because connection pools and Redis clients can
     // fail calls from an interrupted thread.
     var unused =
-        Uninterruptibles.call(
-            () -> {
-              registry.obtain(key).unlock();
-              return true;
-            });
+        Uninterruptibles.call(() -> {
+          registry.obtain(key).unlock();
+          return true;
+        });
   }
 }

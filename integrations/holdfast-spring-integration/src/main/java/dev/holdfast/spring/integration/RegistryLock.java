@@ -111,13 +111,12 @@ class RegistryLock implements Lock {
 
   private boolean registerHold(Optional<Lease> lease, Duration ttl) {
     String name = lock.name();
-    lease.ifPresent(
-        acquired -> {
-          if (acquired instanceof StoreLease stored) {
-            stored.markThreadOwned();
-          }
-          holds.begin(name, new Hold(acquired, expiry.effectiveTtl(ttl), holds.find(name)));
-        });
+    lease.ifPresent(acquired -> {
+      if (acquired instanceof StoreLease stored) {
+        stored.markThreadOwned();
+      }
+      holds.begin(name, new Hold(acquired, expiry.effectiveTtl(ttl), holds.find(name)));
+    });
     return lease.isPresent();
   }
 

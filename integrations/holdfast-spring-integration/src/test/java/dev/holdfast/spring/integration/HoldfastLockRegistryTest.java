@@ -47,15 +47,14 @@ class HoldfastLockRegistryTest {
   private static void inAnotherThread(Runnable action) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                action.run();
-                done.complete(null);
-              } catch (RuntimeException | Error failure) {
-                done.completeExceptionally(failure);
-              }
-            });
+        new Thread(() -> {
+          try {
+            action.run();
+            done.complete(null);
+          } catch (RuntimeException | Error failure) {
+            done.completeExceptionally(failure);
+          }
+        });
     thread.start();
     assertThat(done).succeedsWithin(Duration.ofSeconds(20));
   }
@@ -80,11 +79,10 @@ class HoldfastLockRegistryTest {
   void unlock_byAThreadThatDoesNotOwnIt_isRefused() {
     lock.lock();
 
-    inAnotherThread(
-        () ->
-            assertThatThrownBy(lock::unlock)
-                .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining(key));
+    inAnotherThread(() ->
+        assertThatThrownBy(lock::unlock)
+            .isInstanceOf(IllegalStateException.class)
+            .hasMessageContaining(key));
     lock.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(IllegalStateException.class);
   }

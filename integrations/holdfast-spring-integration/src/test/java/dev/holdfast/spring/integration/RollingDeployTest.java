@@ -250,14 +250,13 @@ class RollingDeployTest {
   void lockAndUnlock_ignoreInterrupts_andKeepTheFlag() throws Exception {
     Lock oldHolder = heldBy(Version.OLD);
     FutureTask<Boolean> waiter =
-        new FutureTask<>(
-            () -> {
-              lock.lock();
-              lock.lock();
-              lock.unlock();
-              lock.unlock();
-              return Thread.interrupted();
-            });
+        new FutureTask<>(() -> {
+          lock.lock();
+          lock.lock();
+          lock.unlock();
+          lock.unlock();
+          return Thread.interrupted();
+        });
 
     startWaitingForTheOldLock(waiter).interrupt();
     oldHolder.unlock();

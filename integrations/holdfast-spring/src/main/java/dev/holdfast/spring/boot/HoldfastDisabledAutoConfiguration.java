@@ -37,11 +37,10 @@ public class HoldfastDisabledAutoConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static GuardedCalls holdfastGuardedCalls(Environment environment) {
-    return new GuardedCalls(
-        () ->
-            Objects.requireNonNullElse(
-                PropertyBinding.read(environment, "holdfast.shutdown-timeout", Duration.class),
-                LockedSettings.defaults().shutdownTimeout()));
+    return new GuardedCalls(() ->
+        Objects.requireNonNullElse(
+            PropertyBinding.read(environment, "holdfast.shutdown-timeout", Duration.class),
+            LockedSettings.defaults().shutdownTimeout()));
   }
 
   @Bean
@@ -55,12 +54,11 @@ public class HoldfastDisabledAutoConfiguration {
   SmartInitializingSingleton holdfastDisabledCheck(ConfigurableListableBeanFactory beans) {
     return () -> {
       LockedBeans.findFenced(beans)
-          .ifPresent(
-              method -> {
-                throw new HoldfastConfigurationException(
-                    method + " cannot be fenced: Holdfast is disabled",
-                    "Remove holdfast.enabled=false. To run without a store, set holdfast.url=memory:");
-              });
+          .ifPresent(method -> {
+            throw new HoldfastConfigurationException(
+                method + " cannot be fenced: Holdfast is disabled",
+                "Remove holdfast.enabled=false. To run without a store, set holdfast.url=memory:");
+          });
       StoreReport.disabled();
     };
   }

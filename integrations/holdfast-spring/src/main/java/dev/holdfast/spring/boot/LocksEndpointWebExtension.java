@@ -42,15 +42,13 @@ public class LocksEndpointWebExtension {
   @ReadOperation
   public WebEndpointResponse<Map<String, Object>> locks(
       @org.springframework.lang.Nullable @Nullable String name) throws InterruptedException {
-    return respond(
-        () -> {
-          Map<String, Object> body = endpoint.locks(name);
-          return body == null
-              ? errorResponse(
-                  WebEndpointResponse.STATUS_NOT_FOUND,
-                  "nobody holds '" + name + "' or waits for it")
-              : new WebEndpointResponse<>(body);
-        });
+    return respond(() -> {
+      Map<String, Object> body = endpoint.locks(name);
+      return body == null
+          ? errorResponse(
+              WebEndpointResponse.STATUS_NOT_FOUND, "nobody holds '" + name + "' or waits for it")
+          : new WebEndpointResponse<>(body);
+    });
   }
 
   /**

@@ -78,12 +78,11 @@ public final class KotlinBridge {
   /** Converts the bridge's arguments to those of the function, in a new array. */
   public @Nullable Object[] unbox(@Nullable Object[] arguments) {
     @Nullable Object[] bare = arguments.clone();
-    unboxers.forEach(
-        (index, unboxer) -> {
-          if (bare[index] != null) {
-            bare[index] = ReflectionUtils.invokeMethod(unboxer, bare[index]);
-          }
-        });
+    unboxers.forEach((index, unboxer) -> {
+      if (bare[index] != null) {
+        bare[index] = ReflectionUtils.invokeMethod(unboxer, bare[index]);
+      }
+    });
     return bare;
   }
 

@@ -283,12 +283,11 @@ public final class LockName {
     Map<String, @Nullable Object> operands = new LinkedHashMap<>();
     new NameOperands(new ExpressionState(context), text.contains("null"), operands::put)
         .visit(spel.getAST(), false);
-    operands.forEach(
-        (source, operand) -> {
-          String operandPrefix = "uses " + source + ", which ";
-          validator(part, operandPrefix).checkOperand(operand, operands.values());
-          checkNoCollection(part, operandPrefix, operand);
-        });
+    operands.forEach((source, operand) -> {
+      String operandPrefix = "uses " + source + ", which ";
+      validator(part, operandPrefix).checkOperand(operand, operands.values());
+      checkNoCollection(part, operandPrefix, operand);
+    });
     operands.put(part.getExpressionString(), value);
     operands.forEach((source, operand) -> warnIfValueClass(part, source, operand, text));
     warnIfVarying(part, text, operands.values(), context);

@@ -118,12 +118,11 @@ final class CallScope implements AutoCloseable {
     }
     call.openTransactions
         .descendingIterator()
-        .forEachRemaining(
-            open -> {
-              if (open.call == call) {
-                cleanupSteps.push(open::rollback);
-              }
-            });
+        .forEachRemaining(open -> {
+          if (open.call == call) {
+            cleanupSteps.push(open::rollback);
+          }
+        });
     runCleanupSteps();
   }
 

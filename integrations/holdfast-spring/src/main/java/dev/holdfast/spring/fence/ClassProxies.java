@@ -26,9 +26,8 @@ public final class ClassProxies {
         && Arrays.stream(type.getDeclaredConstructors())
             .anyMatch(it -> !Modifier.isPrivate(it.getModifiers()))
         && Arrays.stream(type.getMethods())
-            .noneMatch(
-                it ->
-                    Modifier.isFinal(it.getModifiers()) && it.getDeclaringClass() != Object.class);
+            .noneMatch(it ->
+                Modifier.isFinal(it.getModifiers()) && it.getDeclaringClass() != Object.class);
   }
 
   /**

@@ -22,13 +22,12 @@ final class ExitSteps {
 
   /** Adds an action that runs only if nothing has failed. */
   void onReturn(Runnable action) {
-    steps.push(
-        failure -> {
-          if (failure == null) {
-            action.run();
-          }
-          return failure;
-        });
+    steps.push(failure -> {
+      if (failure == null) {
+        action.run();
+      }
+      return failure;
+    });
   }
 
   /** Adds a translation of the failure, if there is one. */
@@ -39,20 +38,19 @@ final class ExitSteps {
   /** Adds an action that always runs. An earlier failure suppresses that of the action. */
   @SuppressWarnings("ReferenceEquality") // An exception cannot suppress itself.
   void always(Runnable action) {
-    steps.push(
-        failure -> {
-          try {
-            action.run();
-          } catch (Throwable second) {
-            if (failure == null) {
-              return second;
-            }
-            if (second != failure) {
-              failure.addSuppressed(second);
-            }
-          }
-          return failure;
-        });
+    steps.push(failure -> {
+      try {
+        action.run();
+      } catch (Throwable second) {
+        if (failure == null) {
+          return second;
+        }
+        if (second != failure) {
+          failure.addSuppressed(second);
+        }
+      }
+      return failure;
+    });
   }
 
   /** Runs the body, which may add steps, and then all steps. */

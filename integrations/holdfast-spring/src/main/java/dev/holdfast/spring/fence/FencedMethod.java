@@ -158,47 +158,43 @@ public final class FencedMethod {
     ExitSteps exits = new ExitSteps();
     HoldFence.Dependency dependency = new HoldFence.Dependency();
     exits.always(dependency::end);
-    return exits.runAfter(
-        () -> {
-          CallScope innermost = null;
-          for (Lease lease : leases) {
-            if (isFenced(lease, exclusive)) {
-              continue;
-            }
-            if (keepsLock && joinsNonTestTransaction() && !JoinedTransaction.isCommitting()) {
-              join(lease, store, exclusive, waitFor, exits);
-              continue;
-            }
-            checkCallersTransaction(false);
-            // Only a test-managed transaction can be joined here. The test commits or rolls it
-            // back, so there is no commit to check.
-            if (!joinsCallersTransaction()) {
-              innermost =
-                  begin(newCall(lease, store, exclusive, waitFor, MethodCall.current()), exits);
-            }
-          }
-          if (innermost != null) {
-            // It covers the calls around it, so that each token is recorded once.
-            innermost.prepareProviders(propagation);
-          }
-          dependency.begin();
-          return body.run();
-        });
+    return exits.runAfter(() -> {
+      CallScope innermost = null;
+      for (Lease lease : leases) {
+        if (isFenced(lease, exclusive)) {
+          continue;
+        }
+        if (keepsLock && joinsNonTestTransaction() && !JoinedTransaction.isCommitting()) {
+          join(lease, store, exclusive, waitFor, exits);
+          continue;
+        }
+        checkCallersTransaction(false);
+        // Only a test-managed transaction can be joined here. The test commits or rolls it
+        // back, so there is no commit to check.
+        if (!joinsCallersTransaction()) {
+          innermost = begin(newCall(lease, store, exclusive, waitFor, MethodCall.current()), exits);
+        }
+      }
+      if (innermost != null) {
+        // It covers the calls around it, so that each token is recorded once.
+        innermost.prepareProviders(propagation);
+      }
+      dependency.begin();
+      return body.run();
+    });
   }
 
   private CallScope begin(MethodCall call, ExitSteps exits) {
-    exits.onReturn(
-        () -> {
-          if (!hasFencedStatement) {
-            Reporter.LOG_ONLY.report(Warning.NOTHING_FENCED, methodName);
-          }
-        });
-    exits.always(
-        () -> {
-          if (call.outcome.hasFencedStatement()) {
-            hasFencedStatement = true;
-          }
-        });
+    exits.onReturn(() -> {
+      if (!hasFencedStatement) {
+        Reporter.LOG_ONLY.report(Warning.NOTHING_FENCED, methodName);
+      }
+    });
+    exits.always(() -> {
+      if (call.outcome.hasFencedStatement()) {
+        hasFencedStatement = true;
+      }
+    });
     CallScope scope = enter(call, exits);
     exits.onReturn(call::requireFreshReads);
     return scope;

@@ -179,10 +179,9 @@ public final class Fencing {
     return names.length > 0
         && beans instanceof SingletonBeanRegistry registry
         && Arrays.stream(names)
-            .allMatch(
-                name ->
-                    registry.getSingleton(name) instanceof LockClient client
-                        && LockRows.isSqlStore(String.valueOf(client.store())));
+            .allMatch(name ->
+                registry.getSingleton(name) instanceof LockClient client
+                    && LockRows.isSqlStore(String.valueOf(client.store())));
   }
 
   private Set<String> lockTables() {
@@ -199,10 +198,9 @@ public final class Fencing {
 
   private boolean declaresGuard() {
     return Stream.of(JdbcGuard.class, JdbcTemplateGuard.class)
-        .anyMatch(
-            type ->
-                BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, false).length
-                    > 0);
+        .anyMatch(type ->
+            BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, false).length
+                > 0);
   }
 
   private InitializeSchema schemaInitialization() {

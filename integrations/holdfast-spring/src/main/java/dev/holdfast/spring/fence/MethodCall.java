@@ -249,11 +249,8 @@ final class MethodCall extends FencedCall {
         && !(failure instanceof HoldfastException || failure instanceof LockLostException)
         && !isApplications(failure, declaringClass)
         && causes(failure)
-            .anyMatch(
-                cause ->
-                    cause instanceof SQLException
-                        || isOfDataAccessApi(cause)
-                        || isRejection(cause));
+            .anyMatch(cause ->
+                cause instanceof SQLException || isOfDataAccessApi(cause) || isRejection(cause));
   }
 
   private static boolean isApplications(Throwable failure, Class<?> declaringClass) {

@@ -105,10 +105,8 @@ record StartupProbe(
     refusal = refusal == null ? shardingRefusals.get(proxy) : refusal;
     managers.stream()
         .filter(it -> it.source == proxy)
-        .forEach(
-            it ->
-                FencedTransaction.quietly(
-                    () -> it.defaultSource.address(Replication.ADDRESS_WAIT)));
+        .forEach(it ->
+            FencedTransaction.quietly(() -> it.defaultSource.address(Replication.ADDRESS_WAIT)));
     if (refusal != null) {
       Reporter.LOG_ONLY.report(
           Warning.UNOBSERVABLE_POOL, ((FencedDataSource) proxy).unfenced().getClass(), refusal);

@@ -31,10 +31,9 @@ public record CombinedLease(String name, List<Lease> members) implements Lease {
     return members.stream()
         .filter(member -> member.name().equals(lockName))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "This lease holds no lock named '" + lockName + "'; it holds " + name))
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "This lease holds no lock named '" + lockName + "'; it holds " + name))
         .fencingToken();
   }
 

@@ -45,9 +45,8 @@ public record EarlyReleases(Reporter reporter)
   public void onRelease(long acquiredNanos, boolean byUnlock) {
     String calls = byUnlock ? "lock and unlock" : "acquire and close";
     Caller.ofRelease()
-        .ifPresent(
-            caller ->
-                ObservedTransaction.current(reporter)
-                    .onRelease(acquiredNanos, Warning.EARLY_UNLOCK, caller.place(), calls));
+        .ifPresent(caller ->
+            ObservedTransaction.current(reporter)
+                .onRelease(acquiredNanos, Warning.EARLY_UNLOCK, caller.place(), calls));
   }
 }

@@ -240,12 +240,11 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       return 0;
     }
     return names.ids().stream()
-        .mapToLong(
-            key ->
-                holds.entry(key).groups.stream()
-                    .filter(group -> group.exclusive == names.exclusive())
-                    .mapToLong(group -> group.counts.getOrDefault(key, 0L))
-                    .sum())
+        .mapToLong(key ->
+            holds.entry(key).groups.stream()
+                .filter(group -> group.exclusive == names.exclusive())
+                .mapToLong(group -> group.counts.getOrDefault(key, 0L))
+                .sum())
         .min()
         .orElseThrow();
   }
@@ -392,11 +391,10 @@ public final class ExplicitHolds implements HeldLocks.Scope {
       oldest.counts.keySet().stream()
           .filter(key -> lease(key).lossReason().isPresent() && !hasChanges(key))
           .findFirst()
-          .ifPresent(
-              key -> {
-                stopWatching(key);
-                endLost(key);
-              });
+          .ifPresent(key -> {
+            stopWatching(key);
+            endLost(key);
+          });
     }
   }
 

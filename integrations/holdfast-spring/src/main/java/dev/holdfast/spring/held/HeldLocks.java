@@ -73,13 +73,12 @@ public final class HeldLocks {
         acquired.members().forEach(member -> members.put(member.name(), member));
       }
       Map<LockId, Grant> grants = new LinkedHashMap<>();
-      members.forEach(
-          (name, member) -> {
-            LockId key = call.lockId(name);
-            // Keep the original mode: a READ call may be reentering the thread's write lock.
-            Grant held = call.reentered().containsKey(name) ? find(key, false) : null;
-            grants.put(key, held == null ? new Grant(member, call.method().exclusive()) : held);
-          });
+      members.forEach((name, member) -> {
+        LockId key = call.lockId(name);
+        // Keep the original mode: a READ call may be reentering the thread's write lock.
+        Grant held = call.reentered().containsKey(name) ? find(key, false) : null;
+        grants.put(key, held == null ? new Grant(member, call.method().exclusive()) : held);
+      });
       Lease lease =
           acquired != null && call.reentered().isEmpty()
               ? acquired

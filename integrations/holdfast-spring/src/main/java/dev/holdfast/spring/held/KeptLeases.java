@@ -26,22 +26,21 @@ public final class KeptLeases {
   public static void beforeUse(LockedCall call, Map<LockId, Grant> grants) {
     LockOptions options = call.options();
     Duration time = options.lease().orElse(KEEP_MAX);
-    grants.forEach(
-        (key, grant) -> {
-          if (grant.lease() instanceof KeepableLease lease) {
-            boolean reentered = call.reentered().containsKey(key.name());
-            if (options.hardLimit()) {
-              lease.limitKeeping(reentered ? time : Duration.ZERO);
-            } else if (!reentered && options.onLost() == OnLost.LOG && !options.fenced()) {
-              // Its transaction commits without the lock, so the code may rely on the expiry.
-              lease.limitKeeping(Duration.ZERO);
-            }
-            // Without the transaction, this call would have got a new lease with its own time.
-            if (reentered && isOnlyKept(key)) {
-              lease.keepFor(time);
-            }
-          }
-        });
+    grants.forEach((key, grant) -> {
+      if (grant.lease() instanceof KeepableLease lease) {
+        boolean reentered = call.reentered().containsKey(key.name());
+        if (options.hardLimit()) {
+          lease.limitKeeping(reentered ? time : Duration.ZERO);
+        } else if (!reentered && options.onLost() == OnLost.LOG && !options.fenced()) {
+          // Its transaction commits without the lock, so the code may rely on the expiry.
+          lease.limitKeeping(Duration.ZERO);
+        }
+        // Without the transaction, this call would have got a new lease with its own time.
+        if (reentered && isOnlyKept(key)) {
+          lease.keepFor(time);
+        }
+      }
+    });
   }
 
   /** Called after a call or a hold has let go of these locks, which others may still use. */
@@ -59,13 +58,12 @@ public final class KeptLeases {
   static void afterCommit(KeptLocks transaction) {
     transaction
         .grants()
-        .forEach(
-            (key, grant) -> {
-              boolean isLastHolder = HeldLocks.holders(HeldLocks.Scope.class, key).size() == 1;
-              if (isLastHolder && grant.lease() instanceof KeepableLease lease) {
-                lease.keepFor(Duration.ZERO);
-              }
-            });
+        .forEach((key, grant) -> {
+          boolean isLastHolder = HeldLocks.holders(HeldLocks.Scope.class, key).size() == 1;
+          if (isLastHolder && grant.lease() instanceof KeepableLease lease) {
+            lease.keepFor(Duration.ZERO);
+          }
+        });
   }
 
   /** Only calls and holds run the application's code. Any other scope waits for a transaction. */

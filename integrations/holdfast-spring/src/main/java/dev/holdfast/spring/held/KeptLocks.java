@@ -93,21 +93,19 @@ public final class KeptLocks implements HeldLocks.Scope {
   public static List<Lease> handOver(Map<LockId, Grant> grants, boolean keep, boolean failOnLoss) {
     KeptLocks current = keep ? ofCurrentTransaction() : null;
     List<Lease> checked = new ArrayList<>();
-    grants.forEach(
-        (key, grant) -> {
-          // An asynchronous call releases its lock when its own work ends, so it cannot be kept.
-          if (current != null
-              && runningMethods(key).allMatch(it -> it.result() == ResultKind.VALUE)) {
-            current.grants.putIfAbsent(key, grant);
-          }
-          // Fencing checks the leases of fenced methods and holds.
-          if (failOnLoss
-              && HeldLocks.isKept(key)
-              && !FencedHolds.isFenced(key)
-              && runningMethods(key).allMatch(it -> it.fenced() == null)) {
-            checked.add(grant.lease());
-          }
-        });
+    grants.forEach((key, grant) -> {
+      // An asynchronous call releases its lock when its own work ends, so it cannot be kept.
+      if (current != null && runningMethods(key).allMatch(it -> it.result() == ResultKind.VALUE)) {
+        current.grants.putIfAbsent(key, grant);
+      }
+      // Fencing checks the leases of fenced methods and holds.
+      if (failOnLoss
+          && HeldLocks.isKept(key)
+          && !FencedHolds.isFenced(key)
+          && runningMethods(key).allMatch(it -> it.fenced() == null)) {
+        checked.add(grant.lease());
+      }
+    });
     if (current != null) {
       current.requiredAtCommit.addAll(checked);
     }
@@ -225,10 +223,9 @@ public final class KeptLocks implements HeldLocks.Scope {
 
   private String commitsUnder(String lockName) {
     return Stream.concat(grants.values().stream().map(Grant::lease), requiredAtCommit.stream())
-        .filter(
-            lease ->
-                lease.name().equals(lockName)
-                    || lease.members().stream().map(Lease::name).anyMatch(lockName::equals))
+        .filter(lease ->
+            lease.name().equals(lockName)
+                || lease.members().stream().map(Lease::name).anyMatch(lockName::equals))
         .map(CommitsUnderLock::warningAfterRollback)
         .filter(warning -> !warning.isEmpty())
         .findFirst()

@@ -126,14 +126,13 @@ final class CallRelease {
     return CompletableFuture.completedFuture(lease)
         .thenCompose(
             it -> delaysRelease(it) ? CompletableFuture.completedFuture(null) : it.closeAsync())
-        .exceptionally(
-            releaseFailure -> {
-              if (!(StageCalls.unwrap(releaseFailure) instanceof RuntimeException cause)) {
-                throw new CompletionException(StageCalls.unwrap(releaseFailure));
-              }
-              onReleaseFailure(cause, failure);
-              return null;
-            })
+        .exceptionally(releaseFailure -> {
+          if (!(StageCalls.unwrap(releaseFailure) instanceof RuntimeException cause)) {
+            throw new CompletionException(StageCalls.unwrap(releaseFailure));
+          }
+          onReleaseFailure(cause, failure);
+          return null;
+        })
         .whenComplete((released, problem) -> end());
   }
 

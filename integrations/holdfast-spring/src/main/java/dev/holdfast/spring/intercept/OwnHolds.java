@@ -129,9 +129,8 @@ record OwnHolds(TemplateLock lock, LockNames names) {
     Duration remaining =
         ExplicitHolds.leasesOf(names.ids()).stream()
             .filter(Lease::isHeld)
-            .flatMap(
-                it ->
-                    it instanceof ManagedLease own ? own.leaseTimeLeft().stream() : Stream.empty())
+            .flatMap(it ->
+                it instanceof ManagedLease own ? own.leaseTimeLeft().stream() : Stream.empty())
             .max(Duration::compareTo)
             .orElseGet(() -> names.lock().remaining());
     return remaining.isZero() ? Locking.FREE : Math.max(1, remaining.toMillis());

@@ -113,18 +113,17 @@ final class Semaphores {
         semaphore(call).acquireAsync(1, isFirstRequest ? call.waitFor() : wait.remaining());
     var unusedWithdrawal = result.whenComplete((lease, failure) -> request.cancel(true));
     var unused =
-        request.whenComplete(
-            (permit, failure) -> {
-              if (failure == null) {
-                if (!result.complete(new PermitLease(permit))) {
-                  var unusedRelease = permit.closeAsync();
-                }
-              } else if (isFirstRequest && failure instanceof PermitsNotSetException) {
-                setTotalAndRequest(wait, result);
-              } else {
-                result.completeExceptionally(failure);
-              }
-            });
+        request.whenComplete((permit, failure) -> {
+          if (failure == null) {
+            if (!result.complete(new PermitLease(permit))) {
+              var unusedRelease = permit.closeAsync();
+            }
+          } else if (isFirstRequest && failure instanceof PermitsNotSetException) {
+            setTotalAndRequest(wait, result);
+          } else {
+            result.completeExceptionally(failure);
+          }
+        });
   }
 
   private void setTotalAndRequest(Wait wait, CompletableFuture<Lease> result) {
@@ -132,24 +131,23 @@ final class Semaphores {
     LockId key = call.lockId(call.name());
     FutureTask<Boolean> attempt = attempts.computeIfAbsent(key, absent -> newAttempt(key, call));
     try {
-      totalSetter.execute(
-          () -> {
-            try {
-              // A FutureTask runs only once; the other callers wait for its result.
-              attempt.run();
-              boolean usable = Blocking.get(attempt);
-              totals.requireNoConflict(call);
-              if (!usable) {
-                retryLater(wait, result);
-              } else if (!result.isDone()) {
-                request(wait, result, false);
-              }
-            } catch (ExecutionException failed) {
-              result.completeExceptionally(Objects.requireNonNullElse(failed.getCause(), failed));
-            } catch (InterruptedException | RuntimeException failure) {
-              result.completeExceptionally(failure);
-            }
-          });
+      totalSetter.execute(() -> {
+        try {
+          // A FutureTask runs only once; the other callers wait for its result.
+          attempt.run();
+          boolean usable = Blocking.get(attempt);
+          totals.requireNoConflict(call);
+          if (!usable) {
+            retryLater(wait, result);
+          } else if (!result.isDone()) {
+            request(wait, result, false);
+          }
+        } catch (ExecutionException failed) {
+          result.completeExceptionally(Objects.requireNonNullElse(failed.getCause(), failed));
+        } catch (InterruptedException | RuntimeException failure) {
+          result.completeExceptionally(failure);
+        }
+      });
     } catch (RejectedExecutionException full) {
       attempts.remove(key, attempt);
       result.completeExceptionally(
@@ -178,14 +176,13 @@ final class Semaphores {
   }
 
   private FutureTask<Boolean> newAttempt(LockId key, LockedCall call) {
-    return new FutureTask<>(
-        () -> {
-          try {
-            return setTotal(call, Duration.ZERO);
-          } finally {
-            attempts.remove(key);
-          }
-        });
+    return new FutureTask<>(() -> {
+      try {
+        return setTotal(call, Duration.ZERO);
+      } finally {
+        attempts.remove(key);
+      }
+    });
   }
 
   /**

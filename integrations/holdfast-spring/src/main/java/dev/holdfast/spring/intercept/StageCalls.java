@@ -39,23 +39,20 @@ final class StageCalls {
       CompletionStage<?> work, Function<@Nullable Throwable, CompletableFuture<Void>> release) {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     var unused =
-        work.whenComplete(
-            (value, failure) -> {
-              var unusedRelease =
-                  release
-                      .apply(failure)
-                      .whenComplete(
-                          (released, problem) ->
-                              complete(result, value, problem == null ? failure : unwrap(problem)));
-            });
+        work.whenComplete((value, failure) -> {
+          var unusedRelease =
+              release
+                  .apply(failure)
+                  .whenComplete((released, problem) ->
+                      complete(result, value, problem == null ? failure : unwrap(problem)));
+        });
     if (work instanceof CompletableFuture<?> future) {
       var unusedCancel =
-          result.whenComplete(
-              (value, failure) -> {
-                if (result.isCancelled()) {
-                  future.cancel(true);
-                }
-              });
+          result.whenComplete((value, failure) -> {
+            if (result.isCancelled()) {
+              future.cancel(true);
+            }
+          });
     }
     return result;
   }

@@ -38,10 +38,8 @@ public final class TransactionLocks {
     if (grant == null) {
       KeptLocks kept = KeptLocks.ofCurrentTransaction();
       Lease acquired = lock.acquire(wait);
-      kept.releaseAtEnd(
-          () ->
-              ExplicitHolds.releaseWhenUnlocked(
-                  List.of(key), acquired, acquired::close, Lease::close));
+      kept.releaseAtEnd(() ->
+          ExplicitHolds.releaseWhenUnlocked(List.of(key), acquired, acquired::close, Lease::close));
       if (acquired instanceof StoreLease stored) {
         stored.markThreadOwned();
       }

@@ -105,21 +105,18 @@ record CollectionWrites(List<Element> added, List<Element> removed) {
     return hasColumns(rows)
         ? elements
         : elements.stream()
-            .map(
-                it ->
-                    new Element(
-                        it.index(), it.value(), new CollectionRows.Key(null, it.key().value())))
+            .map(it ->
+                new Element(it.index(), it.value(), new CollectionRows.Key(null, it.key().value())))
             .toList();
   }
 
   /** The application can change an embeddable in place. */
   private static List<Element> copies(List<Element> elements, CollectionRows rows) {
     return elements.stream()
-        .map(
-            it -> {
-              Object copy = rows.values().copy(rows.persister().getElementType(), it.value());
-              return new Element(it.index(), copy, it.key());
-            })
+        .map(it -> {
+          Object copy = rows.values().copy(rows.persister().getElementType(), it.value());
+          return new Element(it.index(), copy, it.key());
+        })
         .toList();
   }
 }

@@ -33,10 +33,8 @@ final class DetachedArguments {
           return fields.stream().anyMatch(it -> it.isAnnotationPresent(Version.class))
               ? Optional.empty()
               : fields.stream()
-                  .filter(
-                      it ->
-                          it.isAnnotationPresent(Id.class)
-                              || it.isAnnotationPresent(EmbeddedId.class))
+                  .filter(it ->
+                      it.isAnnotationPresent(Id.class) || it.isAnnotationPresent(EmbeddedId.class))
                   .filter(Field::trySetAccessible)
                   .findAny();
         }

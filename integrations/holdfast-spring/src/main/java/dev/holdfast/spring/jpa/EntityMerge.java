@@ -263,11 +263,10 @@ final class EntityMerge {
     if (staleAttributes.isEmpty()) {
       return;
     }
-    staleAttributes.forEach(
-        (i, merged) -> {
-          persister.setValue(instance, i, merged.valueFor(instance));
-          loaded[i] = values.toCallerValue(types[i], stored[i], loaded[i], instance);
-        });
+    staleAttributes.forEach((i, merged) -> {
+      persister.setValue(instance, i, merged.valueFor(instance));
+      loaded[i] = values.toCallerValue(types[i], stored[i], loaded[i], instance);
+    });
     if (versionDiffers() && !changed) {
       // postUpdate is the only way to set the version. It also records a write lock that the
       // session does not hold, so restore the lock mode.

@@ -127,12 +127,11 @@ final class RolledBackArguments {
     Type[] types = entry.getPersister().getPropertyTypes();
     Object[] values = entry.getPersister().getValues(entity);
     return IntStream.range(0, types.length)
-        .anyMatch(
-            i ->
-                values[i] != earlier[i]
-                    && (types[i].isAssociationType()
-                        || !Values.isPresent(values[i])
-                        || !Values.isPresent(earlier[i])
-                        || !types[i].isEqual(values[i], earlier[i])));
+        .anyMatch(i ->
+            values[i] != earlier[i]
+                && (types[i].isAssociationType()
+                    || !Values.isPresent(values[i])
+                    || !Values.isPresent(earlier[i])
+                    || !types[i].isEqual(values[i], earlier[i])));
   }
 }

@@ -91,11 +91,10 @@ final class SessionRefresh implements Serializable {
     var listeners = factory.getEventEngine().getListenerRegistry();
     listeners
         .getEventListenerGroup(EventType.LOAD)
-        .prependListener(
-            (event, type) ->
-                onUse(
-                    () -> event.isAssociationFetch() ? null : find(event.getSession()),
-                    it -> it.beforeFind(event)));
+        .prependListener((event, type) ->
+            onUse(
+                () -> event.isAssociationFetch() ? null : find(event.getSession()),
+                it -> it.beforeFind(event)));
     listeners
         .getEventListenerGroup(EventType.AUTO_FLUSH)
         .prependListener(

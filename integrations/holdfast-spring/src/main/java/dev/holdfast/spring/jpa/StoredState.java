@@ -173,15 +173,14 @@ final class StoredState implements AutoCloseable {
     }
     EntityManager manager = copies;
     String query = "select e from %s e left join fetch e.%s where id(e) in :ids";
-    owners.forEach(
-        (path, all) -> {
-          for (int from = 0; from < all.size(); from += batch) {
-            manager
-                .createQuery(query.formatted(type.getEntityName(), path), Object.class)
-                .setParameter("ids", all.subList(from, Math.min(all.size(), from + batch)))
-                .getResultList();
-          }
-        });
+    owners.forEach((path, all) -> {
+      for (int from = 0; from < all.size(); from += batch) {
+        manager
+            .createQuery(query.formatted(type.getEntityName(), path), Object.class)
+            .setParameter("ids", all.subList(from, Math.min(all.size(), from + batch)))
+            .getResultList();
+      }
+    });
   }
 
   /** Whether a row that was not found has been deleted, and is not merely hidden from the query. */

@@ -82,15 +82,14 @@ public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
   }
 
   private static Mono<?> trackUnderLock(Mono<Object> connections, Duration limit) {
-    return Mono.deferContextual(
-        context -> {
-          LockedWork work = LockedWork.of(context);
-          if (work == null) {
-            return connections;
-          }
-          return connections.transform(
-              Operators.<Object, Object>lift(
-                  (unused, subscriber) -> new ConnectionRequest(subscriber, work, limit)));
-        });
+    return Mono.deferContextual(context -> {
+      LockedWork work = LockedWork.of(context);
+      if (work == null) {
+        return connections;
+      }
+      return connections.transform(
+          Operators.<Object, Object>lift(
+              (unused, subscriber) -> new ConnectionRequest(subscriber, work, limit)));
+    });
   }
 }

@@ -179,12 +179,11 @@ record LockedChecks(
   private static void checkSchedule(Method method, LockedMethod locked) {
     if (locked.options().atLeast().isEmpty()
         && AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class).stream()
-            .anyMatch(
-                it ->
-                    it.fixedRate() >= 0
-                        || it.fixedDelay() >= 0
-                        || !it.fixedRateString().isEmpty()
-                        || !it.fixedDelayString().isEmpty())) {
+            .anyMatch(it ->
+                it.fixedRate() >= 0
+                    || it.fixedDelay() >= 0
+                    || !it.fixedRateString().isEmpty()
+                    || !it.fixedDelayString().isEmpty())) {
       locked.report(Warning.SCHEDULE_WITHOUT_MINIMUM_HOLD);
     }
   }

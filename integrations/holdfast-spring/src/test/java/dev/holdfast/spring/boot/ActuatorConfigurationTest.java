@@ -52,12 +52,11 @@ class ActuatorConfigurationTest {
     RUNNER
         .withBean(LockListener.class, () -> listener)
         .withBean(LockClientCustomizer.class, () -> builder -> builder.clientName("customized"))
-        .run(
-            context -> {
-              assertThat(TestContexts.client(context).name()).isEqualTo("customized");
-              TestContexts.client(context).lock("x").acquire(TIMEOUT).close();
-              assertThat(released).succeedsWithin(TIMEOUT).isEqualTo("x");
-            });
+        .run(context -> {
+          assertThat(TestContexts.client(context).name()).isEqualTo("customized");
+          TestContexts.client(context).lock("x").acquire(TIMEOUT).close();
+          assertThat(released).succeedsWithin(TIMEOUT).isEqualTo("x");
+        });
   }
 
   @Test
@@ -76,14 +75,13 @@ class ActuatorConfigurationTest {
         .withPropertyValues("holdfast.metrics.lock-names=group")
         // Use a property source, because withPropertyValues would split the key at the pattern's
         // colon.
-        .withInitializer(
-            context ->
-                context
-                    .getEnvironment()
-                    .getPropertySources()
-                    .addFirst(
-                        new MapPropertySource(
-                            "groups", Map.of("holdfast.metrics.groups[order:*]", "orders"))))
+        .withInitializer(context ->
+            context
+                .getEnvironment()
+                .getPropertySources()
+                .addFirst(
+                    new MapPropertySource(
+                        "groups", Map.of("holdfast.metrics.groups[order:*]", "orders"))))
         .run(context -> assertThat(acquireAndGetLockTag(context)).isEqualTo("orders"));
   }
 
@@ -93,17 +91,16 @@ class ActuatorConfigurationTest {
     RUNNER
         .withBean(MeterRegistry.class, () -> registry)
         .withPropertyValues("holdfast.metrics.lock-names=all", "holdfast.key-prefix=shop:")
-        .run(
-            context -> {
-              Lock lock = context.getBean(HoldfastTemplate.class).getLock("a");
-              assertThat(lock.tryLock()).isTrue();
-              lock.unlock();
+        .run(context -> {
+          Lock lock = context.getBean(HoldfastTemplate.class).getLock("a");
+          assertThat(lock.tryLock()).isTrue();
+          lock.unlock();
 
-              var holds = registry.find("holdfast.lock.hold").tag("lock", "shop:a");
-              await()
-                  .atMost(TIMEOUT)
-                  .until(() -> holds.timers().stream().anyMatch(it -> it.count() == 1));
-            });
+          var holds = registry.find("holdfast.lock.hold").tag("lock", "shop:a");
+          await()
+              .atMost(TIMEOUT)
+              .until(() -> holds.timers().stream().anyMatch(it -> it.count() == 1));
+        });
   }
 
   @Test
@@ -144,10 +141,8 @@ class ActuatorConfigurationTest {
     TestContexts.client(context).lock("order:1").acquire(TIMEOUT).close();
     await()
         .atMost(TIMEOUT)
-        .until(
-            () ->
-                registry.get("holdfast.lock.hold").timers().stream()
-                    .anyMatch(it -> it.count() > 0));
+        .until(() ->
+            registry.get("holdfast.lock.hold").timers().stream().anyMatch(it -> it.count() > 0));
     assertThat(registry.get("holdfast.lock.held").gauges()).isNotEmpty();
     return registry.get("holdfast.lock.hold").timers().stream()
         .filter(it -> it.count() > 0)
@@ -162,11 +157,10 @@ class ActuatorConfigurationTest {
         RUNNER
             .withBean(ObservationRegistry.class, ObservationRegistry::create)
             .withBean(TestContexts.LockedService.class);
-    observed.run(
-        context -> {
-          assertThat(context).hasSingleBean(LockAcquirer.class);
-          assertThat(context.getBean(TestContexts.LockedService.class).name()).isEqualTo("guarded");
-        });
+    observed.run(context -> {
+      assertThat(context).hasSingleBean(LockAcquirer.class);
+      assertThat(context.getBean(TestContexts.LockedService.class).name()).isEqualTo("guarded");
+    });
     observed
         .withPropertyValues("holdfast.observations.enabled=false")
         .run(context -> assertThat(context).doesNotHaveBean(LockAcquirer.class));
@@ -201,22 +195,21 @@ class ActuatorConfigurationTest {
     RUNNER
         .withBean(ObservationRegistry.class, () -> registry)
         .withBean(ReactiveService.class)
-        .run(
-            context -> {
-              Mono<String> mono = context.getBean(ReactiveService.class).mono();
-              try (Lease busy = TestContexts.client(context).lock("later").acquire(TIMEOUT)) {
-                mono.contextWrite(it -> it.put(OBSERVATION_KEY, request)).subscribe().dispose();
-                assertThat(busy.isHeld()).isTrue();
-              }
-              assertThat(mono.contextWrite(it -> it.put(OBSERVATION_KEY, request)).block(TIMEOUT))
-                  .isEqualTo("done");
-              assertThat(stopped)
-                  .extracting(it -> it.getLowCardinalityKeyValue("outcome").getValue())
-                  .containsExactly("error", "acquired");
-              assertThat(stopped)
-                  .allMatch(it -> it.getParentObservation() == request)
-                  .allMatch(it -> it.getName().equals("holdfast.lock.wait"));
-            });
+        .run(context -> {
+          Mono<String> mono = context.getBean(ReactiveService.class).mono();
+          try (Lease busy = TestContexts.client(context).lock("later").acquire(TIMEOUT)) {
+            mono.contextWrite(it -> it.put(OBSERVATION_KEY, request)).subscribe().dispose();
+            assertThat(busy.isHeld()).isTrue();
+          }
+          assertThat(mono.contextWrite(it -> it.put(OBSERVATION_KEY, request)).block(TIMEOUT))
+              .isEqualTo("done");
+          assertThat(stopped)
+              .extracting(it -> it.getLowCardinalityKeyValue("outcome").getValue())
+              .containsExactly("error", "acquired");
+          assertThat(stopped)
+              .allMatch(it -> it.getParentObservation() == request)
+              .allMatch(it -> it.getName().equals("holdfast.lock.wait"));
+        });
   }
 
   @Test

@@ -76,56 +76,53 @@ class ContextShutdownTest {
   void shutdown_waitsForProgrammaticHolder(boolean customClientBean) {
     ApplicationContextRunner runner = runner("1h");
     (customClientBean ? runner.withBean(LockClient.class, () -> LockClient.connect(store)) : runner)
-        .run(
-            context -> {
-              Lease lease = TestContexts.client(context).lock("k").acquire(TIMEOUT);
-              Future<Boolean> closed = beginClosing(context);
-              assertThat(other.lock("k").tryLock()).isFalse();
-              lease.close();
-              assertThat(closed).succeedsWithin(TIMEOUT);
-            });
+        .run(context -> {
+          Lease lease = TestContexts.client(context).lock("k").acquire(TIMEOUT);
+          Future<Boolean> closed = beginClosing(context);
+          assertThat(other.lock("k").tryLock()).isFalse();
+          lease.close();
+          assertThat(closed).succeedsWithin(TIMEOUT);
+        });
   }
 
   @Test
   void shutdown_allowsNestedReactiveCalls_andDoesNotWaitForMinimumHold() {
     runner("1h")
-        .run(
-            context -> {
-              Work bean = context.getBean(Work.class);
-              CompletableFuture<String> work = new CompletableFuture<>();
-              CompletableFuture<String> result =
-                  bean.mono(Mono.fromFuture(work).then(bean.job())).toFuture();
-              await().atMost(TIMEOUT).until(() -> work.getNumberOfDependents() > 0);
-              Future<Boolean> closed = beginClosing(context);
-              work.complete("first");
-              assertThat(result).succeedsWithin(TIMEOUT);
-              assertThat(closed).succeedsWithin(TIMEOUT);
-              assertThat(other.list("*")).hasSize(1);
-              assertThat(other.lock("job").isLocked()).isTrue();
-            });
+        .run(context -> {
+          Work bean = context.getBean(Work.class);
+          CompletableFuture<String> work = new CompletableFuture<>();
+          CompletableFuture<String> result =
+              bean.mono(Mono.fromFuture(work).then(bean.job())).toFuture();
+          await().atMost(TIMEOUT).until(() -> work.getNumberOfDependents() > 0);
+          Future<Boolean> closed = beginClosing(context);
+          work.complete("first");
+          assertThat(result).succeedsWithin(TIMEOUT);
+          assertThat(closed).succeedsWithin(TIMEOUT);
+          assertThat(other.list("*")).hasSize(1);
+          assertThat(other.lock("job").isLocked()).isTrue();
+        });
   }
 
   @Test
   void callsThatOutlastTheTimeout_areReportedLost_andNotReleased() {
     runner("10ms")
-        .run(
-            context -> {
-              CompletableFuture<String> work = new CompletableFuture<>();
-              CompletableFuture<String> mono =
-                  context.getBean(Work.class).mono(Mono.fromFuture(work)).toFuture();
-              await().atMost(TIMEOUT).until(() -> work.getNumberOfDependents() > 0);
-              CompletableFuture<String> stage = context.getBean(Work.class).stage(work);
-              context.close();
+        .run(context -> {
+          CompletableFuture<String> work = new CompletableFuture<>();
+          CompletableFuture<String> mono =
+              context.getBean(Work.class).mono(Mono.fromFuture(work)).toFuture();
+          await().atMost(TIMEOUT).until(() -> work.getNumberOfDependents() > 0);
+          CompletableFuture<String> stage = context.getBean(Work.class).stage(work);
+          context.close();
 
-              assertThat(other.list("*")).hasSize(2);
-              work.complete("late");
-              for (CompletableFuture<String> call : List.of(stage, mono)) {
-                assertThat(call)
-                    .failsWithin(TIMEOUT)
-                    .withThrowableThat()
-                    .withRootCauseInstanceOf(LockLostException.class);
-              }
-            });
+          assertThat(other.list("*")).hasSize(2);
+          work.complete("late");
+          for (CompletableFuture<String> call : List.of(stage, mono)) {
+            assertThat(call)
+                .failsWithin(TIMEOUT)
+                .withThrowableThat()
+                .withRootCauseInstanceOf(LockLostException.class);
+          }
+        });
   }
 
   static class Cleanup {
@@ -152,12 +149,11 @@ class ContextShutdownTest {
         .withBean("applicationEventMulticaster", ApplicationEventMulticaster.class, () -> events)
         .withBean(Cleanup.class)
         .withBean(LastCall.class)
-        .run(
-            context -> {
-              List<String> results = context.getBean(Cleanup.class).results();
-              context.close();
-              assertThat(results).containsExactly("locked");
-            });
+        .run(context -> {
+          List<String> results = context.getBean(Cleanup.class).results();
+          context.close();
+          assertThat(results).containsExactly("locked");
+        });
   }
 
   @Test

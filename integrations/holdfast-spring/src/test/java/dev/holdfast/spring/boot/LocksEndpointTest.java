@@ -34,19 +34,18 @@ class LocksEndpointTest {
 
       assertThat(endpoint.locks(null))
           .containsKeys("client", "sessions")
-          .satisfies(
-              body -> {
-                assertThat(body.get("held").toString())
-                    .contains("name=a/b {c}")
-                    .contains("token=" + lease.fencingToken())
-                    .contains("note=nightly")
-                    .contains("heldFor=PT")
-                    .doesNotContain("since");
-                assertThat(body.get("waiting"))
-                    .isInstanceOf(List.class)
-                    .asString()
-                    .contains("waiters=1");
-              });
+          .satisfies(body -> {
+            assertThat(body.get("held").toString())
+                .contains("name=a/b {c}")
+                .contains("token=" + lease.fencingToken())
+                .contains("note=nightly")
+                .contains("heldFor=PT")
+                .doesNotContain("since");
+            assertThat(body.get("waiting"))
+                .isInstanceOf(List.class)
+                .asString()
+                .contains("waiters=1");
+          });
       assertThat(endpoint.locks("a/b {c}").toString())
           .contains("token=" + lease.fencingToken())
           .containsPattern("since=\\d{4}-\\d\\d-\\d\\dT")

@@ -134,12 +134,11 @@ class PartitionsLifecycleTest {
   void withoutSpringApplication_memberJoinsAfterTheRefresh_ofItsOwnContext() {
     TestContexts.runner()
         .withPropertyValues("holdfast.url=" + store)
-        .withInitializer(
-            it -> {
-              var context = (GenericApplicationContext) it;
-              member(PartitionsLifecycleTest::startIdle).accept(context);
-              context.registerBean(SmartLifecycle.class, () -> new LastToStart(context));
-            })
+        .withInitializer(it -> {
+          var context = (GenericApplicationContext) it;
+          member(PartitionsLifecycleTest::startIdle).accept(context);
+          context.registerBean(SmartLifecycle.class, () -> new LastToStart(context));
+        })
         .run(context -> assertThat(joined(context)).containsExactly("outbox"));
     assertThat(events).containsExactly("joined []");
   }
@@ -248,11 +247,10 @@ class PartitionsLifecycleTest {
     var fenced = member(it -> it.partitions("outbox", 1).fenced().start(partition -> {}));
 
     assertThatThrownBy(() -> run(fenced, property))
-        .satisfies(
-            failure ->
-                assertThat(NestedExceptionUtils.getMostSpecificCause(failure))
-                    .isInstanceOf(LockedDeclarationException.class)
-                    .hasMessageContaining(reason));
+        .satisfies(failure ->
+            assertThat(NestedExceptionUtils.getMostSpecificCause(failure))
+                .isInstanceOf(LockedDeclarationException.class)
+                .hasMessageContaining(reason));
   }
 
   @ParameterizedTest
@@ -272,16 +270,15 @@ class PartitionsLifecycleTest {
         context
             .getBean(HoldfastTemplate.class)
             .partitions(group, 1)
-            .start(
-                partition -> {
-                  started.countDown();
-                  idle(partition);
-                  stopping.countDown();
-                  stopping.await();
-                  until(() -> closing.getState() != Thread.State.RUNNABLE);
-                  service.run();
-                  events.add("last step");
-                });
+            .start(partition -> {
+              started.countDown();
+              idle(partition);
+              stopping.countDown();
+              stopping.await();
+              until(() -> closing.getState() != Thread.State.RUNNABLE);
+              service.run();
+              events.add("last step");
+            });
       }
       assertThat(started.await(TIMEOUT.toSeconds(), SECONDS)).isTrue();
     }
@@ -297,11 +294,10 @@ class PartitionsLifecycleTest {
         it ->
             it.partitions("outbox", 1)
                 .stopTimeout(Duration.ofDays(1))
-                .start(
-                    partition -> {
-                      started.countDown();
-                      finish.acquireUninterruptibly();
-                    });
+                .start(partition -> {
+                  started.countDown();
+                  finish.acquireUninterruptibly();
+                });
     var context = run(member(start), "holdfast.shutdown-timeout=50ms");
     try {
       assertThat(started.await(TIMEOUT.toSeconds(), SECONDS)).isTrue();
@@ -334,14 +330,13 @@ class PartitionsLifecycleTest {
     Function<HoldfastTemplate, Partitions> start =
         it ->
             it.partitions("outbox", 2)
-                .start(
-                    partition -> {
-                      try {
-                        partition.lease();
-                      } catch (IllegalStateException disabled) {
-                        failures.add(disabled.getMessage());
-                      }
-                    });
+                .start(partition -> {
+                  try {
+                    partition.lease();
+                  } catch (IllegalStateException disabled) {
+                    failures.add(disabled.getMessage());
+                  }
+                });
     try (var context = run(member(start), "holdfast.enabled=false")) {
       until(() -> failures.size() == 2);
       assertThat(failures).allMatch(it -> it.endsWith("has no lease: Holdfast is disabled"));

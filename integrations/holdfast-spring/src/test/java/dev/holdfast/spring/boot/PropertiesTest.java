@@ -33,12 +33,11 @@ class PropertiesTest {
   void holdfastDisabled_configuresNoBeans() {
     RUNNER
         .withPropertyValues("holdfast.enabled=false")
-        .run(
-            context ->
-                assertThat(context)
-                    .doesNotHaveBean(LockClient.class)
-                    .doesNotHaveBean(LockedAdvisor.class)
-                    .doesNotHaveBean(LocksEndpoint.class));
+        .run(context ->
+            assertThat(context)
+                .doesNotHaveBean(LockClient.class)
+                .doesNotHaveBean(LockedAdvisor.class)
+                .doesNotHaveBean(LocksEndpoint.class));
   }
 
   @Test
@@ -63,10 +62,9 @@ class PropertiesTest {
     RUNNER
         .withBean(TestContexts.LockedService.class)
         .withPropertyValues("holdfast.key-prefix=shop:")
-        .run(
-            context ->
-                assertThat(context.getBean(TestContexts.LockedService.class).name())
-                    .isEqualTo("shop:guarded"));
+        .run(context ->
+            assertThat(context.getBean(TestContexts.LockedService.class).name())
+                .isEqualTo("shop:guarded"));
   }
 
   @Test
@@ -84,30 +82,26 @@ class PropertiesTest {
             "holdfast.url=redis://" + server + "?connectTimeout=500ms&timeout=500ms");
     unreachable
         .withPropertyValues("holdfast.fail-fast=true")
-        .run(
-            context -> {
-              assertThat(context).hasFailed();
-              assertThat(TestContexts.analysis(context).getAction())
-                  .contains("holdfast.fail-fast=false");
-              assertThat(TestContexts.analysis(context).getDescription()).contains(server);
-            });
-    unreachable.run(
-        context -> {
-          assertThat(context).hasNotFailed();
-          LockHealth health = LockHealth.of(TestContexts.client(context));
-          assertThat(health.up()).isFalse();
-          assertThat(health.details()).containsEntry("session", "NONE").containsKey("reason");
+        .run(context -> {
+          assertThat(context).hasFailed();
+          assertThat(TestContexts.analysis(context).getAction())
+              .contains("holdfast.fail-fast=false");
+          assertThat(TestContexts.analysis(context).getDescription()).contains(server);
         });
+    unreachable.run(context -> {
+      assertThat(context).hasNotFailed();
+      LockHealth health = LockHealth.of(TestContexts.client(context));
+      assertThat(health.up()).isFalse();
+      assertThat(health.details()).containsEntry("session", "NONE").containsKey("reason");
+    });
   }
 
   @Test
   void sessionTtl_isAppliedToTheClient_andValidatedAtStartup() {
     RUNNER
         .withPropertyValues("holdfast.session.ttl=5s")
-        .run(
-            context ->
-                assertThat(TestContexts.client(context).sessionTtl())
-                    .isEqualTo(Duration.ofSeconds(5)));
+        .run(context ->
+            assertThat(TestContexts.client(context).sessionTtl()).isEqualTo(Duration.ofSeconds(5)));
     RUNNER
         .withPropertyValues("holdfast.session.ttl=5ms")
         .run(
@@ -119,22 +113,20 @@ class PropertiesTest {
     RUNNER
         .withBean(TestContexts.LockedService.class)
         .withPropertyValues("holdfast.max-backlog=1")
-        .run(
-            context -> {
-              var lock = TestContexts.client(context).lock("crowded");
-              try (Lease busy = lock.acquire(TIMEOUT)) {
-                var waiting = lock.acquireAsync(TIMEOUT);
-                assertThatThrownBy(() -> context.getBean(TestContexts.LockedService.class).run())
-                    .isInstanceOf(ClientOverloadedException.class);
-                waiting.cancel(false);
-              }
-            });
+        .run(context -> {
+          var lock = TestContexts.client(context).lock("crowded");
+          try (Lease busy = lock.acquire(TIMEOUT)) {
+            var waiting = lock.acquireAsync(TIMEOUT);
+            assertThatThrownBy(() -> context.getBean(TestContexts.LockedService.class).run())
+                .isInstanceOf(ClientOverloadedException.class);
+            waiting.cancel(false);
+          }
+        });
     RUNNER
         .withPropertyValues("holdfast.max-backlog=0")
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription())
-                    .contains("backlog must be at least 1"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription())
+                .contains("backlog must be at least 1"));
   }
 
   @Test
@@ -142,21 +134,18 @@ class PropertiesTest {
     try (LogCapture warnings = LogCapture.of("dev.holdfast.lease.leak")) {
       RUNNER
           .withPropertyValues("holdfast.leak-threshold=100ms")
-          .run(
-              context -> {
-                try (Lease held = TestContexts.client(context).lock("leaked").acquire(TIMEOUT)) {
-                  Awaitility.await()
-                      .atMost(TIMEOUT)
-                      .until(() -> warnings.messages().toString().contains("'leaked'"));
-                }
-              });
+          .run(context -> {
+            try (Lease held = TestContexts.client(context).lock("leaked").acquire(TIMEOUT)) {
+              Awaitility.await()
+                  .atMost(TIMEOUT)
+                  .until(() -> warnings.messages().toString().contains("'leaked'"));
+            }
+          });
     }
     RUNNER
         .withPropertyValues("holdfast.leak-threshold=-1s")
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription())
-                    .contains("leak-threshold"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription()).contains("leak-threshold"));
   }
 
   @Test
@@ -164,20 +153,18 @@ class PropertiesTest {
     RUNNER
         .withBean(TestContexts.LockedService.class)
         .withPropertyValues("holdfast.default-wait=0")
-        .run(
-            context -> {
-              try (Lease busy = TestContexts.client(context).lock("guarded-too").acquire(TIMEOUT)) {
-                assertThatThrownBy(() -> context.getBean(TestContexts.LockedService.class).run())
-                    .isInstanceOf(LockNotAcquiredException.class);
-                assertThat(busy.isHeld()).isTrue();
-              }
-            });
+        .run(context -> {
+          try (Lease busy = TestContexts.client(context).lock("guarded-too").acquire(TIMEOUT)) {
+            assertThatThrownBy(() -> context.getBean(TestContexts.LockedService.class).run())
+                .isInstanceOf(LockNotAcquiredException.class);
+            assertThat(busy.isHeld()).isTrue();
+          }
+        });
     RUNNER
         .withPropertyValues("holdfast.default-wait=-1s")
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription())
-                    .contains("holdfast.default-wait"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription())
+                .contains("holdfast.default-wait"));
   }
 
   @Test
@@ -187,32 +174,26 @@ class PropertiesTest {
             "holdfast.shutdown-timeout=3s",
             "holdfast.spring.order=7",
             "holdfast.spring.warn-on-unproxied=false")
-        .run(
-            context -> {
-              assertThat(context.getBean(LockedSettings.class))
-                  .isEqualTo(
-                      new LockedSettings(
-                          "", Duration.ofSeconds(30), 7, false, Duration.ofSeconds(3)));
-              assertThat(context.getBean(LockedAdvisor.class).getOrder()).isEqualTo(7);
-            });
-    RUNNER.run(
-        context ->
-            assertThat(context.getBean(LockedAdvisor.class).getOrder())
-                .isEqualTo(LockedSettings.DEFAULT_ORDER));
+        .run(context -> {
+          assertThat(context.getBean(LockedSettings.class))
+              .isEqualTo(
+                  new LockedSettings("", Duration.ofSeconds(30), 7, false, Duration.ofSeconds(3)));
+          assertThat(context.getBean(LockedAdvisor.class).getOrder()).isEqualTo(7);
+        });
+    RUNNER.run(context ->
+        assertThat(context.getBean(LockedAdvisor.class).getOrder())
+            .isEqualTo(LockedSettings.DEFAULT_ORDER));
   }
 
   @Test
   void defaultRelease_isAfterTheMethod_unlessConfigured() {
-    RUNNER.run(
-        context ->
-            assertThat(context.getBean(ReleaseSettings.class))
-                .isEqualTo(ReleaseSettings.defaults()));
+    RUNNER.run(context ->
+        assertThat(context.getBean(ReleaseSettings.class)).isEqualTo(ReleaseSettings.defaults()));
     RUNNER
         .withPropertyValues("holdfast.default-release=after-transaction")
-        .run(
-            context ->
-                assertThat(context.getBean(ReleaseSettings.class).defaultRelease())
-                    .isEqualTo(Release.AFTER_TRANSACTION));
+        .run(context ->
+            assertThat(context.getBean(ReleaseSettings.class).defaultRelease())
+                .isEqualTo(Release.AFTER_TRANSACTION));
     RUNNER
         .withPropertyValues("holdfast.default-release=default")
         .run(
@@ -223,16 +204,13 @@ class PropertiesTest {
   void cancellationTimeout_comesFromItsProperty() {
     RUNNER
         .withPropertyValues("holdfast.cancellation-timeout=5s")
-        .run(
-            context ->
-                assertThat(context.getBean(ReleaseSettings.class).cancellationTimeout())
-                    .hasSeconds(5));
+        .run(context ->
+            assertThat(context.getBean(ReleaseSettings.class).cancellationTimeout()).hasSeconds(5));
     RUNNER
         .withPropertyValues("holdfast.cancellation-timeout=-1s")
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription())
-                    .contains("holdfast.cancellation-timeout"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription())
+                .contains("holdfast.cancellation-timeout"));
   }
 
   @Test
@@ -247,10 +225,8 @@ class PropertiesTest {
     RUNNER
         .withPropertyValues(
             "holdfast.redis.min-replicas=1", "holdfast.redis.min-replicas-timeout=100ms")
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription())
-                    .contains("minReplicas"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription()).contains("minReplicas"));
   }
 
   @Test
@@ -261,9 +237,8 @@ class PropertiesTest {
         .run(context -> assertThat(context).hasFailed());
     RUNNER
         .withPropertyValues("holdfast.url=nothing://here")
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription()).contains("nothing"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription()).contains("nothing"));
   }
 
   @Test
@@ -272,10 +247,8 @@ class PropertiesTest {
       RUNNER
           .withPropertyValues(
               "holdfast.shutdownTimeout=20", "holdfast.default-wait=0", "holdfast.session.ttl=5s")
-          .run(
-              context ->
-                  assertThat(context.getBean(LockedSettings.class).shutdownTimeout())
-                      .hasMillis(20));
+          .run(context ->
+              assertThat(context.getBean(LockedSettings.class).shutdownTimeout()).hasMillis(20));
       assertThat(warnings.messages())
           .singleElement()
           .asString()

@@ -71,12 +71,9 @@ class UninspectableBeansTest {
     var bean = new RootBeanDefinition(type);
     bean.setLazyInit(true);
     return TestContexts.runner()
-        .withInitializer(
-            context ->
-                context.addBeanFactoryPostProcessor(
-                    beans ->
-                        ((DefaultListableBeanFactory) beans)
-                            .registerBeanDefinition("service", bean)));
+        .withInitializer(context ->
+            context.addBeanFactoryPostProcessor(beans ->
+                ((DefaultListableBeanFactory) beans).registerBeanDefinition("service", bean)));
   }
 
   @ParameterizedTest
@@ -98,11 +95,10 @@ class UninspectableBeansTest {
         .withBean(
             DataSourceTransactionManager.class,
             () -> new DataSourceTransactionManager(new DriverManagerDataSource()))
-        .run(
-            context ->
-                assertThat(context.getStartupFailure())
-                    .isInstanceOf(LockedDeclarationException.class)
-                    .hasMessageContaining("cannot be checked for self-invocation"));
+        .run(context ->
+            assertThat(context.getStartupFailure())
+                .isInstanceOf(LockedDeclarationException.class)
+                .hasMessageContaining("cannot be checked for self-invocation"));
   }
 
   @Test
@@ -128,10 +124,9 @@ class UninspectableBeansTest {
     withLazyBean(copy(NeedsMissingClass.class, false))
         .withConfiguration(AutoConfigurations.of(HoldfastDisabledAutoConfiguration.class))
         .withPropertyValues("holdfast.enabled=false")
-        .run(
-            context ->
-                assertThat(context.getStartupFailure())
-                    .hasMessageContainingAll(
-                        "'service', which cannot be inspected", "Missing", "disabled"));
+        .run(context ->
+            assertThat(context.getStartupFailure())
+                .hasMessageContainingAll(
+                    "'service', which cannot be inspected", "Missing", "disabled"));
   }
 }

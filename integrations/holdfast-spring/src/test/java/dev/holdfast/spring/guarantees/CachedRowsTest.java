@@ -120,12 +120,11 @@ class CachedRowsTest extends DatabaseFixture {
 
   @Test
   void attributeThatBothHaveChanged_isAConflict_evenWithEqualValues() {
-    assertConflict(
-        () ->
-            inView(
-                () -> account().balance += 10,
-                this::otherHolderDeposits,
-                locked(LockFixture::mustNotRun)));
+    assertConflict(() ->
+        inView(
+            () -> account().balance += 10,
+            this::otherHolderDeposits,
+            locked(LockFixture::mustNotRun)));
   }
 
   @Test
@@ -175,21 +174,19 @@ class CachedRowsTest extends DatabaseFixture {
 
   @Test
   void largeContext_rereadsWhatTheMethodReceivesFindsOrQueries() {
-    inLargeView(
-        stale -> {
-          assertThat(service.balance(stale).join()).isEqualTo(10);
-          otherHolderDeposits();
-          service.run(() -> assertThat(read()).isEqualTo(20));
-          service.run(() -> assertThat(queryAll()).allMatch(it -> it.balance == 20));
-        });
+    inLargeView(stale -> {
+      assertThat(service.balance(stale).join()).isEqualTo(10);
+      otherHolderDeposits();
+      service.run(() -> assertThat(read()).isEqualTo(20));
+      service.run(() -> assertThat(queryAll()).allMatch(it -> it.balance == 20));
+    });
   }
 
   @Test
   void largeContext_doesNotFlushAStaleEntity_evenAfterTheMethod() {
-    inLargeView(
-        stale ->
-            assertConflict(
-                transaction(this::acquireForTransaction, () -> stale.credit = stale.balance + 1)));
+    inLargeView(stale ->
+        assertConflict(
+            transaction(this::acquireForTransaction, () -> stale.credit = stale.balance + 1)));
 
     assertThat(committed()).isEqualTo(10);
   }
@@ -212,14 +209,13 @@ class CachedRowsTest extends DatabaseFixture {
 
   @Test
   void retryWithTheArgumentOfAFailedCall_receivesTheCurrentEntity() {
-    inView(
-        () -> {
-          Account argument = account();
-          assertThatThrownBy(() -> service.deposit(argument, LockFixture::failWork))
-              .hasMessage("work failed");
-          otherHolderDeposits();
-          service.deposit(argument, () -> {});
-        });
+    inView(() -> {
+      Account argument = account();
+      assertThatThrownBy(() -> service.deposit(argument, LockFixture::failWork))
+          .hasMessage("work failed");
+      otherHolderDeposits();
+      service.deposit(argument, () -> {});
+    });
 
     assertThat(committed()).isEqualTo(11);
   }

@@ -193,13 +193,12 @@ class CallKindsTest extends LockFixture {
   void errorOfTheWork_releasesTheLock_andLeavesNothingToReenter(Kind kind) {
     Error error = new Error("work failed");
 
-    assertThatThrownBy(
-            () ->
-                call(
-                    kind,
-                    () -> {
-                      throw error;
-                    }))
+    assertThatThrownBy(() ->
+            call(
+                kind,
+                () -> {
+                  throw error;
+                }))
         .isSameAs(error);
 
     assertThat(isLocked("a")).isFalse();
@@ -212,13 +211,12 @@ class CallKindsTest extends LockFixture {
   void busyLockInsideTheWork_reachesTheCaller(Kind kind) {
     var busy = new LockNotAcquiredException("busy", "b", store, null);
 
-    assertThatThrownBy(
-            () ->
-                call(
-                    kind,
-                    () -> {
-                      throw busy;
-                    }))
+    assertThatThrownBy(() ->
+            call(
+                kind,
+                () -> {
+                  throw busy;
+                }))
         .isSameAs(busy);
   }
 

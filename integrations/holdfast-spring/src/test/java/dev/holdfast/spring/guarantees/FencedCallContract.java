@@ -65,13 +65,12 @@ abstract class FencedCallContract extends DatabaseFixture {
 
   /** Records the token of a later holder, of which the lock client knows nothing. */
   void overtake(String name) {
-    outside.execute(
-        (Connection connection) -> {
-          connection.setAutoCommit(false);
-          JdbcGuard.create().check(connection, name, Long.MAX_VALUE / 2);
-          connection.commit();
-          return null;
-        });
+    outside.execute((Connection connection) -> {
+      connection.setAutoCommit(false);
+      JdbcGuard.create().check(connection, name, Long.MAX_VALUE / 2);
+      connection.commit();
+      return null;
+    });
   }
 
   void assertFails(Class<?> type, int balance, Runnable call) {
@@ -231,10 +230,9 @@ abstract class FencedCallContract extends DatabaseFixture {
           throw new SQLException("no answer");
         };
 
-    assertThatThrownBy(
-            () ->
-                service.transactional(
-                    steps(this::deposit, () -> interceptions.onNext("commit", unanswered))))
+    assertThatThrownBy(() ->
+            service.transactional(
+                steps(this::deposit, () -> interceptions.onNext("commit", unanswered))))
         .isNotInstanceOf(FencedRollbackException.class)
         .hasStackTraceContaining("no answer");
     assertThat(committed()).isOne();

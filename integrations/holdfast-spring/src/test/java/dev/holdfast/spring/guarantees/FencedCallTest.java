@@ -151,10 +151,8 @@ class FencedCallTest {
 
     @Test
     void lossDuringTheLastFlush_rollsBack() {
-      assertRolledBack(
-          () ->
-              service.transactional(
-                  steps(this::deposit, () -> account().onFlush = this::loseLock)));
+      assertRolledBack(() ->
+          service.transactional(steps(this::deposit, () -> account().onFlush = this::loseLock)));
     }
 
     @Test

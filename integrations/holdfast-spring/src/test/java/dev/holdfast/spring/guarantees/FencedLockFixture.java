@@ -66,13 +66,12 @@ abstract class FencedLockFixture extends GetLockFixture {
   /** Records the token of a later holder, of which the lock client knows nothing. */
   Runnable overtaking(String name) {
     return () ->
-        outside.execute(
-            (Connection connection) -> {
-              connection.setAutoCommit(false);
-              JdbcGuard.create().check(connection, name, Long.MAX_VALUE / 2);
-              connection.commit();
-              return null;
-            });
+        outside.execute((Connection connection) -> {
+          connection.setAutoCommit(false);
+          JdbcGuard.create().check(connection, name, Long.MAX_VALUE / 2);
+          connection.commit();
+          return null;
+        });
   }
 
   Runnable withoutTransaction(Runnable... steps) {

@@ -129,12 +129,11 @@ class FencedLockTest {
 
     @Test
     void unchangedEntity_staysManagedAfterALoss() {
-      inView(
-          () -> {
-            Account account = account();
-            assertRolledBack(under("a", losing("a"), this::depositWithSql));
-            assertStores(1, transaction(() -> account.balance++));
-          });
+      inView(() -> {
+        Account account = account();
+        assertRolledBack(under("a", losing("a"), this::depositWithSql));
+        assertStores(1, transaction(() -> account.balance++));
+      });
     }
 
     @Test

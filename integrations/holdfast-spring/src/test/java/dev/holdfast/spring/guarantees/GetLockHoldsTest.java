@@ -164,11 +164,10 @@ class GetLockHoldsTest extends GetLockFixture {
     assertThatThrownBy(a::lockInterruptibly).isInstanceOf(InterruptedException.class);
 
     var keptInterrupt =
-        new FutureTask<>(
-            () -> {
-              steps(a::lock, a::unlock).run();
-              return Thread.interrupted();
-            });
+        new FutureTask<>(() -> {
+          steps(a::lock, a::unlock).run();
+          return Thread.interrupted();
+        });
     Thread waiter = new Thread(keptInterrupt);
     waiter.start();
     until(() -> waiter.getState() == Thread.State.TIMED_WAITING);

@@ -85,13 +85,12 @@ class GetLockTransactionTest extends GetLockFixture {
   private List<Future<Throwable>> inOppositeOrders(Consumer<HoldfastLock> acquire) {
     Phaser bothKeep = new Phaser(2);
     return Stream.of(List.of("a", "b"), List.of("b", "a"))
-        .map(
-            names ->
-                transaction(
-                    lockAndUnlock(names.get(0)),
-                    bothKeep::arriveAndAwaitAdvance,
-                    () -> acquire.accept(get(names.get(1))),
-                    get(names.get(1))::unlock))
+        .map(names ->
+            transaction(
+                lockAndUnlock(names.get(0)),
+                bothKeep::arriveAndAwaitAdvance,
+                () -> acquire.accept(get(names.get(1))),
+                get(names.get(1))::unlock))
         .map(work -> startThread(() -> catchThrowable(work::run)))
         .toList();
   }
@@ -144,10 +143,9 @@ class GetLockTransactionTest extends GetLockFixture {
   void oppositeOrders_endAlsoWithoutAWaitTime() throws Exception {
     assertThat(failures(inOppositeOrders(Lock::lock)))
         .isNotEmpty()
-        .allSatisfy(
-            it ->
-                assertThat(it)
-                    .isInstanceOf(LockNotAcquiredException.class)
-                    .hasMessageContainingAll("within 50", "deadlock", "getMultiLock"));
+        .allSatisfy(it ->
+            assertThat(it)
+                .isInstanceOf(LockNotAcquiredException.class)
+                .hasMessageContainingAll("within 50", "deadlock", "getMultiLock"));
   }
 }

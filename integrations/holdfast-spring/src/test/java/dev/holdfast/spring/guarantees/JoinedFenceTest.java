@@ -56,13 +56,12 @@ class JoinedFenceTest extends DatabaseFixture {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void lossOfAnyLockAfterItsCall_preventsTheCommit(int lost) {
-    assertRolledBack(
-        () ->
-            lose(
-                Stream.of("a", "b", "c")
-                    .map(name -> service.join(name, this::deposit))
-                    .toList()
-                    .get(lost)));
+    assertRolledBack(() ->
+        lose(
+            Stream.of("a", "b", "c")
+                .map(name -> service.join(name, this::deposit))
+                .toList()
+                .get(lost)));
   }
 
   @Test
@@ -97,13 +96,11 @@ class JoinedFenceTest extends DatabaseFixture {
     TransactionTemplate caller = template(Propagation.REQUIRED);
     caller.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
 
-    assertThatThrownBy(
-            () ->
-                caller.execute(
-                    status -> {
-                      read();
-                      return service.join("a", LockFixture::mustNotRun);
-                    }))
+    assertThatThrownBy(() ->
+            caller.execute(status -> {
+              read();
+              return service.join("a", LockFixture::mustNotRun);
+            }))
         .hasMessageContaining("snapshot may be older than the lock");
   }
 
@@ -127,13 +124,12 @@ class JoinedFenceTest extends DatabaseFixture {
 
   @Test
   void lockFromBeforeAnInnerTransaction_isStillRequiredAfterIt() {
-    assertRolledBack(
-        () -> {
-          Lease first = service.join("a", this::deposit);
-          transaction(() -> service.join("b", this::read)).run();
-          service.join("c", () -> {});
-          lose(first);
-        });
+    assertRolledBack(() -> {
+      Lease first = service.join("a", this::deposit);
+      transaction(() -> service.join("b", this::read)).run();
+      service.join("c", () -> {});
+      lose(first);
+    });
   }
 
   @Test

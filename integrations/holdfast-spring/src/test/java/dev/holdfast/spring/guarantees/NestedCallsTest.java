@@ -57,15 +57,13 @@ class NestedCallsTest extends LockFixture {
   @Test
   void innerCall_leavesTheLockToTheOuterOne_howeverItEnds() {
     lock("a")
-        .run(
-            () -> {
-              lock("a").run(() -> {});
-              assertThatThrownBy(() -> lock("a").run(LockFixture::failWork))
-                  .hasMessage("work failed");
+        .run(() -> {
+          lock("a").run(() -> {});
+          assertThatThrownBy(() -> lock("a").run(LockFixture::failWork)).hasMessage("work failed");
 
-              assertThat(lease().isHeld()).isTrue();
-              assertThat(isLocked("a")).isTrue();
-            });
+          assertThat(lease().isHeld()).isTrue();
+          assertThat(isLocked("a")).isTrue();
+        });
   }
 
   @Test
@@ -73,11 +71,10 @@ class NestedCallsTest extends LockFixture {
     FutureTask<Boolean> child = new FutureTask<>(() -> lock("a").tryRun(() -> {}));
 
     lock("a")
-        .run(
-            () -> {
-              new Thread(child).start();
-              assertThat(child).succeedsWithin(TIMEOUT).isEqualTo(false);
-            });
+        .run(() -> {
+          new Thread(child).start();
+          assertThat(child).succeedsWithin(TIMEOUT).isEqualTo(false);
+        });
   }
 
   @Test
@@ -94,13 +91,12 @@ class NestedCallsTest extends LockFixture {
   @Test
   void overlappingCall_acquiresAndReleasesOnlyTheFurtherNames() {
     lock("a")
-        .run(
-            () -> {
-              assertThat(lock("a", "b").call(() -> isLocked("b"))).isTrue();
+        .run(() -> {
+          assertThat(lock("a", "b").call(() -> isLocked("b"))).isTrue();
 
-              assertThat(isLocked("a")).isTrue();
-              assertThat(isLocked("b")).isFalse();
-            });
+          assertThat(isLocked("a")).isTrue();
+          assertThat(isLocked("b")).isFalse();
+        });
   }
 
   @Test

@@ -91,12 +91,11 @@ class PartitionWorkerTest extends FencedLockFixture {
 
   @Test
   void leaseLostInTransaction_rollsItBack_andTheNextLeaseCommits() throws Exception {
-    fencedWorker.run(
-        it -> {
-          assertRejected(transaction(this::deposit, () -> lose(it.lease())));
-          assertRejected(this::depositWithSql);
-          assertThatThrownBy(this::depositWithSql).hasMessageStartingWith("A partition's worker");
-        });
+    fencedWorker.run(it -> {
+      assertRejected(transaction(this::deposit, () -> lose(it.lease())));
+      assertRejected(this::depositWithSql);
+      assertThatThrownBy(this::depositWithSql).hasMessageStartingWith("A partition's worker");
+    });
     fencedWorker.run(it -> assertStores(2, transaction(this::deposit), this::depositWithSql));
   }
 
@@ -108,14 +107,13 @@ class PartitionWorkerTest extends FencedLockFixture {
   @Test
   void rejectedWorker_thatCatchesTheException_isReportedAndGetsANewLease() throws Exception {
     AtomicLong rejectedToken = new AtomicLong();
-    fencedWorker.run(
-        it -> {
-          rejectedToken.set(it.lease().fencingToken());
-          assertRejected(transaction(this::deposit, overtaking("fenced/0")));
-          assertThat(it.lease().isHeld()).isTrue();
-          assertThat(it.isActive()).isFalse();
-          it.sleep(TIMEOUT.multipliedBy(10));
-        });
+    fencedWorker.run(it -> {
+      rejectedToken.set(it.lease().fencingToken());
+      assertRejected(transaction(this::deposit, overtaking("fenced/0")));
+      assertThat(it.lease().isHeld()).isTrue();
+      assertThat(it.isActive()).isFalse();
+      it.sleep(TIMEOUT.multipliedBy(10));
+    });
 
     fencedWorker.run(
         it -> assertThat(it.lease().fencingToken()).isGreaterThan(rejectedToken.get()));
@@ -126,48 +124,45 @@ class PartitionWorkerTest extends FencedLockFixture {
   @ValueSource(booleans = {true, false})
   void ownLock_isReentered_andStaysHeld(boolean fenced) throws Exception {
     worker(fenced)
-        .run(
-            it -> {
-              String own = it.lease().name();
-              assertThat(Locks.currentLease()).containsSame(it.lease());
-              for (String kind : List.of("annotation", "template", "transaction")) {
-                assertStores(1, () -> call(kind, own, transaction(this::deposit)));
-              }
-              for (HoldfastLock lock : List.of(get(own), fenced(own))) {
-                assertStores(1, under(lock, transaction(this::deposit)));
-                assertStores(1, transaction(under(lock, this::deposit)));
-              }
-              failing(IllegalMonitorStateException.class, unlocking(own)).run();
-              assertThat(token(own)).contains(it.lease().fencingToken());
-              assertThat(it.isActive()).isTrue();
-            });
+        .run(it -> {
+          String own = it.lease().name();
+          assertThat(Locks.currentLease()).containsSame(it.lease());
+          for (String kind : List.of("annotation", "template", "transaction")) {
+            assertStores(1, () -> call(kind, own, transaction(this::deposit)));
+          }
+          for (HoldfastLock lock : List.of(get(own), fenced(own))) {
+            assertStores(1, under(lock, transaction(this::deposit)));
+            assertStores(1, transaction(under(lock, this::deposit)));
+          }
+          failing(IllegalMonitorStateException.class, unlocking(own)).run();
+          assertThat(token(own)).contains(it.lease().fencingToken());
+          assertThat(it.isActive()).isTrue();
+        });
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void otherLocks_work_andTheirLossDoesNotEndTheWorker(boolean fenced) throws Exception {
     worker(fenced)
-        .run(
-            it -> {
-              assertStores(1, () -> call("annotation", "a", transaction(this::deposit)));
-              assertStores(1, () -> lock("a").fenced().run(transaction(this::deposit)));
-              assertStores(1, under("a", transaction(this::deposit)), free("a"));
-              assertStores(1, transaction(under("a", this::deposit), locked("a")), free("a"));
-              assertRejected(under("a", transaction(this::deposit, losing("a"))));
-              assertStores(1, transaction(this::deposit));
-              assertThat(it.isActive()).isTrue();
-            });
+        .run(it -> {
+          assertStores(1, () -> call("annotation", "a", transaction(this::deposit)));
+          assertStores(1, () -> lock("a").fenced().run(transaction(this::deposit)));
+          assertStores(1, under("a", transaction(this::deposit)), free("a"));
+          assertStores(1, transaction(under("a", this::deposit), locked("a")), free("a"));
+          assertRejected(under("a", transaction(this::deposit, losing("a"))));
+          assertStores(1, transaction(this::deposit));
+          assertThat(it.isActive()).isTrue();
+        });
   }
 
   @Test
   void lostNestedLock_thatIsStillHeld_endsAWorkerThatCatchesTheException() throws Exception {
-    fencedWorker.run(
-        it -> {
-          HoldfastLock nested = fenced("a");
-          nested.lock();
-          assertRejected(transaction(this::deposit, losing("a")));
-          assertThat(it.isActive()).isFalse();
-        });
+    fencedWorker.run(it -> {
+      HoldfastLock nested = fenced("a");
+      nested.lock();
+      assertRejected(transaction(this::deposit, losing("a")));
+      assertThat(it.isActive()).isFalse();
+    });
     fencedWorker.run(it -> assertStores(1, transaction(this::deposit)));
   }
 
@@ -202,12 +197,10 @@ class PartitionWorkerTest extends FencedLockFixture {
 
   @Test
   void fence_outlastsNestedLocks() throws Exception {
-    fencedWorker.run(
-        it -> {
-          assertStores(
-              2, under("a", this::depositWithSql), under("fenced/0", this::depositWithSql));
-          assertRejected(transaction(this::deposit, () -> lose(it.lease())));
-        });
+    fencedWorker.run(it -> {
+      assertStores(2, under("a", this::depositWithSql), under("fenced/0", this::depositWithSql));
+      assertRejected(transaction(this::deposit, () -> lose(it.lease())));
+    });
   }
 
   @Test
@@ -218,22 +211,20 @@ class PartitionWorkerTest extends FencedLockFixture {
           used.add(weak(DataSourceUtils.getConnection(jdbc.getDataSource())));
           TransactionSynchronizationManager.getSynchronizations().forEach(it -> used.add(weak(it)));
         };
-    fencedWorker.run(
-        it -> {
-          for (int i = 0; i < 20; i++) {
-            transaction(this::deposit, note).run();
-            under("a", transaction(this::deposit, note)).run();
-            lock("b").fenced().run(transaction(this::deposit, note, () -> used.add(weak(lease()))));
-            assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isZero();
-          }
-          // The last ones may still be remembered.
-          List<WeakReference<Object>> early = used.subList(0, used.size() / 2);
-          until(
-              () -> {
-                System.gc();
-                return early.stream().allMatch(reference -> reference.refersTo(null));
-              });
-        });
+    fencedWorker.run(it -> {
+      for (int i = 0; i < 20; i++) {
+        transaction(this::deposit, note).run();
+        under("a", transaction(this::deposit, note)).run();
+        lock("b").fenced().run(transaction(this::deposit, note, () -> used.add(weak(lease()))));
+        assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isZero();
+      }
+      // The last ones may still be remembered.
+      List<WeakReference<Object>> early = used.subList(0, used.size() / 2);
+      until(() -> {
+        System.gc();
+        return early.stream().allMatch(reference -> reference.refersTo(null));
+      });
+    });
   }
 
   private static WeakReference<Object> weak(Object target) {

@@ -35,19 +35,18 @@ class RedirectedDataSourceTest {
           .withConfiguration(AutoConfigurations.of(HoldfastAutoConfiguration.class))
           .withPropertyValues("holdfast.store=jdbc")
           .withBean(DataSource.class, () -> source)
-          .run(
-              context -> {
-                DistributedLock lock = context.getBean(LockClient.class).lock("a");
-                source.setTargetDataSource(
-                    new DriverManagerDataSource(server.jdbcUrl() + "&currentSchema=elsewhere"));
+          .run(context -> {
+            DistributedLock lock = context.getBean(LockClient.class).lock("a");
+            source.setTargetDataSource(
+                new DriverManagerDataSource(server.jdbcUrl() + "&currentSchema=elsewhere"));
 
-                admin.execute(disconnect);
-                assertThat(afterReconnecting(lock)).isEqualTo("locked");
+            admin.execute(disconnect);
+            assertThat(afterReconnecting(lock)).isEqualTo("locked");
 
-                admin.execute("ALTER USER earlier NOLOGIN");
-                admin.execute(disconnect);
-                assertThat(afterReconnecting(lock)).isEqualTo("refused");
-              });
+            admin.execute("ALTER USER earlier NOLOGIN");
+            admin.execute(disconnect);
+            assertThat(afterReconnecting(lock)).isEqualTo("refused");
+          });
     }
   }
 

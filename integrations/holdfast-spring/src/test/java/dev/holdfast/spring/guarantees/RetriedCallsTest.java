@@ -80,11 +80,8 @@ class RetriedCallsTest extends DatabaseFixture {
 
   @Test
   void partialCommit_isNotRepeated() {
-    assertThatThrownBy(
-            () ->
-                context
-                    .getBean(Fenced.class)
-                    .run(steps(this::deposit, this::loseLock, this::deposit)))
+    assertThatThrownBy(() ->
+            context.getBean(Fenced.class).run(steps(this::deposit, this::loseLock, this::deposit)))
         .isInstanceOf(PartialCommitException.class);
     assertThat(committed()).isOne();
   }

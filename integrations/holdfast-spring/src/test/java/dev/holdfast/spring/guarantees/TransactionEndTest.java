@@ -94,13 +94,11 @@ class TransactionEndTest extends DatabaseFixture {
   void checkedException_rollsTheTemplatesTransactionBack() {
     HoldfastTemplate.Call call = lock("a").inTransaction(template(Propagation.REQUIRED));
 
-    assertThatThrownBy(
-            () ->
-                call.callChecked(
-                    () -> {
-                      deposit();
-                      throw new IOException();
-                    }))
+    assertThatThrownBy(() ->
+            call.callChecked(() -> {
+              deposit();
+              throw new IOException();
+            }))
         .isInstanceOf(IOException.class);
     assertThat(committed()).isZero();
   }

@@ -84,11 +84,10 @@ class UnfenceableApplicationTest {
     disabled
         .withBean(Service.class)
         .run(it -> assertThat(it).getFailure().hasMessageContaining("Holdfast is disabled"));
-    disabled.run(
-        it -> {
-          HoldfastTemplate.Call call = it.getBean(HoldfastTemplate.class).lock("a").fenced();
-          assertThatThrownBy(() -> call.run(LockFixture::mustNotRun))
-              .hasMessageContaining("Holdfast is disabled");
-        });
+    disabled.run(it -> {
+      HoldfastTemplate.Call call = it.getBean(HoldfastTemplate.class).lock("a").fenced();
+      assertThatThrownBy(() -> call.run(LockFixture::mustNotRun))
+          .hasMessageContaining("Holdfast is disabled");
+    });
   }
 }

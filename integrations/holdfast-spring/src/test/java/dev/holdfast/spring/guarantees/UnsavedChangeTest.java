@@ -196,10 +196,9 @@ class UnsavedChangeTest extends FencedLockFixture {
 
   @Test
   void failedCall_keepsItsException() {
-    inView(
-        () ->
-            assertThatThrownBy(under(Form.ANNOTATION, deposit, LockFixture::failWork)::run)
-                .hasMessage("work failed"));
+    inView(() ->
+        assertThatThrownBy(under(Form.ANNOTATION, deposit, LockFixture::failWork)::run)
+            .hasMessage("work failed"));
   }
 
   @Test
@@ -280,11 +279,10 @@ class UnsavedChangeTest extends FencedLockFixture {
   private Runnable returning(CompletionStage<String> stage) {
     return () ->
         accounts()
-            .stage(
-                () -> {
-                  deposit();
-                  return stage;
-                });
+            .stage(() -> {
+              deposit();
+              return stage;
+            });
   }
 
   @Test
@@ -347,17 +345,16 @@ class UnsavedChangeTest extends FencedLockFixture {
 
   @Test
   void manyExpiredHolds_discardNothingUnasked() throws Exception {
-    onOtherThread(
-        () -> {
-          assertRequestStores(
-              1,
-              cooldown("a", deposit),
-              () -> {
-                for (int i = 0; i < 300; i++) {
-                  get("cooldown:" + i).lock(500, MILLISECONDS);
-                }
-              });
-          return null;
-        });
+    onOtherThread(() -> {
+      assertRequestStores(
+          1,
+          cooldown("a", deposit),
+          () -> {
+            for (int i = 0; i < 300; i++) {
+              get("cooldown:" + i).lock(500, MILLISECONDS);
+            }
+          });
+      return null;
+    });
   }
 }

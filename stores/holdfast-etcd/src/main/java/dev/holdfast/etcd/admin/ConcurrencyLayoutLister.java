@@ -74,14 +74,13 @@ public final class ConcurrencyLayoutLister {
         .readEach(
             locks.stream().map(lock -> Op.getOldest(lock.range(), 0)).toList(),
             cluster.rpcClient().deadline())
-        .thenCompose(
-            response -> {
-              Map<ResourceId, QueueSnapshot> queues = new LinkedHashMap<>();
-              for (QueueLayout lock : locks) {
-                queues.put(lock.resource(), lock.snapshot(response, queues.size()));
-              }
-              return inspector.page(queues, nextCursor);
-            });
+        .thenCompose(response -> {
+          Map<ResourceId, QueueSnapshot> queues = new LinkedHashMap<>();
+          for (QueueLayout lock : locks) {
+            queues.put(lock.resource(), lock.snapshot(response, queues.size()));
+          }
+          return inspector.page(queues, nextCursor);
+        });
   }
 
   /**

@@ -93,12 +93,11 @@ public final class LockLister {
   private CompletableFuture<ListPage> summarize(
       Map<ResourceId, List<KeyValue>> resources, Optional<String> next) {
     Map<ResourceId, QueueSnapshot> queues = new LinkedHashMap<>();
-    resources.forEach(
-        (resource, stored) -> {
-          if (pattern.matches(resource.name())) {
-            queues.put(resource, new QueueLayout(cluster.keys(), resource).snapshot(stored));
-          }
-        });
+    resources.forEach((resource, stored) -> {
+      if (pattern.matches(resource.name())) {
+        queues.put(resource, new QueueLayout(cluster.keys(), resource).snapshot(stored));
+      }
+    });
     return new QueueInspector(cluster, deadlineNanos).page(queues, next);
   }
 }

@@ -59,10 +59,9 @@ public final class QueueInspector {
   public CompletableFuture<QueueHead> inspectHead(ResourceId resource) {
     return QueuePrefix.read(
             maxEntries -> readOldest(resource, maxEntries), QueuePrefix.HEAD_ENTRIES_MAX)
-        .thenCompose(
-            queuePrefix ->
-                views(Map.of(resource, queuePrefix.withTruncatedHolders()))
-                    .thenApply(views -> queuePrefix.toQueueHead(views.get(0))));
+        .thenCompose(queuePrefix ->
+            views(Map.of(resource, queuePrefix.withTruncatedHolders()))
+                .thenApply(views -> queuePrefix.toQueueHead(views.get(0))));
   }
 
   /** Reads a semaphore's permits from its holders. */
@@ -89,16 +88,13 @@ public final class QueueInspector {
     return cluster
         .rpcClient()
         .callWithRetry(Rpcs.read(reads), deadlineNanos)
-        .thenApply(
-            response -> {
-              OpResult found = response.results().get(0);
-              return new QueuePrefix(
-                  layout.snapshot(
-                      response.results().stream()
-                          .flatMap(result -> result.keys().stream())
-                          .toList()),
-                  Math.toIntExact(found.count() - found.keys().size()));
-            });
+        .thenApply(response -> {
+          OpResult found = response.results().get(0);
+          return new QueuePrefix(
+              layout.snapshot(
+                  response.results().stream().flatMap(result -> result.keys().stream()).toList()),
+              Math.toIntExact(found.count() - found.keys().size()));
+        });
   }
 
   CompletableFuture<ListPage> page(Map<ResourceId, QueueSnapshot> queues, Optional<String> next) {
@@ -128,12 +124,11 @@ public final class QueueInspector {
                     .rpcClient()
                     .callWithRetry(Rpcs.timeToLive(lease), deadlineNanos)
                     .thenAccept(remainingSeconds -> ttlSecondsByLease.put(lease, remainingSeconds)))
-        .thenApply(
-            done -> {
-              long now = cluster.context().time().wallMillis();
-              return queues.entrySet().stream()
-                  .map(each -> LockViews.of(each.getKey(), each.getValue(), ttl, now))
-                  .toList();
-            });
+        .thenApply(done -> {
+          long now = cluster.context().time().wallMillis();
+          return queues.entrySet().stream()
+              .map(each -> LockViews.of(each.getKey(), each.getValue(), ttl, now))
+              .toList();
+        });
   }
 }

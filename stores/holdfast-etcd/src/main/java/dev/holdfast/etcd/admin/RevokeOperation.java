@@ -45,27 +45,22 @@ public final class RevokeOperation {
         new RevocationValue(resource, token, force, EntryValue.clientIdentity(cluster.context()));
     return new QueueInspector(cluster, deadlineNanos)
         .read(resource)
-        .thenCompose(
-            queue -> {
-              Optional<QueueEntry> minimumHold = queue.minimumHoldEntry(sequence);
-              if (minimumHold.isPresent()) {
-                return endMinimumHold(minimumHold.get())
-                    .thenCompose(changed -> run(sequence, token, force))
-                    .thenApply(
-                        result ->
-                            result instanceof RevokeAnswer.NotHeld
-                                ? RevokeAnswer.HOLD_ENDED
-                                : result);
-              }
-              Optional<QueueEntry> holder = queue.revocableHolder(sequence);
-              if (holder.isEmpty()) {
-                return CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
-              }
-              return cluster.keys().isConcurrencyLayout()
-                      && holder.get().value().request().isEmpty()
-                  ? revokeForeignHolder(holder.get(), force)
-                  : writeNotice(holder.get(), notice.format());
-            });
+        .thenCompose(queue -> {
+          Optional<QueueEntry> minimumHold = queue.minimumHoldEntry(sequence);
+          if (minimumHold.isPresent()) {
+            return endMinimumHold(minimumHold.get())
+                .thenCompose(changed -> run(sequence, token, force))
+                .thenApply(result ->
+                    result instanceof RevokeAnswer.NotHeld ? RevokeAnswer.HOLD_ENDED : result);
+          }
+          Optional<QueueEntry> holder = queue.revocableHolder(sequence);
+          if (holder.isEmpty()) {
+            return CompletableFuture.completedFuture(new RevokeAnswer.NotHeld());
+          }
+          return cluster.keys().isConcurrencyLayout() && holder.get().value().request().isEmpty()
+              ? revokeForeignHolder(holder.get(), force)
+              : writeNotice(holder.get(), notice.format());
+        });
   }
 
   /**
@@ -79,11 +74,10 @@ public final class RevokeOperation {
     }
     return leases
         .move(entry, entry.value().withMinimumHold(Optional.empty()), entry.owner())
-        .exceptionallyCompose(
-            failure ->
-                CallFailedException.isLeaseNotFound(failure)
-                    ? leases.delete(entry)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            CallFailedException.isLeaseNotFound(failure)
+                ? leases.delete(entry)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /**
@@ -112,21 +106,19 @@ public final class RevokeOperation {
                 List.of(Op.get(key), Op.put(key, notice, holder.session())),
                 List.of()),
             deadlineNanos)
-        .handle(
-            (response, failure) -> {
-              if (failure != null) {
-                if (CallFailedException.isLeaseNotFound(failure)) {
-                  return new RevokeAnswer.NotHeld();
-                }
-                throw new CompletionException(Futures.cause(failure));
-              }
-              if (!response.succeeded()) {
-                return new RevokeAnswer.NotHeld();
-              }
-              Optional<String> previousNotice =
-                  response.results().get(0).key().map(KeyValue::value);
-              boolean alreadyRecorded = previousNotice.equals(Optional.of(notice));
-              return new RevokeAnswer.Noted(holder.id(), alreadyRecorded);
-            });
+        .handle((response, failure) -> {
+          if (failure != null) {
+            if (CallFailedException.isLeaseNotFound(failure)) {
+              return new RevokeAnswer.NotHeld();
+            }
+            throw new CompletionException(Futures.cause(failure));
+          }
+          if (!response.succeeded()) {
+            return new RevokeAnswer.NotHeld();
+          }
+          Optional<String> previousNotice = response.results().get(0).key().map(KeyValue::value);
+          boolean alreadyRecorded = previousNotice.equals(Optional.of(notice));
+          return new RevokeAnswer.Noted(holder.id(), alreadyRecorded);
+        });
   }
 }

@@ -135,13 +135,12 @@ public final class Cluster {
         .thenApply(MemberStatus::version)
         // Some etcd releases allow only root to call Status. All such releases meet the minimum
         // version.
-        .exceptionallyCompose(
-            failure ->
-                CallFailedException.isPermissionDenied(failure)
-                    ? rpcClient
-                        .callInitial(Rpcs.read(Op.getMetadata(readableKey)))
-                        .thenApply(response -> "unknown")
-                    : CompletableFuture.failedFuture(failure))
+        .exceptionallyCompose(failure ->
+            CallFailedException.isPermissionDenied(failure)
+                ? rpcClient
+                    .callInitial(Rpcs.read(Op.getMetadata(readableKey)))
+                    .thenApply(response -> "unknown")
+                : CompletableFuture.failedFuture(failure))
         .exceptionallyCompose(
             failure -> CompletableFuture.failedFuture(errors.translateInitialCall(failure)))
         .thenAccept(this::checkVersion);
@@ -158,13 +157,12 @@ public final class Cluster {
     long timeoutNanos =
         rpcClient.remainingNanos(deadlineNanos) / (attempts > 1 || member.isDirect() ? 2 : 1);
     return ProxyCheck.refuseProxy(rpcClient, member, keys.session(0), timeoutNanos)
-        .exceptionallyCompose(
-            refusal -> {
-              members.markFailed(member);
-              return attempts > 1
-                  ? refuseProxies(deadlineNanos, attempts - 1)
-                  : CompletableFuture.failedFuture(refusal);
-            });
+        .exceptionallyCompose(refusal -> {
+          members.markFailed(member);
+          return attempts > 1
+              ? refuseProxies(deadlineNanos, attempts - 1)
+              : CompletableFuture.failedFuture(refusal);
+        });
   }
 
   /** Renews a lease at the next member in turn, and returns its TTL in seconds. */

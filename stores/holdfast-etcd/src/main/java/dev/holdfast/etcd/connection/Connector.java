@@ -83,16 +83,15 @@ final class Connector {
   /** Connects unless connected. Each caller gets a future of its own. */
   CompletableFuture<ManagedChannel> connect() {
     CompletableFuture<ManagedChannel> result = new CompletableFuture<>();
-    serial.run(
-        () -> {
-          ManagedChannel channel = readyChannel();
-          if (channel != null) {
-            result.complete(channel);
-          } else {
-            Futures.forward(
-                () -> currentOrNewAttempt(lastAttemptFailed ? RETRY_NANOS : 0).result, result);
-          }
-        });
+    serial.run(() -> {
+      ManagedChannel channel = readyChannel();
+      if (channel != null) {
+        result.complete(channel);
+      } else {
+        Futures.forward(
+            () -> currentOrNewAttempt(lastAttemptFailed ? RETRY_NANOS : 0).result, result);
+      }
+    });
     return result;
   }
 
@@ -110,12 +109,11 @@ final class Connector {
    * until another address connects.
    */
   void onCallFailed(ManagedChannel channel) {
-    serial.run(
-        () -> {
-          if (channel == currentChannel && !routes.isIpLiteral()) {
-            currentOrNewAttempt(BACKGROUND_RETRY_NANOS);
-          }
-        });
+    serial.run(() -> {
+      if (channel == currentChannel && !routes.isIpLiteral()) {
+        currentOrNewAttempt(BACKGROUND_RETRY_NANOS);
+      }
+    });
   }
 
   /**
@@ -152,14 +150,13 @@ final class Connector {
   }
 
   void close() {
-    serial.run(
-        () -> {
-          closed = true;
-          openChannels.forEach(ManagedChannel::shutdownNow);
-          if (latestAttempt != null) {
-            latestAttempt.abort();
-          }
-        });
+    serial.run(() -> {
+      closed = true;
+      openChannels.forEach(ManagedChannel::shutdownNow);
+      if (latestAttempt != null) {
+        latestAttempt.abort();
+      }
+    });
   }
 
   boolean isTerminated() {
@@ -213,25 +210,21 @@ final class Connector {
 
     private <T> void whenDoneIfPending(
         CompletionStage<T> stage, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
-      stage.whenComplete(
-          (value, failure) ->
-              runIfPending(
-                  failure == null
-                      ? () -> onSuccess.accept(value)
-                      : () -> onFailure.accept(failure)));
+      stage.whenComplete((value, failure) ->
+          runIfPending(
+              failure == null ? () -> onSuccess.accept(value) : () -> onFailure.accept(failure)));
     }
 
     private void runIfPending(Runnable task) {
-      serial.run(
-          () -> {
-            try {
-              if (!result.isDone()) {
-                task.run();
-              }
-            } catch (RuntimeException | LinkageError e) {
-              fail(e);
-            }
-          });
+      serial.run(() -> {
+        try {
+          if (!result.isDone()) {
+            task.run();
+          }
+        } catch (RuntimeException | LinkageError e) {
+          fail(e);
+        }
+      });
     }
 
     /** Called by the race, on any thread. */
@@ -239,13 +232,12 @@ final class Connector {
       CompletableFuture<ManagedChannel> connected = new CompletableFuture<>();
       // Stops the race and its timers when the attempt ends.
       var unused = result.whenComplete((winner, failure) -> connected.cancel(false));
-      runIfPending(
-          () -> {
-            ManagedChannel channel = route.build();
-            openChannels.add(channel);
-            startedChannels.add(channel);
-            observe(channel, connected);
-          });
+      runIfPending(() -> {
+        ManagedChannel channel = route.build();
+        openChannels.add(channel);
+        startedChannels.add(channel);
+        observe(channel, connected);
+      });
       return connected;
     }
 

@@ -46,18 +46,15 @@ final class EtcdDoctor {
   CompletionStage<List<StoreFinding>> run(String readableKey, Duration ttl, WatchProbe watchProbe) {
     return Probes.all(
             members.all().stream().map(member -> check(member, readableKey, ttl)).toList())
-        .thenCompose(
-            findings ->
-                findings.stream().allMatch(finding -> finding.status() == Status.FAILED)
-                    ? CompletableFuture.completedFuture(findings)
-                    : watchProbe
-                        .run(this::readFromAllMembers)
-                        .thenApply(
-                            watchFinding ->
-                                Stream.concat(
-                                        findings.stream(),
-                                        Stream.of(checkReplication(), watchFinding))
-                                    .toList()));
+        .thenCompose(findings ->
+            findings.stream().allMatch(finding -> finding.status() == Status.FAILED)
+                ? CompletableFuture.completedFuture(findings)
+                : watchProbe
+                    .run(this::readFromAllMembers)
+                    .thenApply(watchFinding ->
+                        Stream.concat(
+                                findings.stream(), Stream.of(checkReplication(), watchFinding))
+                            .toList()));
   }
 
   private CompletionStage<List<StoreFinding>> check(
@@ -69,55 +66,50 @@ final class EtcdDoctor {
     // Needs no synchronization, because the stages run sequentially.
     List<StoreFinding> findings = new ArrayList<>();
     return emptyIfPermissionDenied(memberClient.callMember(member, Rpcs.status()))
-        .thenCompose(
-            status ->
-                fetchMetrics(member).thenApply(page -> MemberCheck.of(member.name(), status, page)))
+        .thenCompose(status ->
+            fetchMetrics(member).thenApply(page -> MemberCheck.of(member.name(), status, page)))
         .thenAccept(findings::addAll)
-        .thenCompose(
-            done ->
-                ProxyCheck.refuseProxy(
-                    memberClient, member, readableKey, memberClient.attemptTimeoutNanos()))
+        .thenCompose(done ->
+            ProxyCheck.refuseProxy(
+                memberClient, member, readableKey, memberClient.attemptTimeoutNanos()))
         .thenCompose(
             done -> emptyIfPermissionDenied(memberClient.callMember(member, Rpcs.members())))
         .thenAccept(membership -> membership.ifPresent(memberships::add))
-        .thenCompose(
-            done ->
-                Probes.latency(
-                    member.name(),
-                    () -> memberClient.callMember(member, Rpcs.read(Op.getMetadata(readableKey))),
-                    context.time(),
-                    ttl,
-                    Duration.ofNanos(memberClient.attemptTimeoutNanos())))
-        .handle(
-            (latency, failure) -> {
-              if (failure == null) {
-                healthyMembers.put(member, memberClient);
-              }
-              if (login.wasIgnored()) {
-                findings.add(
-                    new StoreCheck("login", member.name())
-                        .problem(
-                            StoreFinding.Status.WARNING,
-                            "authentication is disabled",
-                            "The password and the permissions were not checked.",
-                            "Run this check again after 'etcdctl auth enable'."));
-              }
-              findings.add(
-                  failure == null
-                      ? latency
-                      : new StoreCheck("connection", member.name())
-                          .unusable(errors.forMember(member).translateInitialCall(failure)));
-              return findings;
-            });
+        .thenCompose(done ->
+            Probes.latency(
+                member.name(),
+                () -> memberClient.callMember(member, Rpcs.read(Op.getMetadata(readableKey))),
+                context.time(),
+                ttl,
+                Duration.ofNanos(memberClient.attemptTimeoutNanos())))
+        .handle((latency, failure) -> {
+          if (failure == null) {
+            healthyMembers.put(member, memberClient);
+          }
+          if (login.wasIgnored()) {
+            findings.add(
+                new StoreCheck("login", member.name())
+                    .problem(
+                        StoreFinding.Status.WARNING,
+                        "authentication is disabled",
+                        "The password and the permissions were not checked.",
+                        "Run this check again after 'etcdctl auth enable'."));
+          }
+          findings.add(
+              failure == null
+                  ? latency
+                  : new StoreCheck("connection", member.name())
+                      .unusable(errors.forMember(member).translateInitialCall(failure)));
+          return findings;
+        });
   }
 
   private static <T> CompletionStage<Optional<T>> emptyIfPermissionDenied(CompletionStage<T> call) {
     return call.thenApply(Optional::of)
-        .exceptionallyCompose(
-            failure ->
-                CallFailedException.isPermissionDenied(failure)
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            CallFailedException.isPermissionDenied(failure)
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : CompletableFuture.failedFuture(failure));
   }
 
   private CompletionStage<MetricsPage> fetchMetrics(Member member) {
@@ -137,17 +129,15 @@ final class EtcdDoctor {
    */
   private CompletionStage<Void> readFromAllMembers(String key) {
     List<CompletableFuture<Void>> reads = new ArrayList<>();
-    healthyMembers.forEach(
-        (member, memberClient) ->
-            reads.add(
-                memberClient
-                    .callMember(member, Rpcs.read(Op.getMetadata(key)))
-                    .thenAccept(
-                        response -> {
-                          if (response.results().get(0).keys().isEmpty()) {
-                            anyMemberLacksProbeKey = true;
-                          }
-                        })));
+    healthyMembers.forEach((member, memberClient) ->
+        reads.add(
+            memberClient
+                .callMember(member, Rpcs.read(Op.getMetadata(key)))
+                .thenAccept(response -> {
+                  if (response.results().get(0).keys().isEmpty()) {
+                    anyMemberLacksProbeKey = true;
+                  }
+                })));
     return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new));
   }
 

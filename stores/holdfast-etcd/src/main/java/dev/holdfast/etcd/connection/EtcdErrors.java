@@ -130,14 +130,12 @@ public final class EtcdErrors {
    */
   static Optional<String> tlsProblem(Throwable failure, boolean usesTls) {
     return Optional.ofNullable(CallFailedException.from(failure))
-        .filter(
-            failed ->
-                (hasCause(failed, SSLException.class)
-                        && !isProtocolMismatch(failed)
-                        && !isSilentClose(failed))
-                    || (usesTls
-                        && DROPPED_CONNECTION_MESSAGES.stream()
-                            .anyMatch(messageOf(failed)::contains)))
+        .filter(failed ->
+            (hasCause(failed, SSLException.class)
+                    && !isProtocolMismatch(failed)
+                    && !isSilentClose(failed))
+                || (usesTls
+                    && DROPPED_CONNECTION_MESSAGES.stream().anyMatch(messageOf(failed)::contains)))
         .map(EtcdErrors::messageOf);
   }
 

@@ -92,15 +92,13 @@ public final class FloorKey extends SequenceFloor {
       return completedFuture(FloorValue.NONE);
     }
     return (heldAt == 0 ? readKey() : readKeySince(heldAt))
-        .thenCompose(
-            response -> {
-              FloorValue value = decode(response);
-              long created =
-                  response.results().get(0).key().map(KeyValue::createRevision).orElse(0L);
-              return created < holder.sequence()
-                  ? completedFuture(value)
-                  : allLift(created).thenApply(all -> all ? value : FloorValue.NONE);
-            });
+        .thenCompose(response -> {
+          FloorValue value = decode(response);
+          long created = response.results().get(0).key().map(KeyValue::createRevision).orElse(0L);
+          return created < holder.sequence()
+              ? completedFuture(value)
+              : allLift(created).thenApply(all -> all ? value : FloorValue.NONE);
+        });
   }
 
   /** Does not wait for consensus, unless the member lags. */
@@ -117,11 +115,10 @@ public final class FloorKey extends SequenceFloor {
    */
   private CompletableFuture<Boolean> allLift(long keyCreated) {
     return readSessionKeys()
-        .thenApply(
-            sessions ->
-                sessions.stream()
-                    .filter(session -> session.createRevision() < keyCreated)
-                    .allMatch(session -> KeyValueCodec.parse(session.value()).containsKey("lift")));
+        .thenApply(sessions ->
+            sessions.stream()
+                .filter(session -> session.createRevision() < keyCreated)
+                .allMatch(session -> KeyValueCodec.parse(session.value()).containsKey("lift")));
   }
 
   @Override
@@ -130,13 +127,12 @@ public final class FloorKey extends SequenceFloor {
     List<Op> ops = withRead(List.of(Op.put(sessionKey + "/ticket", "", session)));
     return cluster
         .call(Rpcs.txn(List.of(Compare.present(sessionKey)), ops, List.of()))
-        .thenApply(
-            response -> {
-              if (!response.succeeded()) {
-                throw new SessionGoneException();
-              }
-              return new Ticket(response.revision(), decode(response));
-            });
+        .thenApply(response -> {
+          if (!response.succeeded()) {
+            throw new SessionGoneException();
+          }
+          return new Ticket(response.revision(), decode(response));
+        });
   }
 
   @Override
@@ -161,11 +157,10 @@ public final class FloorKey extends SequenceFloor {
     int keyLength = cluster.keys().session(0).length();
     return sessionReads
         .read("", () -> cluster.call(Rpcs.read(Op.getRange(cluster.keys().sessions(), 0))))
-        .thenApply(
-            response ->
-                response.results().get(0).keys().stream()
-                    .filter(stored -> stored.key().length() == keyLength)
-                    .toList());
+        .thenApply(response ->
+            response.results().get(0).keys().stream()
+                .filter(stored -> stored.key().length() == keyLength)
+                .toList());
   }
 
   @Override

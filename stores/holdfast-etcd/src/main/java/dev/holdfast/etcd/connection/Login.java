@@ -126,23 +126,21 @@ final class Login {
     var unused =
         newAttempt
             .credentials()
-            .thenCompose(
-                credentials ->
-                    member.call(authenticateRpc(credentials), new Metadata(), timeoutNanos, null))
-            .whenComplete(
-                (token, failure) -> {
-                  if (failure == null) {
-                    warnedSinceLogin.set(false);
-                    newAttempt.token().complete(token);
-                  } else if (CallFailedException.isAuthenticationDisabled(failure)) {
-                    // Clients must have their credentials before authentication can be enabled.
-                    warnOfDisabledAuthentication();
-                    newAttempt.token().complete("");
-                  } else {
-                    current.compareAndSet(newAttempt, null);
-                    newAttempt.token().completeExceptionally(failure);
-                  }
-                });
+            .thenCompose(credentials ->
+                member.call(authenticateRpc(credentials), new Metadata(), timeoutNanos, null))
+            .whenComplete((token, failure) -> {
+              if (failure == null) {
+                warnedSinceLogin.set(false);
+                newAttempt.token().complete(token);
+              } else if (CallFailedException.isAuthenticationDisabled(failure)) {
+                // Clients must have their credentials before authentication can be enabled.
+                warnOfDisabledAuthentication();
+                newAttempt.token().complete("");
+              } else {
+                current.compareAndSet(newAttempt, null);
+                newAttempt.token().completeExceptionally(failure);
+              }
+            });
     return newAttempt;
   }
 
@@ -173,10 +171,9 @@ final class Login {
     return context
         .credentials()
         .map(CredentialsSource::fetch)
-        .orElseGet(
-            () ->
-                CompletableFuture.completedFuture(
-                    Credentials.ofPassword(options.password().orElse(""))));
+        .orElseGet(() ->
+            CompletableFuture.completedFuture(
+                Credentials.ofPassword(options.password().orElse(""))));
   }
 
   private Rpc<String> authenticateRpc(Credentials credentials) {

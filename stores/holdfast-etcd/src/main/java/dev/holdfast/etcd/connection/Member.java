@@ -157,9 +157,8 @@ final class Member {
           connector
               .replace()
               .thenCompose(this::ping)
-              .handle(
-                  (answered, failure) ->
-                      failure == null && answered && !oldPing.isDone() ? old : null);
+              .handle((answered, failure) ->
+                  failure == null && answered && !oldPing.isDone() ? old : null);
     }
   }
 
@@ -167,18 +166,17 @@ final class Member {
   private CompletableFuture<Boolean> ping(ManagedChannel channel) {
     long timeoutNanos = commandTimeoutNanos * LATE_RESPONSE_TIMEOUT_FACTOR;
     return callWithFixedDeadline(channel, Rpcs.status(), new Metadata(), timeoutNanos)
-        .handle(
-            (status, failure) -> {
-              boolean answered =
-                  failure == null
-                      || !CallFailedException.isTransient(failure)
-                      || CallFailedException.requiresLogin(failure, "");
-              if (answered) {
-                // Otherwise the calls that time out early would replace the new connection too.
-                lastReply = new Reply(time.nanos(), time.nanos());
-              }
-              return answered;
-            });
+        .handle((status, failure) -> {
+          boolean answered =
+              failure == null
+                  || !CallFailedException.isTransient(failure)
+                  || CallFailedException.requiresLogin(failure, "");
+          if (answered) {
+            // Otherwise the calls that time out early would replace the new connection too.
+            lastReply = new Reply(time.nanos(), time.nanos());
+          }
+          return answered;
+        });
   }
 
   /**
@@ -214,14 +212,9 @@ final class Member {
             timeouts,
             timeoutNanos,
             () -> new CallFailedException(Status.DEADLINE_EXCEEDED))
-        .thenCompose(
-            channel ->
-                callOn(
-                    channel,
-                    rpc,
-                    headers,
-                    remainingNanos(startNanos, timeoutNanos),
-                    onLateResponse));
+        .thenCompose(channel ->
+            callOn(
+                channel, rpc, headers, remainingNanos(startNanos, timeoutNanos), onLateResponse));
   }
 
   private long remainingNanos(long startNanos, long timeoutNanos) {
@@ -244,28 +237,26 @@ final class Member {
     CompletableFuture<T> received = new CompletableFuture<>();
     timeout.start(channel, start(channel, rpc, headers, CallOptions.DEFAULT, received));
     var unused =
-        received.whenComplete(
-            (response, failure) -> {
-              timeout.cancel();
-              if (failure != null) {
-                reply.completeExceptionally(failure);
-              } else if (!reply.complete(response) && onLateResponse != null) {
-                onLateResponse.accept(response);
-              }
-            });
-    return reply.whenComplete(
-        (response, failure) -> {
-          if (failure == null) {
-            lastReply = new Reply(timeout.sentNanos, time.nanos());
-            working.set(true);
-          } else if (CallFailedException.isTransient(failure)) {
-            if (connector.readyChannel() == null && working.getAndSet(false)) {
-              // The connection was closed. The next call opens another.
-              replacement.begin();
-            }
-            connector.onCallFailed(channel);
+        received.whenComplete((response, failure) -> {
+          timeout.cancel();
+          if (failure != null) {
+            reply.completeExceptionally(failure);
+          } else if (!reply.complete(response) && onLateResponse != null) {
+            onLateResponse.accept(response);
           }
         });
+    return reply.whenComplete((response, failure) -> {
+      if (failure == null) {
+        lastReply = new Reply(timeout.sentNanos, time.nanos());
+        working.set(true);
+      } else if (CallFailedException.isTransient(failure)) {
+        if (connector.readyChannel() == null && working.getAndSet(false)) {
+          // The connection was closed. The next call opens another.
+          replacement.begin();
+        }
+        connector.onCallFailed(channel);
+      }
+    });
   }
 
   static <T> CompletableFuture<T> callWithFixedDeadline(
@@ -320,13 +311,12 @@ final class Member {
     void start(ManagedChannel channel, ClientCall<?, ?> call) {
       schedule(call, sentNanos, timeoutNanos);
       var unused =
-          outrun.thenAccept(
-              dead -> {
-                if (channel == dead && !reply.isDone()) {
-                  cancel();
-                  expire(call);
-                }
-              });
+          outrun.thenAccept(dead -> {
+            if (channel == dead && !reply.isDone()) {
+              cancel();
+              expire(call);
+            }
+          });
     }
 
     private void schedule(ClientCall<?, ?> call, long sinceNanos, long delayNanos) {

@@ -55,22 +55,20 @@ final class ProxyCheck {
     Rpc<WatchMessage> watch = Rpcs.trialWatch(FIRST_WATCH_ID, KeyRange.of(readableKey));
     return client
         .callMember(member, watch, timeoutNanos)
-        .handle(
-            (message, failure) -> {
-              if (failure == null) {
-                observe(member, message);
-              } else if (!isRefusedWatch(failure) && !member.isDirect() && !member.isProxy()) {
-                throw new CompletionException(Futures.cause(failure));
-              }
-              member.markChecked();
-              return member.isProxy();
-            })
-        .thenAccept(
-            proxy -> {
-              if (proxy) {
-                throw new CallFailedException(Status.FAILED_PRECONDITION.withDescription(PROBLEM));
-              }
-            });
+        .handle((message, failure) -> {
+          if (failure == null) {
+            observe(member, message);
+          } else if (!isRefusedWatch(failure) && !member.isDirect() && !member.isProxy()) {
+            throw new CompletionException(Futures.cause(failure));
+          }
+          member.markChecked();
+          return member.isProxy();
+        })
+        .thenAccept(proxy -> {
+          if (proxy) {
+            throw new CallFailedException(Status.FAILED_PRECONDITION.withDescription(PROBLEM));
+          }
+        });
   }
 
   private static boolean isRefusedWatch(Throwable failure) {
@@ -92,12 +90,11 @@ final class ProxyCheck {
     }
     return refuseProxy(client, member, readableKey, timeoutNanos)
         // The next attempt goes to another endpoint.
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    member.isProxy()
-                        ? new CallFailedException(Status.UNAVAILABLE.withDescription(PROBLEM))
-                        : failure))
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                member.isProxy()
+                    ? new CallFailedException(Status.UNAVAILABLE.withDescription(PROBLEM))
+                    : failure))
         .thenCombine(
             client.callMember(member, Rpcs.keepAlive(lease), timeoutNanos),
             (checked, seconds) -> seconds);

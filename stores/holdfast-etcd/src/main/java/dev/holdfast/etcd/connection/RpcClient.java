@@ -116,13 +116,12 @@ public final class RpcClient {
       Rpc<T> rpc, long deadlineNanos, Duration total, int attempts) {
     long remainingNanos = remainingNanos(deadlineNanos, total.toNanos());
     return callMember(members.choose(), rpc, Math.min(remainingNanos, attemptTimeoutNanos(total)))
-        .exceptionallyCompose(
-            failure ->
-                attempts > 1
-                        && CallFailedException.isTransient(failure)
-                        && sufficesForRetry(remainingNanos(deadlineNanos, total.toNanos()))
-                    ? callWithRetry(rpc, deadlineNanos, total, attempts - 1)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            attempts > 1
+                    && CallFailedException.isTransient(failure)
+                    && sufficesForRetry(remainingNanos(deadlineNanos, total.toNanos()))
+                ? callWithRetry(rpc, deadlineNanos, total, attempts - 1)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Sends a call without retries. */
@@ -180,36 +179,33 @@ public final class RpcClient {
                 loginRetries - 1);
     var unused =
         token
-            .thenCompose(
-                authToken ->
-                    member.call(
-                        rpc,
-                        Login.headers(authToken),
-                        Math.max(1, remainingNanos(deadlineNanos, timeoutNanos)),
-                        onLateResponse))
-            .whenComplete(
-                (response, failure) -> {
-                  if (failure == null) {
-                    member.markHealthy();
-                    result.complete(response);
-                    return;
-                  }
-                  var unusedCheck =
-                      (loginRetries > 0
-                              ? login.isOutdated(
-                                  token, failure, remainingNanos(deadlineNanos, timeoutNanos))
-                              : CompletableFuture.completedFuture(false))
-                          .thenAccept(
-                              outdated -> {
-                                if (outdated) {
-                                  var unusedInvalidation = token.thenAccept(login::invalidate);
-                                  Futures.forward(repeat, result);
-                                } else {
-                                  onFailure(member, failure, deadlineNanos - timeoutNanos);
-                                  result.completeExceptionally(failure);
-                                }
-                              });
-                });
+            .thenCompose(authToken ->
+                member.call(
+                    rpc,
+                    Login.headers(authToken),
+                    Math.max(1, remainingNanos(deadlineNanos, timeoutNanos)),
+                    onLateResponse))
+            .whenComplete((response, failure) -> {
+              if (failure == null) {
+                member.markHealthy();
+                result.complete(response);
+                return;
+              }
+              var unusedCheck =
+                  (loginRetries > 0
+                          ? login.isOutdated(
+                              token, failure, remainingNanos(deadlineNanos, timeoutNanos))
+                          : CompletableFuture.completedFuture(false))
+                      .thenAccept(outdated -> {
+                        if (outdated) {
+                          var unusedInvalidation = token.thenAccept(login::invalidate);
+                          Futures.forward(repeat, result);
+                        } else {
+                          onFailure(member, failure, deadlineNanos - timeoutNanos);
+                          result.completeExceptionally(failure);
+                        }
+                      });
+            });
     return result;
   }
 

@@ -41,21 +41,20 @@ public final class TxnLimit {
     int attemptedLimit = limit.get();
     return operation
         .apply(attemptedLimit)
-        .exceptionallyCompose(
-            failure -> {
-              if (attemptedLimit == MIN_LIMIT || !CallFailedException.isTooManyOps(failure)) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              if (limit.compareAndSet(attemptedLimit, attemptedLimit / 2)
-                  && attemptedLimit == ETCD_DEFAULT_LIMIT) {
-                LOGGER.log(
-                    Level.WARNING,
-                    "etcd at {0} has --max-txn-ops below {1}; large transactions are split",
-                    hosts,
-                    ETCD_DEFAULT_LIMIT);
-              }
-              return runWithinLimit(operation);
-            });
+        .exceptionallyCompose(failure -> {
+          if (attemptedLimit == MIN_LIMIT || !CallFailedException.isTooManyOps(failure)) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          if (limit.compareAndSet(attemptedLimit, attemptedLimit / 2)
+              && attemptedLimit == ETCD_DEFAULT_LIMIT) {
+            LOGGER.log(
+                Level.WARNING,
+                "etcd at {0} has --max-txn-ops below {1}; large transactions are split",
+                hosts,
+                ETCD_DEFAULT_LIMIT);
+          }
+          return runWithinLimit(operation);
+        });
   }
 
   /**
@@ -64,20 +63,17 @@ public final class TxnLimit {
    */
   public CompletableFuture<List<OpResult>> read(
       List<Op> reads, Function<Rpc<TxnResult>, CompletableFuture<TxnResult>> send) {
-    return runWithinLimit(
-        batchSize -> {
-          List<CompletableFuture<TxnResult>> batches = new ArrayList<>();
-          for (int from = 0; from < reads.size(); from += batchSize) {
-            batches.add(
-                send.apply(
-                    Rpcs.read(reads.subList(from, Math.min(from + batchSize, reads.size())))));
-          }
-          return CompletableFuture.allOf(batches.toArray(CompletableFuture[]::new))
-              .thenApply(
-                  done ->
-                      batches.stream()
-                          .flatMap(batch -> Futures.resultOf(batch).results().stream())
-                          .toList());
-        });
+    return runWithinLimit(batchSize -> {
+      List<CompletableFuture<TxnResult>> batches = new ArrayList<>();
+      for (int from = 0; from < reads.size(); from += batchSize) {
+        batches.add(
+            send.apply(Rpcs.read(reads.subList(from, Math.min(from + batchSize, reads.size())))));
+      }
+      return CompletableFuture.allOf(batches.toArray(CompletableFuture[]::new))
+          .thenApply(done ->
+              batches.stream()
+                  .flatMap(batch -> Futures.resultOf(batch).results().stream())
+                  .toList());
+    });
   }
 }

@@ -48,17 +48,16 @@ final class WatchProbe implements Watches.Watcher {
             done -> cluster.call(Rpcs.txn(List.of(), List.of(Op.put(key, "", lease)), List.of())))
         .thenCompose(done -> whileStored.apply(key))
         .thenCompose(done -> withTimeout(delivered, "did not deliver a watch event"))
-        .handle(
-            (done, failure) -> {
-              watch.cancel();
-              return failure == null
-                  ? check.ok("a watch event arrived")
-                  : check.problem(
-                      Status.FAILED,
-                      String.valueOf(cluster.errors().translate(failure, "").getMessage()),
-                      "Waiters may not be notified of releases.",
-                      "Correct this error, and check that any proxy forwards gRPC streams.");
-            })
+        .handle((done, failure) -> {
+          watch.cancel();
+          return failure == null
+              ? check.ok("a watch event arrived")
+              : check.problem(
+                  Status.FAILED,
+                  String.valueOf(cluster.errors().translate(failure, "").getMessage()),
+                  "Waiters may not be notified of releases.",
+                  "Correct this error, and check that any proxy forwards gRPC streams.");
+        })
         .thenCompose(
             finding -> cluster.call(Rpcs.revoke(lease)).handle((done, failure) -> finding));
   }

@@ -154,28 +154,25 @@ public final class Watches {
     var unused =
         login
             .token(member, loginTimeoutNanos)
-            .thenCompose(
-                token ->
-                    member
-                        .connector()
-                        .connect()
-                        .thenApply(channel -> new Target(member, channel, token)))
-            .whenComplete(
-                (target, failure) ->
-                    serial.run(
-                        () -> {
-                          if (closed || stream != null || watches.isEmpty()) {
-                            return;
-                          }
-                          if (failure == null) {
-                            startStream(new WatchStream(target));
-                          } else {
-                            if (CallFailedException.isTransient(failure)) {
-                              members.markFailed(member);
-                            }
-                            scheduleReconnect();
-                          }
-                        }));
+            .thenCompose(token ->
+                member
+                    .connector()
+                    .connect()
+                    .thenApply(channel -> new Target(member, channel, token)))
+            .whenComplete((target, failure) ->
+                serial.run(() -> {
+                  if (closed || stream != null || watches.isEmpty()) {
+                    return;
+                  }
+                  if (failure == null) {
+                    startStream(new WatchStream(target));
+                  } else {
+                    if (CallFailedException.isTransient(failure)) {
+                      members.markFailed(member);
+                    }
+                    scheduleReconnect();
+                  }
+                }));
   }
 
   private void startStream(WatchStream newStream) {
@@ -300,15 +297,14 @@ public final class Watches {
 
   /** Cancels all watches, and ignores new ones. */
   void close() {
-    serial.run(
-        () -> {
-          closed = true;
-          watches.clear();
-          if (stream != null) {
-            stream.cancel();
-            stream = null;
-          }
-        });
+    serial.run(() -> {
+      closed = true;
+      watches.clear();
+      if (stream != null) {
+        stream.cancel();
+        stream = null;
+      }
+    });
   }
 
   /** One gRPC watch stream. Its state is confined to the serial executor. */
@@ -383,11 +379,10 @@ public final class Watches {
     public void onMessage(byte[] bytes) {
       WatchMessage message = WatchMessage.parse(bytes);
       call.request(1);
-      serial.run(
-          () -> {
-            receivedSinceCheck = true;
-            onWatchMessage(this, message);
-          });
+      serial.run(() -> {
+        receivedSinceCheck = true;
+        onWatchMessage(this, message);
+      });
     }
 
     @Override

@@ -101,11 +101,10 @@ public final class EtcdEntryStore implements EntryStore {
     // keys, so a transaction cannot test the queue for emptiness. Read the queue first.
     RequestId id = new RequestId(value.request());
     return read(resource, id, deadlineNanos)
-        .thenCompose(
-            queue ->
-                queue.holders().isEmpty()
-                    ? put(layout(resource), value, queue.revision(), deadlineNanos)
-                    : completedFuture(new Position(queue.find(id), queue)));
+        .thenCompose(queue ->
+            queue.holders().isEmpty()
+                ? put(layout(resource), value, queue.revision(), deadlineNanos)
+                : completedFuture(new Position(queue.find(id), queue)));
   }
 
   /**
@@ -131,36 +130,35 @@ public final class EtcdEntryStore implements EntryStore {
         };
     return epoch
         .write(txn, rpcClient.maxAttempts(), deadlineNanos)
-        .thenCompose(
-            response -> {
-              long revision = response.revision();
-              if (response.succeeded()) {
-                QueueEntry ownEntry = new QueueEntry(id, key, lease, revision, revision, value);
-                QueueSnapshot queue = decodeQueue(layout, response, 1, isLongQueue);
-                return completedFuture(
-                    new Position(
-                        Optional.of(ownEntry),
-                        queue,
-                        condition != ALWAYS || queue.holds(id),
-                        Optional.of(cluster.floor().decode(response))));
-              }
-              Position found = decodePosition(layout, response, isLongQueue);
-              if (found.own().filter(entry -> !entry.id().equals(id)).isPresent()
-                  && !cluster.keys().isConcurrencyLayout()) {
-                // A key is reused only once it was deleted, so a restore has brought it back.
-                throw epoch.onRestored();
-              }
-              boolean epochRaised = response.results().get(0).modRevision() != sentEpoch[0];
-              if (found.own().isPresent() || (condition == IF_EMPTY && !epochRaised)) {
-                return completedFuture(found);
-              }
-              if (!rpcClient.hasTimeForRetry(deadlineNanos)) {
-                throw tooManyConflicts(layout.resource());
-              }
-              return epochRaised
-                  ? put(layout, value, condition, deadlineNanos)
-                  : completedFuture(found);
-            });
+        .thenCompose(response -> {
+          long revision = response.revision();
+          if (response.succeeded()) {
+            QueueEntry ownEntry = new QueueEntry(id, key, lease, revision, revision, value);
+            QueueSnapshot queue = decodeQueue(layout, response, 1, isLongQueue);
+            return completedFuture(
+                new Position(
+                    Optional.of(ownEntry),
+                    queue,
+                    condition != ALWAYS || queue.holds(id),
+                    Optional.of(cluster.floor().decode(response))));
+          }
+          Position found = decodePosition(layout, response, isLongQueue);
+          if (found.own().filter(entry -> !entry.id().equals(id)).isPresent()
+              && !cluster.keys().isConcurrencyLayout()) {
+            // A key is reused only once it was deleted, so a restore has brought it back.
+            throw epoch.onRestored();
+          }
+          boolean epochRaised = response.results().get(0).modRevision() != sentEpoch[0];
+          if (found.own().isPresent() || (condition == IF_EMPTY && !epochRaised)) {
+            return completedFuture(found);
+          }
+          if (!rpcClient.hasTimeForRetry(deadlineNanos)) {
+            throw tooManyConflicts(layout.resource());
+          }
+          return epochRaised
+              ? put(layout, value, condition, deadlineNanos)
+              : completedFuture(found);
+        });
   }
 
   private List<Compare> conditions(
@@ -250,28 +248,26 @@ public final class EtcdEntryStore implements EntryStore {
     return epoch
         .current(deadlineNanos)
         .thenCompose(fenced -> rpcClient.callWithRetry(read, deadlineNanos))
-        .thenCompose(
-            response -> {
-              List<OpResult> results = response.results();
-              SessionEpoch.requireAlive(results.get(0));
-              Optional<QueueEntry> ownEntry =
-                  results.get(1).key().map(layout::entry).filter(entry -> entry.id().equals(id));
-              return ownEntry.isPresent()
-                  ? delete(resource, ownEntry.get(), deadlineNanos)
-                  : completedFuture(
-                      new ReleaseAnswer(Outcome.NOT_HOLDING, !results.get(2).keys().isEmpty()));
-            });
+        .thenCompose(response -> {
+          List<OpResult> results = response.results();
+          SessionEpoch.requireAlive(results.get(0));
+          Optional<QueueEntry> ownEntry =
+              results.get(1).key().map(layout::entry).filter(entry -> entry.id().equals(id));
+          return ownEntry.isPresent()
+              ? delete(resource, ownEntry.get(), deadlineNanos)
+              : completedFuture(
+                  new ReleaseAnswer(Outcome.NOT_HOLDING, !results.get(2).keys().isEmpty()));
+        });
   }
 
   /** Reads the session's key, then the whole queue. Fails if the session has ended. */
   public CompletableFuture<TxnResult> readWithSession(QueueLayout layout, long deadlineNanos) {
     return rpcClient
         .callWithRetry(Rpcs.read(layout.fullRead(Op.getMetadata(sessionKey))), deadlineNanos)
-        .thenApply(
-            response -> {
-              SessionEpoch.requireAlive(response.results().get(0));
-              return response;
-            });
+        .thenApply(response -> {
+          SessionEpoch.requireAlive(response.results().get(0));
+          return response;
+        });
   }
 
   @Override
@@ -311,14 +307,13 @@ public final class EtcdEntryStore implements EntryStore {
     return epoch
         .current(deadlineNanos)
         .thenCompose(fenced -> rpcClient.callOnce(txn, deadlineNanos))
-        .thenApply(
-            response -> {
-              if (!response.succeeded()) {
-                SessionEpoch.requireAlive(response.results().get(0));
-              }
-              Outcome outcome = response.succeeded() ? Outcome.RELEASED : Outcome.NOT_HOLDING;
-              return new ReleaseAnswer(outcome, !response.results().get(1).keys().isEmpty());
-            });
+        .thenApply(response -> {
+          if (!response.succeeded()) {
+            SessionEpoch.requireAlive(response.results().get(0));
+          }
+          Outcome outcome = response.succeeded() ? Outcome.RELEASED : Outcome.NOT_HOLDING;
+          return new ReleaseAnswer(outcome, !response.results().get(1).keys().isEmpty());
+        });
   }
 
   @Override
@@ -349,11 +344,10 @@ public final class EtcdEntryStore implements EntryStore {
     Rpc<TxnResult> txn = Rpcs.onlyIf(Compare.createdAt(holder.key(), holder.sequence()), put);
     if (pendingNotifications.add(holder.id())) {
       var unused =
-          cluster.runInBackground(
-              () -> {
-                pendingNotifications.remove(holder.id());
-                return rpcClient.callOnce(txn, deadline());
-              });
+          cluster.runInBackground(() -> {
+            pendingNotifications.remove(holder.id());
+            return rpcClient.callOnce(txn, deadline());
+          });
     }
   }
 

@@ -75,11 +75,8 @@ public final class MultiLockAcquire {
     return cluster
         .rpcClient()
         .txnLimit()
-        .runWithinLimit(
-            limit ->
-                count < limit
-                    ? acquire(count, Set.of(), MAX_ATTEMPTS)
-                    : acquireInTwoParts(limit - 1))
+        .runWithinLimit(limit ->
+            count < limit ? acquire(count, Set.of(), MAX_ATTEMPTS) : acquireInTwoParts(limit - 1))
         .thenApply(this::releaseUnusedKeys);
   }
 
@@ -100,11 +97,10 @@ public final class MultiLockAcquire {
 
   private CompletableFuture<List<RequestAnswer>> acquireRemaining(List<RequestAnswer> head) {
     return acquireRange(head.size(), requests.size())
-        .thenCompose(
-            tail ->
-                allOrNone && isRefused(tail)
-                    ? rollBack(head.size(), requests.subList(0, head.size()))
-                    : completedFuture(Stream.concat(head.stream(), tail.stream()).toList()));
+        .thenCompose(tail ->
+            allOrNone && isRefused(tail)
+                ? rollBack(head.size(), requests.subList(0, head.size()))
+                : completedFuture(Stream.concat(head.stream(), tail.stream()).toList()));
   }
 
   private CompletableFuture<List<RequestAnswer>> acquireRange(int from, int to) {
@@ -125,11 +121,10 @@ public final class MultiLockAcquire {
     return store
         .epoch()
         .write(epoch -> txn(count, held, epoch), cluster.rpcClient().maxAttempts(), deadlineNanos)
-        .thenCompose(
-            response ->
-                response.succeeded()
-                    ? onGranted(count, response)
-                    : onConflict(response.results(), attemptsLeft));
+        .thenCompose(response ->
+            response.succeeded()
+                ? onGranted(count, response)
+                : onConflict(response.results(), attemptsLeft));
   }
 
   private Rpc<TxnResult> txn(int count, Set<Request> held, long epoch) {
@@ -176,9 +171,8 @@ public final class MultiLockAcquire {
       results.add(completedFuture(new RequestAnswer.Refused()));
     }
     return Futures.forEach(results, each -> each)
-        .thenApply(
-            done ->
-                results.stream().map(each -> each.getNow(new RequestAnswer.Refused())).toList());
+        .thenApply(done ->
+            results.stream().map(each -> each.getNow(new RequestAnswer.Refused())).toList());
   }
 
   private CompletableFuture<List<RequestAnswer>> onConflict(

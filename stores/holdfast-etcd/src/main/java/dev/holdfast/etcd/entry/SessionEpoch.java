@@ -62,14 +62,13 @@ public final class SessionEpoch {
   public CompletableFuture<TxnResult> unlessRestored(Supplier<CompletableFuture<TxnResult>> send) {
     long seen = highestRevision.get();
     return send.get()
-        .thenApply(
-            response -> {
-              if (response.revision() < seen) {
-                throw onRestored();
-              }
-              highestRevision.accumulateAndGet(response.revision(), Math::max);
-              return response;
-            });
+        .thenApply(response -> {
+          if (response.revision() < seen) {
+            throw onRestored();
+          }
+          highestRevision.accumulateAndGet(response.revision(), Math::max);
+          return response;
+        });
   }
 
   SessionGoneException onRestored() {
@@ -104,19 +103,17 @@ public final class SessionEpoch {
       LongFunction<Rpc<TxnResult>> txn, int attempts, long deadlineNanos) {
     RpcClient rpcClient = cluster.rpcClient();
     return current(deadlineNanos)
-        .thenCompose(
-            epoch ->
-                unlessRestored(() -> rpcClient.callOnce(txn.apply(epoch), deadlineNanos))
-                    .exceptionallyCompose(
-                        failure -> {
-                          if (CallFailedException.isTransient(failure)) {
-                            markInDoubt(epoch);
-                            if (attempts > 1 && rpcClient.hasTimeForRetry(deadlineNanos)) {
-                              return write(txn, attempts - 1, deadlineNanos);
-                            }
-                          }
-                          return failedFuture(failure);
-                        }));
+        .thenCompose(epoch ->
+            unlessRestored(() -> rpcClient.callOnce(txn.apply(epoch), deadlineNanos))
+                .exceptionallyCompose(failure -> {
+                  if (CallFailedException.isTransient(failure)) {
+                    markInDoubt(epoch);
+                    if (attempts > 1 && rpcClient.hasTimeForRetry(deadlineNanos)) {
+                      return write(txn, attempts - 1, deadlineNanos);
+                    }
+                  }
+                  return failedFuture(failure);
+                }));
   }
 
   /**
@@ -125,11 +122,10 @@ public final class SessionEpoch {
    */
   public CompletableFuture<Long> current(long deadlineNanos) {
     return raiseIfInDoubt(deadlineNanos)
-        .thenCompose(
-            epoch ->
-                epoch == SESSION_ENDED
-                    ? failedFuture(new SessionGoneException())
-                    : completedFuture(epoch));
+        .thenCompose(epoch ->
+            epoch == SESSION_ENDED
+                ? failedFuture(new SessionGoneException())
+                : completedFuture(epoch));
   }
 
   private CompletableFuture<Long> raiseIfInDoubt(long deadlineNanos) {
@@ -161,22 +157,21 @@ public final class SessionEpoch {
                     List.of(Op.put(key, sessionRecord(cluster.context()), lease)),
                     List.of(Op.getMetadata(key))),
                 deadlineNanos)
-            .whenComplete(
-                (response, failure) -> {
-                  if (failure == null) {
-                    // If an earlier attempt has written the key, its revision is the new epoch.
-                    long found =
-                        response.succeeded()
-                            ? response.revision()
-                            : response.results().get(0).modRevision();
-                    completeRaise(found == 0 ? SESSION_ENDED : found, raised);
-                  } else if (CallFailedException.isLeaseNotFound(failure)) {
-                    completeRaise(SESSION_ENDED, raised);
-                  } else {
-                    state.set(new State(epoch, true, null));
-                    raised.completeExceptionally(Futures.cause(failure));
-                  }
-                });
+            .whenComplete((response, failure) -> {
+              if (failure == null) {
+                // If an earlier attempt has written the key, its revision is the new epoch.
+                long found =
+                    response.succeeded()
+                        ? response.revision()
+                        : response.results().get(0).modRevision();
+                completeRaise(found == 0 ? SESSION_ENDED : found, raised);
+              } else if (CallFailedException.isLeaseNotFound(failure)) {
+                completeRaise(SESSION_ENDED, raised);
+              } else {
+                state.set(new State(epoch, true, null));
+                raised.completeExceptionally(Futures.cause(failure));
+              }
+            });
   }
 
   private void completeRaise(long epoch, CompletableFuture<Long> raised) {
@@ -186,10 +181,7 @@ public final class SessionEpoch {
 
   /** Records that a transaction sent with this epoch may still arrive. */
   public void markInDoubt(long epoch) {
-    state.updateAndGet(
-        snapshot ->
-            snapshot.epoch() == epoch && !snapshot.inDoubt()
-                ? new State(epoch, true, null)
-                : snapshot);
+    state.updateAndGet(snapshot ->
+        snapshot.epoch() == epoch && !snapshot.inDoubt() ? new State(epoch, true, null) : snapshot);
   }
 }

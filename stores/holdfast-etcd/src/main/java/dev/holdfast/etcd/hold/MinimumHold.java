@@ -102,11 +102,10 @@ public final class MinimumHold {
               }
               return new KeepAlive(cluster, store.session())
                   .renewAndGetSeconds(cluster.rpcClient().timeout())
-                  .thenCompose(
-                      seconds ->
-                          seconds > 0
-                              ? moveToSessionLease(leases, rewrite)
-                              : CompletableFuture.failedFuture(new SessionGoneException()));
+                  .thenCompose(seconds ->
+                      seconds > 0
+                          ? moveToSessionLease(leases, rewrite)
+                          : CompletableFuture.failedFuture(new SessionGoneException()));
             })
         .thenApply(held -> held ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING);
   }
@@ -127,12 +126,11 @@ public final class MinimumHold {
               mayHaveMoved.set(true);
               return moveToLease(leases, lease, rewrite, OptionalLong.of(endNanos));
             })
-        .whenComplete(
-            (held, failure) -> {
-              if (!mayHaveMoved.get()) {
-                holdLeaseExpiryNanos = before;
-              }
-            });
+        .whenComplete((held, failure) -> {
+          if (!mayHaveMoved.get()) {
+            holdLeaseExpiryNanos = before;
+          }
+        });
   }
 
   private CompletableFuture<Boolean> moveToSessionLease(
@@ -146,25 +144,23 @@ public final class MinimumHold {
       UnaryOperator<EntryValue> rewrite,
       OptionalLong expiry) {
     return read(leases)
-        .thenCompose(
-            found -> {
-              if (found.isEmpty() || isDetached(found.get())) {
-                return completedFuture(false);
-              }
-              return leases
-                  .move(found.get(), rewrite.apply(found.get().value()), lease)
-                  .thenCompose(
-                      moved -> {
-                        if (!moved) {
-                          return moveToLease(leases, lease, rewrite, expiry);
-                        }
-                        if (found.get().session() != lease) {
-                          leases.revokeVacatedLease(found.get());
-                        }
-                        holdLeaseExpiryNanos = expiry;
-                        return completedFuture(true);
-                      });
-            });
+        .thenCompose(found -> {
+          if (found.isEmpty() || isDetached(found.get())) {
+            return completedFuture(false);
+          }
+          return leases
+              .move(found.get(), rewrite.apply(found.get().value()), lease)
+              .thenCompose(moved -> {
+                if (!moved) {
+                  return moveToLease(leases, lease, rewrite, expiry);
+                }
+                if (found.get().session() != lease) {
+                  leases.revokeVacatedLease(found.get());
+                }
+                holdLeaseExpiryNanos = expiry;
+                return completedFuture(true);
+              });
+        });
   }
 
   /** Whether the holder has released the entry, so that only its minimum hold remains. */
@@ -200,12 +196,11 @@ public final class MinimumHold {
                     ? moveToSessionLease(leases, UnaryOperator.identity())
                     : completedFuture(true))
         .exceptionallyCompose(failure -> ifQuotaExceeded(failure, this::reportLossAtQuota))
-        .thenAccept(
-            held -> {
-              if (!held) {
-                session.events().onMissing(Set.of(id));
-              }
-            });
+        .thenAccept(held -> {
+          if (!held) {
+            session.events().onMissing(Set.of(id));
+          }
+        });
   }
 
   private boolean reportLossAtQuota() {
@@ -244,31 +239,26 @@ public final class MinimumHold {
       return completedFuture(false);
     }
     return read(leases)
-        .thenCompose(
-            found -> {
-              Optional<StoredMinimumHold> storedMinimumHold =
-                  found.flatMap(entry -> entry.value().minimumHold());
-              if (found.isEmpty() || storedMinimumHold.isEmpty()) {
-                return completedFuture(false);
-              }
-              QueueEntry entry = found.get();
-              if (isDetached(entry)) {
-                return onDetached(leases, remaining);
-              }
-              EntryValue value =
-                  entry
-                      .value()
-                      .minimumHoldOnly(createRevision, storedMinimumHold.get().endsMillis());
-              CompletableFuture<Boolean> move =
-                  entry.session() == store.session()
-                      ? leases.withNewLease(remaining, lease -> leases.move(entry, value, lease))
-                      : leases.move(entry, value, entry.session());
-              return move.thenCompose(
-                      moved -> moved ? onDetached(leases, remaining) : detach(leases))
-                  .exceptionallyCompose(
-                      failure ->
-                          ifQuotaExceeded(failure, () -> delayRelease(leases, entry, remaining)));
-            });
+        .thenCompose(found -> {
+          Optional<StoredMinimumHold> storedMinimumHold =
+              found.flatMap(entry -> entry.value().minimumHold());
+          if (found.isEmpty() || storedMinimumHold.isEmpty()) {
+            return completedFuture(false);
+          }
+          QueueEntry entry = found.get();
+          if (isDetached(entry)) {
+            return onDetached(leases, remaining);
+          }
+          EntryValue value =
+              entry.value().minimumHoldOnly(createRevision, storedMinimumHold.get().endsMillis());
+          CompletableFuture<Boolean> move =
+              entry.session() == store.session()
+                  ? leases.withNewLease(remaining, lease -> leases.move(entry, value, lease))
+                  : leases.move(entry, value, entry.session());
+          return move.thenCompose(moved -> moved ? onDetached(leases, remaining) : detach(leases))
+              .exceptionallyCompose(failure ->
+                  ifQuotaExceeded(failure, () -> delayRelease(leases, entry, remaining)));
+        });
   }
 
   /**
@@ -313,14 +303,13 @@ public final class MinimumHold {
   private CompletableFuture<Optional<QueueEntry>> read(MinimumHoldLeases leases) {
     return leases
         .call(Rpcs.read(Op.get(key)))
-        .thenApply(
-            response ->
-                response
-                    .results()
-                    .get(0)
-                    .key()
-                    .filter(stored -> stored.createRevision() == createRevision)
-                    .map(new QueueLayout(cluster.keys(), resource)::entry));
+        .thenApply(response ->
+            response
+                .results()
+                .get(0)
+                .key()
+                .filter(stored -> stored.createRevision() == createRevision)
+                .map(new QueueLayout(cluster.keys(), resource)::entry));
   }
 
   private CompletableFuture<Boolean> runSequentially(

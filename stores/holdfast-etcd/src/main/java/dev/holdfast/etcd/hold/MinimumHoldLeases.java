@@ -41,17 +41,16 @@ public final class MinimumHoldLeases {
         .callOnce(Rpcs.grant(lease, time), deadlineNanos)
         .thenCompose(granted -> write.apply(lease))
         // A missing hold lease must not be mistaken for an expired session.
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    CallFailedException.isLeaseNotFound(failure)
-                        ? cluster
-                            .errors()
-                            .unavailable(
-                                "expired the lease of a minimum hold before it was stored; retry",
-                                "",
-                                null)
-                        : failure));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(
+                CallFailedException.isLeaseNotFound(failure)
+                    ? cluster
+                        .errors()
+                        .unavailable(
+                            "expired the lease of a minimum hold before it was stored; retry",
+                            "",
+                            null)
+                    : failure));
   }
 
   /**
@@ -65,13 +64,12 @@ public final class MinimumHoldLeases {
   /** Deletes an entry; false if it has changed since the read. */
   public CompletableFuture<Boolean> delete(QueueEntry entry) {
     return applyIfUnchanged(entry, Op.delete(entry.key()))
-        .thenApply(
-            deleted -> {
-              if (deleted) {
-                revokeVacatedLease(entry);
-              }
-              return deleted;
-            });
+        .thenApply(deleted -> {
+          if (deleted) {
+            revokeVacatedLease(entry);
+          }
+          return deleted;
+        });
   }
 
   private CompletableFuture<Boolean> applyIfUnchanged(QueueEntry entry, Op op) {
@@ -92,11 +90,10 @@ public final class MinimumHoldLeases {
 
   CompletableFuture<Long> revoke(long lease) {
     return call(Rpcs.revoke(lease))
-        .exceptionallyCompose(
-            failure ->
-                CallFailedException.isLeaseNotFound(failure)
-                    ? CompletableFuture.completedFuture(lease)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            CallFailedException.isLeaseNotFound(failure)
+                ? CompletableFuture.completedFuture(lease)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /**

@@ -51,24 +51,19 @@ public final class QueuedMinimumHolds {
             ? CompletableFuture.completedFuture(HoldAnswer.STORED)
             : session
                 .readHolderEntry(resource, id, cluster.rpcClient().deadline())
-                .thenCompose(
-                    holder ->
-                        holder.isEmpty()
-                            ? CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING)
-                            : leases.withNewLease(
-                                minimum,
-                                lease -> {
-                                  requestLeases.add(lease);
-                                  return enqueue(leases, resource, holder.get(), lease, minimum);
-                                }));
+                .thenCompose(holder ->
+                    holder.isEmpty()
+                        ? CompletableFuture.completedFuture(HoldAnswer.NOT_HOLDING)
+                        : leases.withNewLease(
+                            minimum,
+                            lease -> {
+                              requestLeases.add(lease);
+                              return enqueue(leases, resource, holder.get(), lease, minimum);
+                            }));
     for (Long lease : replaced) {
       stored =
-          stored.thenCompose(
-              answer ->
-                  leases
-                      .revoke(lease)
-                      .thenAccept(requestLeases::remove)
-                      .thenApply(revoked -> answer));
+          stored.thenCompose(answer ->
+              leases.revoke(lease).thenAccept(requestLeases::remove).thenApply(revoked -> answer));
     }
     return stored;
   }
@@ -93,17 +88,16 @@ public final class QueuedMinimumHolds {
                 List.of(Compare.createdAt(holder.key(), holder.sequence())),
                 layout.fullRead(put),
                 List.of()))
-        .thenApply(
-            response -> {
-              if (!response.succeeded()) {
-                return HoldAnswer.NOT_HOLDING;
-              }
-              // Entries without an owner are minimum holds; any other entry is a real waiter.
-              boolean isNextInQueue =
-                  layout.snapshot(response.results(), 1).waiters().stream()
-                      .allMatch(entry -> entry.owner() == 0);
-              return isNextInQueue ? HoldAnswer.STORED : HoldAnswer.UNSUPPORTED;
-            });
+        .thenApply(response -> {
+          if (!response.succeeded()) {
+            return HoldAnswer.NOT_HOLDING;
+          }
+          // Entries without an owner are minimum holds; any other entry is a real waiter.
+          boolean isNextInQueue =
+              layout.snapshot(response.results(), 1).waiters().stream()
+                  .allMatch(entry -> entry.owner() == 0);
+          return isNextInQueue ? HoldAnswer.STORED : HoldAnswer.UNSUPPORTED;
+        });
   }
 
   /** Stops tracking a finished request; its minimum hold remains in etcd. */

@@ -78,27 +78,26 @@ public final class LatchOperation {
             Rpcs.read(
                 LatchSnapshot.reads(keys, Op.getMetadata(sessionKey), Op.getMetadata(waiterKey))),
             deadlineNanos)
-        .thenCompose(
-            response -> {
-              SessionEpoch.requireAlive(response.results().get(0));
-              LatchSnapshot snapshot = LatchSnapshot.of(response.results(), 2);
-              if (snapshot.needsCompletion()) {
-                return completeRound(snapshot).thenCompose(done -> retry(request, attemptsLeft));
-              }
-              if (request instanceof SetCount set) {
-                return setCount(set, snapshot, attemptsLeft);
-              }
-              if (request instanceof Delete delete) {
-                return delete(delete, snapshot, attemptsLeft);
-              }
-              if (request instanceof Await && snapshot.openRound() > 0) {
-                boolean registered =
-                    response.results().get(1).keys().stream()
-                        .anyMatch(key -> key.lease() == store.session());
-                return await(request, snapshot, response.revision(), registered, attemptsLeft);
-              }
-              return applied(snapshot.state());
-            });
+        .thenCompose(response -> {
+          SessionEpoch.requireAlive(response.results().get(0));
+          LatchSnapshot snapshot = LatchSnapshot.of(response.results(), 2);
+          if (snapshot.needsCompletion()) {
+            return completeRound(snapshot).thenCompose(done -> retry(request, attemptsLeft));
+          }
+          if (request instanceof SetCount set) {
+            return setCount(set, snapshot, attemptsLeft);
+          }
+          if (request instanceof Delete delete) {
+            return delete(delete, snapshot, attemptsLeft);
+          }
+          if (request instanceof Await && snapshot.openRound() > 0) {
+            boolean registered =
+                response.results().get(1).keys().stream()
+                    .anyMatch(key -> key.lease() == store.session());
+            return await(request, snapshot, response.revision(), registered, attemptsLeft);
+          }
+          return applied(snapshot.state());
+        });
   }
 
   private CompletableFuture<LatchAnswer> retry(LatchRequest request, int attemptsLeft) {
@@ -118,26 +117,24 @@ public final class LatchOperation {
     }
     long earliestKnownRound = state.unbrokenFrom();
     LatchValue value = new LatchValue(0, earliestKnownRound, set.count(), set.id());
-    return writeWithEpoch(
-            epoch ->
-                Rpcs.txn(
-                    List.of(
-                        Compare.modifiedAt(sessionKey, epoch),
-                        Compare.absent(keys.stateKey()),
-                        Compare.modifiedAt(keys.endedKey(), snapshot.endedRevision())),
-                    List.of(
-                        Op.put(keys.stateKey(), value.format()),
-                        Op.delete(keys.endedKey()),
-                        Op.delete(keys.waiterKeys()),
-                        Op.delete(keys.countDownKeys())),
-                    List.of()))
-        .thenCompose(
-            response -> {
-              if (!response.succeeded()) {
-                return retry(set, attemptsLeft);
-              }
-              return completeRoundIfZero(new LatchSnapshot(response.revision(), 0, value, 0));
-            });
+    return writeWithEpoch(epoch ->
+            Rpcs.txn(
+                List.of(
+                    Compare.modifiedAt(sessionKey, epoch),
+                    Compare.absent(keys.stateKey()),
+                    Compare.modifiedAt(keys.endedKey(), snapshot.endedRevision())),
+                List.of(
+                    Op.put(keys.stateKey(), value.format()),
+                    Op.delete(keys.endedKey()),
+                    Op.delete(keys.waiterKeys()),
+                    Op.delete(keys.countDownKeys())),
+                List.of()))
+        .thenCompose(response -> {
+          if (!response.succeeded()) {
+            return retry(set, attemptsLeft);
+          }
+          return completeRoundIfZero(new LatchSnapshot(response.revision(), 0, value, 0));
+        });
   }
 
   private CompletableFuture<LatchAnswer> countDown(CountDown countDown) {
@@ -153,16 +150,15 @@ public final class LatchOperation {
                 LatchSnapshot.reads(keys, Op.put(countDownKey, ""), Op.getMetadata(sessionKey)),
                 LatchSnapshot.reads(keys, Op.getMetadata(sessionKey))),
             deadlineNanos)
-        .thenCompose(
-            response -> {
-              int index = response.succeeded() ? 1 : 0;
-              SessionEpoch.requireAlive(response.results().get(index));
-              LatchSnapshot snapshot = LatchSnapshot.of(response.results(), index + 1);
-              if (snapshot.round() != countDown.round()) {
-                return roundMismatch(snapshot.state());
-              }
-              return completeRoundIfZero(snapshot);
-            });
+        .thenCompose(response -> {
+          int index = response.succeeded() ? 1 : 0;
+          SessionEpoch.requireAlive(response.results().get(index));
+          LatchSnapshot snapshot = LatchSnapshot.of(response.results(), index + 1);
+          if (snapshot.round() != countDown.round()) {
+            return roundMismatch(snapshot.state());
+          }
+          return completeRoundIfZero(snapshot);
+        });
   }
 
   private CompletableFuture<LatchAnswer> delete(
@@ -181,9 +177,8 @@ public final class LatchOperation {
                 List.of(Op.delete(keys.all())),
                 List.of()),
             deadlineNanos)
-        .thenCompose(
-            response ->
-                response.succeeded() ? applied(LatchState.NONE) : retry(delete, attemptsLeft));
+        .thenCompose(response ->
+            response.succeeded() ? applied(LatchState.NONE) : retry(delete, attemptsLeft));
   }
 
   /** Registers a waiter for the open round, and writes the waiter's key unless it exists. */
@@ -201,23 +196,21 @@ public final class LatchOperation {
     if (registered) {
       return applied(snapshot.state());
     }
-    return writeWithEpoch(
-            epoch ->
-                Rpcs.txn(
-                    List.of(
-                        Compare.modifiedAt(sessionKey, epoch),
-                        Compare.createdAt(keys.stateKey(), snapshot.openRound())),
-                    LatchSnapshot.reads(
-                        keys, Op.put(keys.waiterKey(request.id()), "", store.session())),
-                    List.of()))
-        .thenCompose(
-            response -> {
-              if (!response.succeeded()) {
-                latches.removeWaiter(latch, request.id());
-                return retry(request, attemptsLeft);
-              }
-              return completeRoundIfZero(LatchSnapshot.of(response.results(), 1));
-            });
+    return writeWithEpoch(epoch ->
+            Rpcs.txn(
+                List.of(
+                    Compare.modifiedAt(sessionKey, epoch),
+                    Compare.createdAt(keys.stateKey(), snapshot.openRound())),
+                LatchSnapshot.reads(
+                    keys, Op.put(keys.waiterKey(request.id()), "", store.session())),
+                List.of()))
+        .thenCompose(response -> {
+          if (!response.succeeded()) {
+            latches.removeWaiter(latch, request.id());
+            return retry(request, attemptsLeft);
+          }
+          return completeRoundIfZero(LatchSnapshot.of(response.results(), 1));
+        });
   }
 
   /** Cancels a wait. */
@@ -229,24 +222,22 @@ public final class LatchOperation {
     return store
         .epoch()
         .current(deadlineNanos)
-        .thenCompose(
-            epoch ->
-                cluster
-                    .rpcClient()
-                    .callWithRetry(
-                        Rpcs.txn(
-                            List.of(Compare.present(sessionKey), Compare.present(waiterKey)),
-                            List.of(Op.delete(waiterKey)),
-                            List.of(Op.getMetadata(sessionKey))),
-                        deadlineNanos))
-        .thenApply(
-            response -> {
-              if (!response.succeeded()) {
-                SessionEpoch.requireAlive(response.results().get(0));
-              }
-              return new ReleaseAnswer(
-                  response.succeeded() ? Outcome.RELEASED : Outcome.NOT_HOLDING, false);
-            });
+        .thenCompose(epoch ->
+            cluster
+                .rpcClient()
+                .callWithRetry(
+                    Rpcs.txn(
+                        List.of(Compare.present(sessionKey), Compare.present(waiterKey)),
+                        List.of(Op.delete(waiterKey)),
+                        List.of(Op.getMetadata(sessionKey))),
+                    deadlineNanos))
+        .thenApply(response -> {
+          if (!response.succeeded()) {
+            SessionEpoch.requireAlive(response.results().get(0));
+          }
+          return new ReleaseAnswer(
+              response.succeeded() ? Outcome.RELEASED : Outcome.NOT_HOLDING, false);
+        });
   }
 
   private CompletableFuture<TxnResult> writeWithEpoch(LongFunction<Rpc<TxnResult>> txn) {

@@ -61,28 +61,26 @@ final class LatchWatch implements Watches.Watcher {
   }
 
   void addWaiter(Waiter waiter) {
-    serial.run(
-        () -> {
-          if (closed) {
-            latches.addWaiter(latch, waiter);
-            return;
-          }
-          if (!waiter.events().hasEnded()) {
-            waiters.put(waiter.id(), waiter);
-          }
-          if (watch == null && !waiters.isEmpty()) {
-            watch = cluster.watches().watch(keys.watchedRange(), this);
-          }
-          closeIfIdle();
-        });
+    serial.run(() -> {
+      if (closed) {
+        latches.addWaiter(latch, waiter);
+        return;
+      }
+      if (!waiter.events().hasEnded()) {
+        waiters.put(waiter.id(), waiter);
+      }
+      if (watch == null && !waiters.isEmpty()) {
+        watch = cluster.watches().watch(keys.watchedRange(), this);
+      }
+      closeIfIdle();
+    });
   }
 
   void removeWaiters(Predicate<Waiter> filter) {
-    serial.run(
-        () -> {
-          waiters.values().removeIf(filter);
-          closeIfIdle();
-        });
+    serial.run(() -> {
+      waiters.values().removeIf(filter);
+      closeIfIdle();
+    });
   }
 
   private void closeIfIdle() {
@@ -97,11 +95,10 @@ final class LatchWatch implements Watches.Watcher {
 
   @Override
   public void onStarted(long revision) {
-    serial.run(
-        () -> {
-          generation++;
-          read(generation);
-        });
+    serial.run(() -> {
+      generation++;
+      read(generation);
+    });
   }
 
   @Override
@@ -116,16 +113,14 @@ final class LatchWatch implements Watches.Watcher {
     var unused =
         cluster
             .runInBackground(() -> cluster.call(Rpcs.read(LatchSnapshot.reads(keys))))
-            .whenComplete(
-                (response, failure) ->
-                    serial.run(
-                        () -> {
-                          if (failure == null) {
-                            onRead(response);
-                          } else {
-                            readLater(forGeneration);
-                          }
-                        }));
+            .whenComplete((response, failure) ->
+                serial.run(() -> {
+                  if (failure == null) {
+                    onRead(response);
+                  } else {
+                    readLater(forGeneration);
+                  }
+                }));
   }
 
   private void readLater(int forGeneration) {
@@ -152,15 +147,14 @@ final class LatchWatch implements Watches.Watcher {
 
   @Override
   public void onEvents(long revision, List<Event> events) {
-    serial.run(
-        () -> {
-          // Handle writes first. Completing a round both writes the "ended" key and deletes the
-          // state key, and that deletion must not be mistaken for a deletion of the latch.
-          events.stream().filter(event -> !event.deleted()).forEach(this::onWritten);
-          events.stream().filter(Event::deleted).forEach(event -> onStateKeyDeleted(event.key()));
-          events.stream().filter(Event::deleted).forEach(event -> onWaiterKeyDeleted(event.key()));
-          closeIfIdle();
-        });
+    serial.run(() -> {
+      // Handle writes first. Completing a round both writes the "ended" key and deletes the
+      // state key, and that deletion must not be mistaken for a deletion of the latch.
+      events.stream().filter(event -> !event.deleted()).forEach(this::onWritten);
+      events.stream().filter(Event::deleted).forEach(event -> onStateKeyDeleted(event.key()));
+      events.stream().filter(Event::deleted).forEach(event -> onWaiterKeyDeleted(event.key()));
+      closeIfIdle();
+    });
   }
 
   private void onWritten(Event event) {

@@ -38,11 +38,10 @@ final class RetentionLease {
         // New results are attached to the lease for one day, and the last of them must be retained
         // for one more day.
         .callOnce(Rpcs.grant(lease, RETENTION.multipliedBy(2)), deadlineNanos)
-        .thenApply(
-            seconds -> {
-              granted.set(fresh);
-              return lease;
-            });
+        .thenApply(seconds -> {
+          granted.set(fresh);
+          return lease;
+        });
   }
 
   /** Discards a lease that was revoked. */

@@ -57,19 +57,17 @@ final class RoundCompletion {
         .rpcClient()
         .callWithRetry(txn, deadlineNanos)
         .thenApply(TxnResult::succeeded)
-        .exceptionallyCompose(
-            failure -> {
-              if (!CallFailedException.isLeaseNotFound(failure)) {
-                return failedFuture(failure);
-              }
-              // The missing lease is the one that retains latch results, so the session is not
-              // affected.
-              retention.invalidate(lease);
-              String message =
-                  "lost the lease for the result of latch '" + latch.name() + "'; retry";
-              return mayRetry
-                  ? write(snapshot, false)
-                  : failedFuture(cluster.errors().unavailable(message, latch.name(), failure));
-            });
+        .exceptionallyCompose(failure -> {
+          if (!CallFailedException.isLeaseNotFound(failure)) {
+            return failedFuture(failure);
+          }
+          // The missing lease is the one that retains latch results, so the session is not
+          // affected.
+          retention.invalidate(lease);
+          String message = "lost the lease for the result of latch '" + latch.name() + "'; retry";
+          return mayRetry
+              ? write(snapshot, false)
+              : failedFuture(cluster.errors().unavailable(message, latch.name(), failure));
+        });
   }
 }

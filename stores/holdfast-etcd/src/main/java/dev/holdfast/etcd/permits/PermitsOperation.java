@@ -41,9 +41,8 @@ public final class PermitsOperation {
   private CompletableFuture<PermitsWrite> read() {
     return store
         .readWithSession(layout, deadlineNanos)
-        .thenApply(
-            response ->
-                new PermitsWrite(cluster, store.session(), change, response, deadlineNanos));
+        .thenApply(response ->
+            new PermitsWrite(cluster, store.session(), change, response, deadlineNanos));
   }
 
   private CompletableFuture<PermitsAnswer> attempt(int attemptsLeft) {
@@ -58,16 +57,15 @@ public final class PermitsOperation {
     var changed = new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, write.update.permits());
     return write
         .run()
-        .thenCompose(
-            result ->
-                switch (result) {
-                  case WRITTEN -> completedFuture(changed);
-                  case TOMBSTONE -> removeTombstone(MAX_ATTEMPTS).thenApply(removed -> changed);
-                  case CONFLICT ->
-                      mayRetry(attemptsLeft)
-                          ? attempt(attemptsLeft - 1)
-                          : failedFuture(store.tooManyConflicts(change.semaphore()));
-                });
+        .thenCompose(result ->
+            switch (result) {
+              case WRITTEN -> completedFuture(changed);
+              case TOMBSTONE -> removeTombstone(MAX_ATTEMPTS).thenApply(removed -> changed);
+              case CONFLICT ->
+                  mayRetry(attemptsLeft)
+                      ? attempt(attemptsLeft - 1)
+                      : failedFuture(store.tooManyConflicts(change.semaphore()));
+            });
   }
 
   /**
@@ -77,16 +75,14 @@ public final class PermitsOperation {
    */
   private CompletableFuture<Void> removeTombstone(int attemptsLeft) {
     return read()
-        .thenCompose(
-            write ->
-                write.update.queue().permits().filter(PermitsValue::deleted).isPresent()
-                    ? write.run()
-                    : completedFuture(Result.WRITTEN))
-        .thenCompose(
-            result ->
-                result != Result.WRITTEN && mayRetry(attemptsLeft)
-                    ? removeTombstone(attemptsLeft - 1)
-                    : completedFuture(null))
+        .thenCompose(write ->
+            write.update.queue().permits().filter(PermitsValue::deleted).isPresent()
+                ? write.run()
+                : completedFuture(Result.WRITTEN))
+        .thenCompose(result ->
+            result != Result.WRITTEN && mayRetry(attemptsLeft)
+                ? removeTombstone(attemptsLeft - 1)
+                : completedFuture(null))
         .exceptionally(failure -> null);
   }
 

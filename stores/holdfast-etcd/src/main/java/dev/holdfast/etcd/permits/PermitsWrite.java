@@ -91,9 +91,8 @@ final class PermitsWrite {
     return cluster
         .rpcClient()
         .txnLimit()
-        .runWithinLimit(
-            limit ->
-                conditions.size() <= limit ? writeInOneStep(conditions, limit) : writeInTwoSteps());
+        .runWithinLimit(limit ->
+            conditions.size() <= limit ? writeInOneStep(conditions, limit) : writeInTwoSteps());
   }
 
   private CompletableFuture<Result> writeInOneStep(List<Compare> conditions, int limit) {
@@ -124,13 +123,12 @@ final class PermitsWrite {
     return cluster
         .rpcClient()
         .callOnce(Rpcs.txn(conditions, ops, List.of()), deadlineNanos)
-        .thenCompose(
-            response ->
-                response.succeeded()
-                    ? followUp
-                        .apply(response)
-                        .thenApply(done -> leavesTombstone ? Result.TOMBSTONE : Result.WRITTEN)
-                    : CompletableFuture.completedFuture(Result.CONFLICT));
+        .thenCompose(response ->
+            response.succeeded()
+                ? followUp
+                    .apply(response)
+                    .thenApply(done -> leavesTombstone ? Result.TOMBSTONE : Result.WRITTEN)
+                : CompletableFuture.completedFuture(Result.CONFLICT));
   }
 
   /**
@@ -141,11 +139,10 @@ final class PermitsWrite {
     PermitsUpdate exactUpdate =
         new PermitsUpdate(change, layout.snapshot(firstStepResponse.results(), 0));
     return applyIfUnchanged(firstStepResponse.revision(), List.of(put(exactUpdate.newValue())))
-        .thenCompose(
-            response ->
-                removeWaiters(
-                    response.succeeded() ? exactUpdate.refusedWaiters() : List.of(),
-                    response.revision()));
+        .thenCompose(response ->
+            removeWaiters(
+                response.succeeded() ? exactUpdate.refusedWaiters() : List.of(),
+                response.revision()));
   }
 
   /**
@@ -159,20 +156,17 @@ final class PermitsWrite {
     return cluster
         .rpcClient()
         .txnLimit()
-        .runWithinLimit(
-            limit -> {
-              int batchSize = batchSize(waiters, limit);
-              List<Op> deletions =
-                  waiters.stream()
-                      .limit(batchSize)
-                      .map(waiter -> Op.onlyIf(exists(waiter), Op.delete(waiter.key())))
-                      .toList();
-              return applyIfUnchanged(permitsRevision, deletions)
-                  .thenCompose(
-                      response ->
-                          removeWaiters(
-                              waiters.subList(batchSize, waiters.size()), permitsRevision));
-            });
+        .runWithinLimit(limit -> {
+          int batchSize = batchSize(waiters, limit);
+          List<Op> deletions =
+              waiters.stream()
+                  .limit(batchSize)
+                  .map(waiter -> Op.onlyIf(exists(waiter), Op.delete(waiter.key())))
+                  .toList();
+          return applyIfUnchanged(permitsRevision, deletions)
+              .thenCompose(response ->
+                  removeWaiters(waiters.subList(batchSize, waiters.size()), permitsRevision));
+        });
   }
 
   /** Applies operations unless the permits were changed again. */

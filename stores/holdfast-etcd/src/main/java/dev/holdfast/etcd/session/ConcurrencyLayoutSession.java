@@ -94,13 +94,12 @@ final class ConcurrencyLayoutSession
     }
     return session
         .request(request)
-        .thenApply(
-            answer -> {
-              if (answer instanceof RequestAnswer.Refused) {
-                dequeue(lockQueue, request.resource(), request.id());
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          if (answer instanceof RequestAnswer.Refused) {
+            dequeue(lockQueue, request.resource(), request.id());
+          }
+          return answer;
+        });
   }
 
   @Override
@@ -124,11 +123,10 @@ final class ConcurrencyLayoutSession
     }
     return session
         .release(resource, id)
-        .thenApply(
-            answer -> {
-              dequeue(lockQueue, resource, id);
-              return answer;
-            });
+        .thenApply(answer -> {
+          dequeue(lockQueue, resource, id);
+          return answer;
+        });
   }
 
   /**
@@ -176,13 +174,12 @@ final class ConcurrencyLayoutSession
         lockQueue ->
             session
                 .settle(resource, id, leaseTime)
-                .thenApply(
-                    answer -> {
-                      if (answer == SettleAnswer.NOT_HOLDING) {
-                        dequeue(lockQueue, resource, id);
-                      }
-                      return answer;
-                    }));
+                .thenApply(answer -> {
+                  if (answer == SettleAnswer.NOT_HOLDING) {
+                    dequeue(lockQueue, resource, id);
+                  }
+                  return answer;
+                }));
   }
 
   @Override

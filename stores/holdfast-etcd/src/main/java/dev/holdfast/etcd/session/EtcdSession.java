@@ -150,16 +150,15 @@ final class EtcdSession extends OrderedSession implements EntrySession {
     return renewer
         .renew(timeout)
         .thenCombine(checked, (alive, done) -> alive)
-        .thenCompose(
-            alive -> {
-              if (!alive) {
-                throw new SessionGoneException();
-              }
-              revocations().redeliver();
-              return Futures.forEach(
-                  minimumHolds.values(),
-                  minimumHold -> minimumHold.onSessionRenewed(validUntilNanos, timeout));
-            })
+        .thenCompose(alive -> {
+          if (!alive) {
+            throw new SessionGoneException();
+          }
+          revocations().redeliver();
+          return Futures.forEach(
+              minimumHolds.values(),
+              minimumHold -> minimumHold.onSessionRenewed(validUntilNanos, timeout));
+        })
         .thenApply(extended -> RenewAnswer.RENEWED);
   }
 
@@ -173,17 +172,15 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         .txnLimit()
         .read(QueueLayout.existenceChecks(holders), rpc -> rpcClient.callRoundRobin(rpc, timeout))
         .thenApply(found -> QueueLayout.missing(holders, found))
-        .exceptionally(
-            failure -> {
-              if (cluster.errors().translate(failure, "")
-                  instanceof StoreRefusedException refused) {
-                LOGGER.log(
-                    Logger.Level.WARNING,
-                    "Cannot check whether held locks were deleted: {0}",
-                    refused.getMessage());
-              }
-              return List.of();
-            });
+        .exceptionally(failure -> {
+          if (cluster.errors().translate(failure, "") instanceof StoreRefusedException refused) {
+            LOGGER.log(
+                Logger.Level.WARNING,
+                "Cannot check whether held locks were deleted: {0}",
+                refused.getMessage());
+          }
+          return List.of();
+        });
   }
 
   /** Acquires the locks of a multi-lock, in one transaction if possible. */
@@ -197,9 +194,8 @@ final class EtcdSession extends OrderedSession implements EntrySession {
         () ->
             pendingReleases
                 .whenCompleted(locks::contains)
-                .thenCompose(
-                    done ->
-                        new MultiLockAcquire(cluster, this, entries, requests, allOrNone).run()));
+                .thenCompose(done ->
+                    new MultiLockAcquire(cluster, this, entries, requests, allOrNone).run()));
   }
 
   @Override
@@ -224,11 +220,10 @@ final class EtcdSession extends OrderedSession implements EntrySession {
     return entries
         .epoch()
         .current(rpcClient.deadline())
-        .exceptionallyCompose(
-            failure ->
-                CallFailedException.isQuotaExceeded(failure)
-                    ? completedFuture(0L)
-                    : failedFuture(failure))
+        .exceptionallyCompose(failure ->
+            CallFailedException.isQuotaExceeded(failure)
+                ? completedFuture(0L)
+                : failedFuture(failure))
         .thenCompose(fenced -> minimumHold.detach())
         .thenCompose(detached -> detached ? completedFuture(released) : delete(resource, id));
   }
@@ -241,12 +236,11 @@ final class EtcdSession extends OrderedSession implements EntrySession {
    */
   private CompletableFuture<ReleaseAnswer> delete(ResourceId resource, RequestId id) {
     return super.remove(resource, id)
-        .exceptionallyCompose(
-            failure ->
-                grantedEntry(id)
-                    .filter(entry -> CallFailedException.isQuotaExceeded(failure))
-                    .map(entry -> deleteUnfenced(resource, entry))
-                    .orElseGet(() -> failedFuture(failure)));
+        .exceptionallyCompose(failure ->
+            grantedEntry(id)
+                .filter(entry -> CallFailedException.isQuotaExceeded(failure))
+                .map(entry -> deleteUnfenced(resource, entry))
+                .orElseGet(() -> failedFuture(failure)));
   }
 
   private CompletableFuture<ReleaseAnswer> deleteUnfenced(ResourceId resource, QueueEntry entry) {
@@ -258,17 +252,16 @@ final class EtcdSession extends OrderedSession implements EntrySession {
                 List.of(Op.delete(entry.key()), readAnyEntry),
                 List.of(Op.getMetadata(cluster.keys().session(lease())), readAnyEntry)),
             rpcClient.deadline())
-        .thenApply(
-            response -> {
-              if (!response.succeeded()) {
-                SessionEpoch.requireAlive(response.results().get(0));
-              }
-              forget(entry.id());
-              entries.discardLocalState(entry.id());
-              return new ReleaseAnswer(
-                  response.succeeded() ? Outcome.RELEASED : Outcome.NOT_HOLDING,
-                  !response.results().get(1).keys().isEmpty());
-            });
+        .thenApply(response -> {
+          if (!response.succeeded()) {
+            SessionEpoch.requireAlive(response.results().get(0));
+          }
+          forget(entry.id());
+          entries.discardLocalState(entry.id());
+          return new ReleaseAnswer(
+              response.succeeded() ? Outcome.RELEASED : Outcome.NOT_HOLDING,
+              !response.results().get(1).keys().isEmpty());
+        });
   }
 
   @Override
@@ -350,10 +343,9 @@ final class EtcdSession extends OrderedSession implements EntrySession {
 
   @Override
   public CompletionStage<Void> close() {
-    return closeWith(
-        () ->
-            Futures.forEach(minimumHolds.values(), MinimumHold::detach)
-                .thenCompose(done -> revokeLeaseUnlessNeeded()));
+    return closeWith(() ->
+        Futures.forEach(minimumHolds.values(), MinimumHold::detach)
+            .thenCompose(done -> revokeLeaseUnlessNeeded()));
   }
 
   /**

@@ -51,20 +51,18 @@ final class LeaseRenewer {
     var unused =
         new KeepAlive(cluster, lease, () -> serial.run(() -> onConfirmed(sentNanos)))
             .renewAndGetSeconds(timeout)
-            .whenComplete(
-                (seconds, failure) ->
-                    serial.run(
-                        () -> {
-                          if (failure != null) {
-                            onFailed(alive, failure);
-                          } else {
-                            if (seconds > 0) {
-                              onConfirmed(sentNanos);
-                            }
-                            alive.complete(seconds > 0);
-                          }
-                          pending.removeIf(CompletableFuture::isDone);
-                        }));
+            .whenComplete((seconds, failure) ->
+                serial.run(() -> {
+                  if (failure != null) {
+                    onFailed(alive, failure);
+                  } else {
+                    if (seconds > 0) {
+                      onConfirmed(sentNanos);
+                    }
+                    alive.complete(seconds > 0);
+                  }
+                  pending.removeIf(CompletableFuture::isDone);
+                }));
     return alive;
   }
 

@@ -53,20 +53,18 @@ final class PerLockSequencer {
   /** Runs a call when the earlier calls for the lock have completed. */
   <T> CompletableFuture<T> call(ResourceId lock, Function<LockQueue, CompletionStage<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    serial.run(
-        () -> {
-          LockQueue lockQueue = queues.computeIfAbsent(lock, first -> new LockQueue());
-          lockQueue.calls.add(
-              () -> {
-                CompletableFuture<T> running =
-                    CompletableFuture.completedFuture(lockQueue).thenCompose(call);
-                var unused =
-                    running.whenComplete(
-                        (value, failure) -> serial.run(() -> onCallCompleted(lock, lockQueue)));
-                Futures.forward(() -> running, result);
-              });
-          runNext(lock, lockQueue);
-        });
+    serial.run(() -> {
+      LockQueue lockQueue = queues.computeIfAbsent(lock, first -> new LockQueue());
+      lockQueue.calls.add(() -> {
+        CompletableFuture<T> running =
+            CompletableFuture.completedFuture(lockQueue).thenCompose(call);
+        var unused =
+            running.whenComplete(
+                (value, failure) -> serial.run(() -> onCallCompleted(lock, lockQueue)));
+        Futures.forward(() -> running, result);
+      });
+      runNext(lock, lockQueue);
+    });
     return result;
   }
 

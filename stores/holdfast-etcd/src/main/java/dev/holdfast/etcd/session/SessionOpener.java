@@ -55,16 +55,14 @@ public final class SessionOpener {
     long lease = Rpcs.newLeaseId();
     return rpcClient
         .callOnce(Rpcs.grant(lease, ttl), deadlineNanos)
-        .thenCompose(
-            grantedSeconds ->
-                createSession(lease, Duration.ofSeconds(grantedSeconds), listener, deadlineNanos))
-        .exceptionallyCompose(
-            failure ->
-                attempts > 1
-                        && CallFailedException.isTransient(failure)
-                        && rpcClient.hasTimeForRetry(deadlineNanos)
-                    ? open(ttl, listener, deadlineNanos, attempts - 1)
-                    : failedFuture(failure));
+        .thenCompose(grantedSeconds ->
+            createSession(lease, Duration.ofSeconds(grantedSeconds), listener, deadlineNanos))
+        .exceptionallyCompose(failure ->
+            attempts > 1
+                    && CallFailedException.isTransient(failure)
+                    && rpcClient.hasTimeForRetry(deadlineNanos)
+                ? open(ttl, listener, deadlineNanos, attempts - 1)
+                : failedFuture(failure));
   }
 
   private CompletableFuture<StoreSession> createSession(
@@ -81,20 +79,16 @@ public final class SessionOpener {
     return rpcClient
         .callWithRetry(txn, deadlineNanos)
         .thenCombine(cluster.refuseProxies(deadlineNanos), (response, direct) -> response)
-        .thenApply(
-            response -> {
-              floor.decode(response);
-              long epoch =
-                  response.succeeded()
-                      ? response.revision()
-                      : response.results().get(0).modRevision();
-              var entries = new EtcdEntryStore(cluster, lease, epoch);
-              var session =
-                  new EtcdSession(cluster, entries, latches, pendingReleases, ttl, listener);
-              session.startWatching();
-              return cluster.keys().isConcurrencyLayout()
-                  ? new ConcurrencyLayoutSession(cluster, session)
-                  : session;
-            });
+        .thenApply(response -> {
+          floor.decode(response);
+          long epoch =
+              response.succeeded() ? response.revision() : response.results().get(0).modRevision();
+          var entries = new EtcdEntryStore(cluster, lease, epoch);
+          var session = new EtcdSession(cluster, entries, latches, pendingReleases, ttl, listener);
+          session.startWatching();
+          return cluster.keys().isConcurrencyLayout()
+              ? new ConcurrencyLayoutSession(cluster, session)
+              : session;
+        });
   }
 }

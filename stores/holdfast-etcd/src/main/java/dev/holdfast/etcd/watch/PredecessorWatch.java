@@ -109,9 +109,8 @@ final class PredecessorWatch {
     var unused =
         cluster
             .runInBackground(() -> cluster.call(Rpcs.read(cluster.floor().withRead(List.of(read)))))
-            .whenComplete(
-                (response, failure) ->
-                    serial.run(() -> onRead(current, response, changedRevision, serializable)));
+            .whenComplete((response, failure) ->
+                serial.run(() -> onRead(current, response, changedRevision, serializable)));
   }
 
   private void onRead(
@@ -191,11 +190,10 @@ final class PredecessorWatch {
     public void onInterrupted() {}
 
     private void onChanged(long revision) {
-      serial.run(
-          () -> {
-            changedRevision = Math.max(changedRevision, revision);
-            readIfChanged(true);
-          });
+      serial.run(() -> {
+        changedRevision = Math.max(changedRevision, revision);
+        readIfChanged(true);
+      });
     }
   }
 }

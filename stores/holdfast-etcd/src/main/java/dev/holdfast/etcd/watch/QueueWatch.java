@@ -135,13 +135,12 @@ final class QueueWatch implements Watches.Watcher {
 
   @Override
   public void onEvents(long revision, List<Event> events) {
-    serial.run(
-        () -> {
-          bufferedEvents.addAll(events);
-          if (loaded) {
-            notifyObserver(applyBuffered());
-          }
-        });
+    serial.run(() -> {
+      bufferedEvents.addAll(events);
+      if (loaded) {
+        notifyObserver(applyBuffered());
+      }
+    });
   }
 
   private List<QueueEntry> applyBuffered() {

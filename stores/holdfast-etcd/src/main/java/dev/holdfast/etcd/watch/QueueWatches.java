@@ -32,16 +32,15 @@ public final class QueueWatches {
   /** Adds a waiter; idempotent. */
   public void add(
       QueueLayout layout, QueueEntry waiter, QueueSnapshot snapshot, EntryStore.Observer observer) {
-    serial.run(
-        () -> {
-          QueueWatch watch = watches.get(layout.resource());
-          if (watch == null) {
-            watch = new QueueWatch(cluster, layout, serial, observer);
-            watches.put(layout.resource(), watch);
-            closeWhenIdle(layout.resource(), watch);
-          }
-          watch.add(waiter, snapshot, observer);
-        });
+    serial.run(() -> {
+      QueueWatch watch = watches.get(layout.resource());
+      if (watch == null) {
+        watch = new QueueWatch(cluster, layout, serial, observer);
+        watches.put(layout.resource(), watch);
+        closeWhenIdle(layout.resource(), watch);
+      }
+      watch.add(waiter, snapshot, observer);
+    });
   }
 
   /** Removes a waiter. */

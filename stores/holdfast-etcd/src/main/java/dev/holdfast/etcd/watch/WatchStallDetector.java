@@ -69,12 +69,10 @@ final class WatchStallDetector {
     probing = true;
     var unused =
         cluster
-            .runInBackground(
-                () ->
-                    cluster
-                        .rpcClient()
-                        .readEach(
-                            QueueLayout.existenceChecks(probed), cluster.rpcClient().deadline()))
+            .runInBackground(() ->
+                cluster
+                    .rpcClient()
+                    .readEach(QueueLayout.existenceChecks(probed), cluster.rpcClient().deadline()))
             .thenAccept(response -> serial.run(() -> reloadIfHolderMissing(probed, response)))
             // The next check retries.
             .exceptionally(failure -> null)

@@ -107,15 +107,14 @@ class EtcdNetworkCasesTest {
       network.delay(Direction.TO_CLIENT, Duration.ofMillis(300));
       CompletableFuture<String> outcome = new CompletableFuture<>();
       Thread thread =
-          new Thread(
-              () -> {
-                try {
-                  faultyClient.lock("k").lockInterruptibly();
-                  outcome.complete("locked");
-                } catch (InterruptedException e) {
-                  outcome.complete("interrupted");
-                }
-              });
+          new Thread(() -> {
+            try {
+              faultyClient.lock("k").lockInterruptibly();
+              outcome.complete("locked");
+            } catch (InterruptedException e) {
+              outcome.complete("interrupted");
+            }
+          });
       thread.start();
       await().atMost(WAIT).until(() -> raw.keys("hf/lock/k/").size() == 1);
       thread.interrupt();

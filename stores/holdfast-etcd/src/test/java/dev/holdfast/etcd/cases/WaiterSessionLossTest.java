@@ -53,13 +53,11 @@ class WaiterSessionLossTest {
 
       await()
           .atMost(WAIT)
-          .untilAsserted(
-              () -> {
-                List<RawEtcd.StoredKey> entries = raw.keys("hf/lock/k/");
-                assertThat(entries).hasSize(2);
-                assertThat(findWaiterKey(raw, holderEtcdLease).lease())
-                    .isNotEqualTo(waiterEtcdLease);
-              });
+          .untilAsserted(() -> {
+            List<RawEtcd.StoredKey> entries = raw.keys("hf/lock/k/");
+            assertThat(entries).hasSize(2);
+            assertThat(findWaiterKey(raw, holderEtcdLease).lease()).isNotEqualTo(waiterEtcdLease);
+          });
       assertThat(held.isHeld()).isTrue();
       held.close();
       waiting.get().close();

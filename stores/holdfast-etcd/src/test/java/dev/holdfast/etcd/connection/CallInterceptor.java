@@ -87,12 +87,11 @@ public final class CallInterceptor implements AutoCloseable {
   /** Holds the next matching call, and forwards all others. */
   public CompletableFuture<Call> holdNext(Predicate<Call> filter) {
     CompletableFuture<Call> held = new CompletableFuture<>();
-    handleWith(
-        call -> {
-          if (!filter.test(call) || !held.complete(call)) {
-            call.forward();
-          }
-        });
+    handleWith(call -> {
+      if (!filter.test(call) || !held.complete(call)) {
+        call.forward();
+      }
+    });
     return held;
   }
 

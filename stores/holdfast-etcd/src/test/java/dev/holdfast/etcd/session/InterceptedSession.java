@@ -134,16 +134,14 @@ abstract class InterceptedSession {
   }
 
   void refusePuts(Consumer<Call> otherCalls) {
-    network.handleWith(
-        call -> {
-          if (call.isPut()) {
-            call.fail(
-                Status.RESOURCE_EXHAUSTED.withDescription(
-                    "etcdserver: mvcc: database space exceeded"));
-          } else {
-            otherCalls.accept(call);
-          }
-        });
+    network.handleWith(call -> {
+      if (call.isPut()) {
+        call.fail(
+            Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: mvcc: database space exceeded"));
+      } else {
+        otherCalls.accept(call);
+      }
+    });
   }
 
   ResourceId semaphore() {

@@ -173,13 +173,12 @@ class LateWriteTest extends InterceptedSession {
     RequestId held = acquire();
     failWrite(() -> session.request(newRequest()));
     CompletableFuture<Call> deletion = new CompletableFuture<>();
-    refusePuts(
-        call -> {
-          if (call.isWrite()) {
-            deletion.complete(call);
-          }
-          call.forward();
-        });
+    refusePuts(call -> {
+      if (call.isWrite()) {
+        deletion.complete(call);
+      }
+      call.forward();
+    });
     await(session.release(lock, held));
     network.handleWith(Call::forward);
     acquire();

@@ -33,13 +33,12 @@ class MinimumHoldFailureTest extends InterceptedSession {
   void lateMove_doesNotUndoARenewal(boolean duringTheRenewal) {
     RequestId held = acquire();
     Call late = failWrite(() -> session.holdAtLeast(lock, held, JUST_OVER_THE_TTL));
-    network.handleWith(
-        call -> {
-          if (duringTheRenewal && call.isWrite()) {
-            late.apply();
-          }
-          call.forward();
-        });
+    network.handleWith(call -> {
+      if (duringTheRenewal && call.isWrite()) {
+        late.apply();
+      }
+      call.forward();
+    });
 
     assertThat(await(session.renew())).isEqualTo(RenewAnswer.RENEWED);
     late.apply();
@@ -126,14 +125,13 @@ class MinimumHoldFailureTest extends InterceptedSession {
   }
 
   private void failCalls(Predicate<Call> filter, Supplier<CompletionStage<?>> operation) {
-    network.handleWith(
-        call -> {
-          if (filter.test(call)) {
-            call.fail(Status.UNAVAILABLE);
-          } else {
-            call.forward();
-          }
-        });
+    network.handleWith(call -> {
+      if (filter.test(call)) {
+        call.fail(Status.UNAVAILABLE);
+      } else {
+        call.forward();
+      }
+    });
     assertThatThrownBy(() -> await(operation.get())).isInstanceOf(StoreUnavailableException.class);
     network.handleWith(Call::forward);
   }

@@ -95,14 +95,13 @@ class SessionValidityTest extends InterceptedSession {
 
   @Test
   void expiryThatCannotBeVerified_isNoRenewal() {
-    network.handleWith(
-        call -> {
-          if (call.isKeepAlive()) {
-            call.forward();
-          } else {
-            call.fail(Status.UNAVAILABLE);
-          }
-        });
+    network.handleWith(call -> {
+      if (call.isKeepAlive()) {
+        call.forward();
+      } else {
+        call.fail(Status.UNAVAILABLE);
+      }
+    });
 
     assertThatThrownBy(() -> await(new LeaseRenewer(cluster, Rpcs.newLeaseId()).renew(TTL)))
         .isInstanceOf(CallFailedException.class);

@@ -108,9 +108,8 @@ class SplitTransactionTest extends InterceptedSession {
 
   private List<Request> send(int count, int units) {
     List<Request> requests =
-        Stream.generate(
-                () ->
-                    new Request(newId(), semaphore(), units, true, true, Optional.empty(), "", ""))
+        Stream.generate(() ->
+                new Request(newId(), semaphore(), units, true, true, Optional.empty(), "", ""))
             .limit(count)
             .toList();
     requests.forEach(request -> await(session.request(request)));

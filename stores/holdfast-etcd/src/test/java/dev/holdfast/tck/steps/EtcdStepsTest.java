@@ -32,53 +32,48 @@ class EtcdStepsTest {
     @ParameterizedTest
     @ValueSource(ints = {Request.ALL, 1})
     void waiterWhoseWatchFailsToRead_isStillNotified(int heldUnits) {
-      forEachFailure(
-          step -> {
-            Request held = rival.hold(request(ResourceKind.LOCK, heldUnits, /* mayWait= */ false));
-            Request waiter = waitForLock();
+      forEachFailure(step -> {
+        Request held = rival.hold(request(ResourceKind.LOCK, heldUnits, /* mayWait= */ false));
+        Request waiter = waitForLock();
 
-            step.disturb(
-                () -> {
-                  client.enqueue(waiter);
-                  rival.release(held);
-                  awaitNotification(waiter);
-                  return client.acquire(waiter);
-                });
+        step.disturb(() -> {
+          client.enqueue(waiter);
+          rival.release(held);
+          awaitNotification(waiter);
+          return client.acquire(waiter);
+        });
 
-            assertLockIsHeld();
-            client.release(waiter);
-          });
+        assertLockIsHeld();
+        client.release(waiter);
+      });
     }
 
     @Test
     @Order(Integer.MAX_VALUE) // The floor cannot be lowered again.
     void waiterThatFailsToLearnOfARaise_getsNoLowerToken() {
-      forEachFailure(
-          step -> {
-            Request held = rival.hold(tryLock());
-            Request waiter = client.enqueue(waitForLock());
-            long floor = rival.raise(TestSession.await(rival.store.highestSequence()) + 1_000_000);
+      forEachFailure(step -> {
+        Request held = rival.hold(tryLock());
+        Request waiter = client.enqueue(waitForLock());
+        long floor = rival.raise(TestSession.await(rival.store.highestSequence()) + 1_000_000);
 
-            step.disturb(
-                () -> {
-                  rival.release(held);
-                  awaitNotification(waiter);
-                  return waiter;
-                });
+        step.disturb(() -> {
+          rival.release(held);
+          awaitNotification(waiter);
+          return waiter;
+        });
 
-            assertThat(client.acquire(waiter)).isGreaterThan(floor);
-            client.release(waiter);
-          });
+        assertThat(client.acquire(waiter)).isGreaterThan(floor);
+        client.release(waiter);
+      });
     }
 
     private void awaitNotification(Request waiter) {
       // If its token cannot be assigned, the waiter is notified to resend its request.
       Event resend = new Event.Refused(waiter.id());
       Waits.await("a notification")
-          .until(
-              () ->
-                  client.log.events().contains(resend)
-                      || client.log.grants().stream().anyMatch(it -> it.id().equals(waiter.id())));
+          .until(() ->
+              client.log.events().contains(resend)
+                  || client.log.grants().stream().anyMatch(it -> it.id().equals(waiter.id())));
     }
   }
 
@@ -101,44 +96,41 @@ class EtcdStepsTest {
 
     @Test
     void repeatedRelease_doesNotAffectARequestThatCameInBetween() {
-      forEachFailure(
-          step -> {
-            Request first = tryLock();
-            long sequence = client.acquire(first);
-            step.disturb(
-                () -> StepClient.attempt(client.session.release(first.resource(), first.id())));
+      forEachFailure(step -> {
+        Request first = tryLock();
+        long sequence = client.acquire(first);
+        step.disturb(
+            () -> StepClient.attempt(client.session.release(first.resource(), first.id())));
 
-            assertThat(client.acquire(tryLock())).isGreaterThan(sequence);
-            client.release(first);
+        assertThat(client.acquire(tryLock())).isGreaterThan(sequence);
+        client.release(first);
 
-            assertLockIsHeld();
-          });
+        assertLockIsHeld();
+      });
     }
 
     @Test
     void failedChangeOfAMinimumHold_keepsAHold() {
-      forEachFailure(
-          step -> {
-            Request held = client.hold(tryLock());
-            TestSession.await(holdForAnHour(held));
+      forEachFailure(step -> {
+        Request held = client.hold(tryLock());
+        TestSession.await(holdForAnHour(held));
 
-            step.disturb(() -> StepClient.attempt(holdForAnHour(held)));
-            client.release(held);
+        step.disturb(() -> StepClient.attempt(holdForAnHour(held)));
+        client.release(held);
 
-            assertLockIsHeld();
-          });
+        assertLockIsHeld();
+      });
     }
 
     @Test
     void minimumHoldBehindAWaiter_isNotReportedAsStored() {
-      forEachFailure(
-          step -> {
-            Request held = client.hold(tryLock());
-            rival.enqueue(waitForLock());
+      forEachFailure(step -> {
+        Request held = client.hold(tryLock());
+        rival.enqueue(waitForLock());
 
-            assertThat(step.disturb(() -> StepClient.answerOf(() -> holdForAnHour(held))))
-                .isEqualTo(HoldAnswer.UNSUPPORTED);
-          });
+        assertThat(step.disturb(() -> StepClient.answerOf(() -> holdForAnHour(held))))
+            .isEqualTo(HoldAnswer.UNSUPPORTED);
+      });
     }
 
     private CompletionStage<HoldAnswer> holdForAnHour(Request held) {

@@ -30,25 +30,23 @@ final class SteppedEtcd implements SteppedServer {
 
   @Override
   public LockStore interceptedStore(StoreContext context, Supplier<StepFault> faults) {
-    network.handleWith(
-        call -> {
-          // A timeout makes the client ping a new connection. An answer could fail other calls.
-          switch (timedOut && call.isPing() ? StepFault.LOST_REQUEST : faults.get()) {
-            case NONE -> call.forward();
-            case TIMEOUT -> {
-              timedOut = true;
-              call.fail(Status.DEADLINE_EXCEEDED);
-            }
-            case LOST_REQUEST -> call.fail(Status.UNAVAILABLE);
-            case LOST_RESPONSE -> {
-              call.apply();
-              call.fail(Status.UNAVAILABLE);
-            }
-            case REJECTION ->
-                call.fail(
-                    Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests"));
-          }
-        });
+    network.handleWith(call -> {
+      // A timeout makes the client ping a new connection. An answer could fail other calls.
+      switch (timedOut && call.isPing() ? StepFault.LOST_REQUEST : faults.get()) {
+        case NONE -> call.forward();
+        case TIMEOUT -> {
+          timedOut = true;
+          call.fail(Status.DEADLINE_EXCEEDED);
+        }
+        case LOST_REQUEST -> call.fail(Status.UNAVAILABLE);
+        case LOST_RESPONSE -> {
+          call.apply();
+          call.fail(Status.UNAVAILABLE);
+        }
+        case REJECTION ->
+            call.fail(Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests"));
+      }
+    });
     return Stores.create(network.uri() + options, context);
   }
 

@@ -171,11 +171,10 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
                   Map.entry(
                       row.getString(1).toLowerCase(Locale.ROOT),
                       Objects.toString(row.getString(2), "")))
-          .forEach(
-              each ->
-                  state.put(
-                      each.getKey().replace("master", "source").replace("slave", "replica"),
-                      each.getValue()));
+          .forEach(each ->
+              state.put(
+                  each.getKey().replace("master", "source").replace("slave", "replica"),
+                  each.getValue()));
     }
     return state;
   }

@@ -122,14 +122,12 @@ public final class JdbcDoctor {
     for (var step : steps) {
       previous = previous.thenCompose(done -> step.get()).thenAccept(findings::addAll);
     }
-    return previous.handle(
-        (done, failure) -> {
-          if (failure != null) {
-            findings.add(
-                newCheck("connection").unusable(toHoldfastException(Futures.cause(failure))));
-          }
-          return List.copyOf(findings);
-        });
+    return previous.handle((done, failure) -> {
+      if (failure != null) {
+        findings.add(newCheck("connection").unusable(toHoldfastException(Futures.cause(failure))));
+      }
+      return List.copyOf(findings);
+    });
   }
 
   private HoldfastException toHoldfastException(Throwable failure) {
@@ -219,14 +217,13 @@ public final class JdbcDoctor {
     warnings =
         findings.stream()
             .filter(each -> each.status() == Status.WARNING || each.status() == Status.UNSAFE)
-            .map(
-                finding ->
-                    "%s: %s. %s %s"
-                        .formatted(
-                            options.description(),
-                            finding.detail(),
-                            finding.consequence(),
-                            finding.remedy()))
+            .map(finding ->
+                "%s: %s. %s %s"
+                    .formatted(
+                        options.description(),
+                        finding.detail(),
+                        finding.consequence(),
+                        finding.remedy()))
             .toList();
     warnings.stream()
         .filter(warning -> !earlier.contains(warning))
@@ -304,21 +301,20 @@ public final class JdbcDoctor {
               firstSample.addAll(queries.sampleLocks());
               return blockers(check, queries, List.of());
             })
-        .thenCompose(
-            noBlockers -> {
-              if (firstSample.isEmpty()) {
-                return CompletableFuture.completedFuture(noBlockers);
-              }
-              CompletableFuture<Void> waited = new CompletableFuture<>();
-              context.scheduler().schedule(() -> waited.complete(null), BLOCKING_TIME.toNanos());
-              Check secondSample =
-                  (check, queries) ->
-                      blockers(
-                          check,
-                          queries,
-                          queries.sampleLocks().stream().filter(firstSample::contains).toList());
-              return waited.thenCompose(done -> submit("blockers", secondSample));
-            });
+        .thenCompose(noBlockers -> {
+          if (firstSample.isEmpty()) {
+            return CompletableFuture.completedFuture(noBlockers);
+          }
+          CompletableFuture<Void> waited = new CompletableFuture<>();
+          context.scheduler().schedule(() -> waited.complete(null), BLOCKING_TIME.toNanos());
+          Check secondSample =
+              (check, queries) ->
+                  blockers(
+                      check,
+                      queries,
+                      queries.sampleLocks().stream().filter(firstSample::contains).toList());
+          return waited.thenCompose(done -> submit("blockers", secondSample));
+        });
   }
 
   private static StoreFinding blockers(StoreCheck check, DoctorQueries queries, List<String> locks)

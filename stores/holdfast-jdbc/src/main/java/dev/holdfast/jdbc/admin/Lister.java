@@ -91,10 +91,9 @@ public final class Lister {
     // An expiry of 0 marks a session as ended.
     expiries.replaceAll((session, expiry) -> expiry <= snapshot.clock() ? 0 : expiry);
     return rows.stream()
-        .map(
-            row ->
-                InspectionViews.of(
-                    new MutableRow(row, snapshot.clock(), expiries, /* sequenceFloor= */ 0)))
+        .map(row ->
+            InspectionViews.of(
+                new MutableRow(row, snapshot.clock(), expiries, /* sequenceFloor= */ 0)))
         .filter(LockView::inUse)
         .map(LockSummary::of)
         .toList();

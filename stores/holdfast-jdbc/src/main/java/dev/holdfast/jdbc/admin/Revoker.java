@@ -32,19 +32,18 @@ public final class Revoker {
             row -> LockRules.removeMinimumHold(row, sequence));
     return committer
         .submit(findHolder)
-        .thenCompose(
-            found -> {
-              if (found.isEmpty() || found.get().released()) {
-                return CompletableFuture.completedFuture(
-                    found.isEmpty() ? new RevokeAnswer.NotHeld() : RevokeAnswer.HOLD_ENDED);
-              }
-              Entry holder = found.get();
-              return committer.submit(
-                  new Change<>(
-                      RowKey.revocationsOf(holder.session()),
-                      holder.session(),
-                      Mode.NEEDS_SERVER_TIME,
-                      row -> RevocationRules.add(row, holder, revocation)));
-            });
+        .thenCompose(found -> {
+          if (found.isEmpty() || found.get().released()) {
+            return CompletableFuture.completedFuture(
+                found.isEmpty() ? new RevokeAnswer.NotHeld() : RevokeAnswer.HOLD_ENDED);
+          }
+          Entry holder = found.get();
+          return committer.submit(
+              new Change<>(
+                  RowKey.revocationsOf(holder.session()),
+                  holder.session(),
+                  Mode.NEEDS_SERVER_TIME,
+                  row -> RevocationRules.add(row, holder, revocation)));
+        });
   }
 }

@@ -73,11 +73,10 @@ public final class Sweeper {
         committer
             .submit(
                 new Change<>(RowKey.SWEEP, /* session= */ null, Mode.READ_ONLY, SweepCursor::get))
-            .whenComplete(
-                (stored, failure) -> {
-                  cursor = stored == null ? START : stored;
-                  sweep(pages);
-                });
+            .whenComplete((stored, failure) -> {
+              cursor = stored == null ? START : stored;
+              sweep(pages);
+            });
   }
 
   private static int reapSessions(Tables tables) throws SQLException {
@@ -94,14 +93,13 @@ public final class Sweeper {
         worker
             .submit(this::deleteUnused)
             .thenCompose(this::cleanUp)
-            .whenComplete(
-                (mostlyDeleted, failure) -> {
-                  if (failure == null && cursor.length > 0 && (mostlyDeleted || pagesLeft > 1)) {
-                    sweep(mostlyDeleted ? pagesLeft : pagesLeft - 1);
-                  } else {
-                    finish();
-                  }
-                });
+            .whenComplete((mostlyDeleted, failure) -> {
+              if (failure == null && cursor.length > 0 && (mostlyDeleted || pagesLeft > 1)) {
+                sweep(mostlyDeleted ? pagesLeft : pagesLeft - 1);
+              } else {
+                finish();
+              }
+            });
   }
 
   private void finish() {

@@ -102,36 +102,33 @@ public final class Committer {
 
   /** Makes the next change of a held row probe for a row lock, instead of waiting for it. */
   public void expectRowLock(RowKey key) {
-    worker.execute(
-        () -> {
-          TrackedRow row = schedule.find(key);
-          if (row != null) {
-            row.checkedByHolder = true;
-          }
-        });
+    worker.execute(() -> {
+      TrackedRow row = schedule.find(key);
+      if (row != null) {
+        row.checkedByHolder = true;
+      }
+    });
   }
 
   /** Reports, on the worker's thread, whether the last attempt on a row has found it locked. */
   public void reportBlocked(RowKey key, Consumer<Boolean> listener) {
-    worker.execute(
-        () -> {
-          TrackedRow row = schedule.find(key);
-          listener.accept(row != null && row.blocked);
-        });
+    worker.execute(() -> {
+      TrackedRow row = schedule.find(key);
+      listener.accept(row != null && row.blocked);
+    });
   }
 
   /** Reads a row soon, if this client has requests in it. */
   public void refresh(RowKey key) {
     if (queuedRefreshes.add(key)) {
-      worker.execute(
-          () -> {
-            queuedRefreshes.remove(key);
-            TrackedRow row = schedule.find(key);
-            if (row != null) {
-              row.localRequests.resetWaiterReports();
-              markOutdated(row);
-            }
-          });
+      worker.execute(() -> {
+        queuedRefreshes.remove(key);
+        TrackedRow row = schedule.find(key);
+        if (row != null) {
+          row.localRequests.resetWaiterReports();
+          markOutdated(row);
+        }
+      });
     }
   }
 
@@ -140,11 +137,10 @@ public final class Committer {
    * first if the connection does not lead to the given server.
    */
   public void refreshAll(String serverIdentity, long roundTripNanos) {
-    worker.execute(
-        () -> {
-          connection.revalidate(serverIdentity, roundTripNanos);
-          schedule.activeRows().forEach(this::markOutdated);
-        });
+    worker.execute(() -> {
+      connection.revalidate(serverIdentity, roundTripNanos);
+      schedule.activeRows().forEach(this::markOutdated);
+    });
   }
 
   private void markOutdated(TrackedRow row) {
@@ -154,26 +150,24 @@ public final class Committer {
 
   /** Starts delivering the events of a session. */
   public void addSession(LocalSession session) {
-    worker.execute(
-        () -> {
-          // A restore may have ended the previous session. Versions above the clock then repeat.
-          schedule.forgetCachedRows();
-          sessions.put(session.id(), session);
-        });
+    worker.execute(() -> {
+      // A restore may have ended the previous session. Versions above the clock then repeat.
+      schedule.forgetCachedRows();
+      sessions.put(session.id(), session);
+    });
   }
 
   /** Forgets the requests of an ended session. */
   public void removeSession(LocalSession session) {
-    worker.execute(
-        () -> {
-          sessions.remove(session.id());
-          for (TrackedRow row : schedule.activeRows()) {
-            row.localRequests.removeSession(session);
-            if (row.isIdle()) {
-              schedule.reschedule(row, /* listening= */ false, time.nanos());
-            }
-          }
-        });
+    worker.execute(() -> {
+      sessions.remove(session.id());
+      for (TrackedRow row : schedule.activeRows()) {
+        row.localRequests.removeSession(session);
+        if (row.isIdle()) {
+          schedule.reschedule(row, /* listening= */ false, time.nanos());
+        }
+      }
+    });
   }
 
   /** Whether this client had any held or waiting requests at the end of the last cycle. */

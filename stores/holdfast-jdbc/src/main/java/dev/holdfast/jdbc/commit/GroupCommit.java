@@ -76,16 +76,14 @@ final class GroupCommit {
     Map<String, Long> expiries = new HashMap<>(recentExpiries(row));
     expiries.put(id, now + MICROSECONDS.convert(session.ttl()));
     if (!row.calls.stream()
-            .allMatch(
-                call ->
-                    (call.change.mode() == Mode.MAY_USE_CACHE || call.change.mode() == Mode.RELEASE)
-                        && id.equals(call.change.session()))
+            .allMatch(call ->
+                (call.change.mode() == Mode.MAY_USE_CACHE || call.change.mode() == Mode.RELEASE)
+                    && id.equals(call.change.session()))
         || !row.committed.entries().stream()
-            .allMatch(
-                e ->
-                    expiries.getOrDefault(e.session(), 0L) > now
-                        && e.deadline() == 0
-                        && e.holdUntil() == 0)) {
+            .allMatch(e ->
+                expiries.getOrDefault(e.session(), 0L) > now
+                    && e.deadline() == 0
+                    && e.holdUntil() == 0)) {
       return false;
     }
     MutableRow edited = applyCalls(row, now, expiries);

@@ -183,15 +183,14 @@ final class LocalRequests {
   void recordResults(MutableRow edited) {
     edited
         .reportedSequences()
-        .forEach(
-            (id, sequence) -> {
-              TrackedRequest request = requests.get(id);
-              if (request != null) {
-                request.units = request.sequence == sequence ? request.units : Request.ALL;
-                request.sequence = sequence;
-                request.releasing = edited.releasedRequests().contains(id);
-              }
-            });
+        .forEach((id, sequence) -> {
+          TrackedRequest request = requests.get(id);
+          if (request != null) {
+            request.units = request.sequence == sequence ? request.units : Request.ALL;
+            request.sequence = sequence;
+            request.releasing = edited.releasedRequests().contains(id);
+          }
+        });
   }
 
   /**
@@ -272,11 +271,10 @@ final class LocalRequests {
 
   private void reportLatchEnd(TrackedRequest request, Entry entry) {
     LatchRules.endOf(entry)
-        .ifPresent(
-            end -> {
-              requests.remove(entry.id());
-              request.session.events().onLatchEnded(entry.id(), LatchRules.roundOf(entry), end);
-            });
+        .ifPresent(end -> {
+          requests.remove(entry.id());
+          request.session.events().onLatchEnded(entry.id(), LatchRules.roundOf(entry), end);
+        });
   }
 
   private static void reportGrant(

@@ -54,21 +54,20 @@ public final class SequenceFloor {
   private void raiseUntil(long endNanos, long floor, CompletableFuture<Void> result) {
     var unused =
         joinNextWrite(floor)
-            .whenComplete(
-                (written, failure) -> {
-                  if (failure != null) {
-                    result.completeExceptionally(failure);
-                  } else if (written) {
-                    result.complete(null);
-                  } else if (time.nanos() - endNanos < 0) {
-                    raiseUntil(endNanos, floor, result);
-                  } else {
-                    String problem =
-                        "other transactions have locked the row of the token floor for %s; holdfast doctor lists such transactions"
-                            .formatted(DurationText.of(timeout));
-                    worker.fail(result, DatabaseFailure.unavailable(problem), "");
-                  }
-                });
+            .whenComplete((written, failure) -> {
+              if (failure != null) {
+                result.completeExceptionally(failure);
+              } else if (written) {
+                result.complete(null);
+              } else if (time.nanos() - endNanos < 0) {
+                raiseUntil(endNanos, floor, result);
+              } else {
+                String problem =
+                    "other transactions have locked the row of the token floor for %s; holdfast doctor lists such transactions"
+                        .formatted(DurationText.of(timeout));
+                worker.fail(result, DatabaseFailure.unavailable(problem), "");
+              }
+            });
   }
 
   private synchronized CompletableFuture<Boolean> joinNextWrite(long floor) {
@@ -103,17 +102,14 @@ public final class SequenceFloor {
   /** Each range is a separate task, so that lock calls can run between them. */
   private CompletableFuture<Long> highestAfter(byte[] name, long earlier) {
     return worker
-        .submit(
-            tables -> {
-              Optional<byte[]> end = tables.reader().endOfRange(name);
-              return new Range(Math.max(earlier, tables.reader().highestVersion(name, end)), end);
-            })
-        .thenCompose(
-            range ->
-                range.end().isPresent()
-                    ? highestAfter(range.end().get(), range.highestVersion())
-                    : worker.submit(
-                        tables -> Math.max(range.highestVersion(), lowerBound(tables))));
+        .submit(tables -> {
+          Optional<byte[]> end = tables.reader().endOfRange(name);
+          return new Range(Math.max(earlier, tables.reader().highestVersion(name, end)), end);
+        })
+        .thenCompose(range ->
+            range.end().isPresent()
+                ? highestAfter(range.end().get(), range.highestVersion())
+                : worker.submit(tables -> Math.max(range.highestVersion(), lowerBound(tables))));
   }
 
   private static long lowerBound(Tables tables) throws SQLException {

@@ -61,11 +61,10 @@ public final class DriverSource implements ConnectionSource {
         vendors.stream()
             .filter(each -> each.load().isPresent())
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "%s needs a JDBC driver; add the dependency %s"
-                            .formatted(options.description(), vendors.get(0).artifact())));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "%s needs a JDBC driver; add the dependency %s"
+                        .formatted(options.description(), vendors.get(0).artifact())));
     driver = vendor.load().orElseThrow();
     // MariaDB's driver does not decode the database name.
     database =

@@ -56,10 +56,9 @@ public final class JdbcOptions extends StoreOptions {
     Map<String, String> inherited = new LinkedHashMap<>(main.options());
     inherited
         .keySet()
-        .removeIf(
-            name ->
-                !DriverOptions.protectsConnection(name)
-                    || overridden.contains(DriverOptions.key(name)));
+        .removeIf(name ->
+            !DriverOptions.protectsConnection(name)
+                || overridden.contains(DriverOptions.key(name)));
     return new JdbcOptions(own.with(inherited));
   }
 

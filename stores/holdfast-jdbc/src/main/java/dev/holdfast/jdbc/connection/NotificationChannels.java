@@ -46,13 +46,11 @@ public final class NotificationChannels {
       throws SQLException {
     List<byte[]> channels = new ArrayList<>();
     List<byte[]> keys = new ArrayList<>();
-    sessionsByRow.forEach(
-        (key, sessions) ->
-            sessions.forEach(
-                session -> {
-                  channels.add(channelOf(session).getBytes(UTF_8));
-                  keys.add(key.bytes());
-                }));
+    sessionsByRow.forEach((key, sessions) ->
+        sessions.forEach(session -> {
+          channels.add(channelOf(session).getBytes(UTF_8));
+          keys.add(key.bytes());
+        }));
     if (tables.dialect() == Dialect.POSTGRESQL && !channels.isEmpty()) {
       tables
           .sql()

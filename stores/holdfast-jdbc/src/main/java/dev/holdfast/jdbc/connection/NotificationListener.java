@@ -166,11 +166,10 @@ public final class NotificationListener {
       // The test message names a row that never exists.
       Map<RowKey, Set<String>> test = Map.of(RowKey.revocationsOf(""), Set.of(clientId));
       var unused =
-          sender.submit(
-              tables -> {
-                NotificationChannels.notify(tables, test);
-                return true;
-              });
+          sender.submit(tables -> {
+            NotificationChannels.notify(tables, test);
+            return true;
+          });
       List<String> payloads =
           PostgresDriver.awaitNotifications(connection, connector.options().timeout());
       if (payloads.isEmpty()) {

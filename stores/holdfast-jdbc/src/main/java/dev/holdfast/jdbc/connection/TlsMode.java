@@ -92,18 +92,17 @@ enum TlsMode {
     TreeSet<TlsMode> asked = new TreeSet<>();
     Set<String> on = new HashSet<>();
     Set<String> off = new HashSet<>();
-    settings.forEach(
-        (name, text) -> {
-          String value = key(text);
-          boolean isSwitch = value.isEmpty() || TRUE.contains(value) || FALSE.contains(value);
-          if (isSwitch && !name.equals("sslmode")) {
-            (FALSE.contains(value) ? off : on).add(name);
-          } else if (!name.matches("sslmode|ssl|tls")) {
-            throw new IllegalArgumentException("The option " + name + " must be true or false");
-          } else if (!value.isEmpty() || vendor != Vendor.MARIADB) {
-            asked.add(parse(name, value));
-          }
-        });
+    settings.forEach((name, text) -> {
+      String value = key(text);
+      boolean isSwitch = value.isEmpty() || TRUE.contains(value) || FALSE.contains(value);
+      if (isSwitch && !name.equals("sslmode")) {
+        (FALSE.contains(value) ? off : on).add(name);
+      } else if (!name.matches("sslmode|ssl|tls")) {
+        throw new IllegalArgumentException("The option " + name + " must be true or false");
+      } else if (!value.isEmpty() || vendor != Vendor.MARIADB) {
+        asked.add(parse(name, value));
+      }
+    });
     boolean named = !asked.isEmpty();
     if (!Collections.disjoint(on, SWITCHES) || on.contains("requiressl")) {
       asked.add(REQUIRE);

@@ -28,11 +28,10 @@ public final class MarkedTransaction {
     this.connection = connection;
     this.dialect = runner.dialect();
     this.mark = new TransactionMark(runner, connection, "jdbc_fence");
-    runner.run(
-        batch -> {
-          dialect.limitIdle(batch, idleTimeout);
-          mark.addSetting(batch);
-        });
+    runner.run(batch -> {
+      dialect.limitIdle(batch, idleTimeout);
+      mark.addSetting(batch);
+    });
     try {
       mark.finishWithSql();
     } catch (SQLException error) {

@@ -109,9 +109,8 @@ public final class JdbcSession implements ExtendableSession, LockRow.Source {
   @Override
   public Optional<HoldfastException> unavailable(String name) {
     return Optional.ofNullable(manager.changeWorker().connection().outage())
-        .map(
-            failure ->
-                DatabaseFailure.toHoldfastException(failure, manager.displayOptions(), name));
+        .map(failure ->
+            DatabaseFailure.toHoldfastException(failure, manager.displayOptions(), name));
   }
 
   @Override
@@ -153,13 +152,12 @@ public final class JdbcSession implements ExtendableSession, LockRow.Source {
     if (!(request instanceof LatchRequest.CountDown)) {
       return answer;
     }
-    return answer.thenApply(
-        result -> {
-          if (result instanceof LatchAnswer.Applied) {
-            countdowns.add(request.id());
-          }
-          return result;
-        });
+    return answer.thenApply(result -> {
+      if (result instanceof LatchAnswer.Applied) {
+        countdowns.add(request.id());
+      }
+      return result;
+    });
   }
 
   /** Starts the lease time of a request that was granted after a wait. */

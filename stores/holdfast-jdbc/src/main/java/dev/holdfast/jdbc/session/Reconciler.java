@@ -56,14 +56,13 @@ final class Reconciler {
             .changeWorker()
             .submit(tables -> tables.reader().scan(afterName, "session=" + session.id()))
             .thenCompose(page -> cleanUp(page).thenApply(done -> page))
-            .whenComplete(
-                (page, failure) -> {
-                  if (failure != null) {
-                    var unusedTimer = scheduler.schedule(() -> scanFrom(afterName), RETRY_NANOS);
-                  } else if (page.size() == RowReader.PAGE_SIZE) {
-                    scanFrom(page.get(page.size() - 1).name());
-                  }
-                });
+            .whenComplete((page, failure) -> {
+              if (failure != null) {
+                var unusedTimer = scheduler.schedule(() -> scanFrom(afterName), RETRY_NANOS);
+              } else if (page.size() == RowReader.PAGE_SIZE) {
+                scanFrom(page.get(page.size() - 1).name());
+              }
+            });
   }
 
   private CompletableFuture<Void> cleanUp(List<Summary> page) {
@@ -78,10 +77,9 @@ final class Reconciler {
             manager
                 .committer()
                 .submit(Change.cleanup(key))
-                .exceptionallyCompose(
-                    failure ->
-                        Futures.cause(failure) instanceof StoreRefusedException
-                            ? CompletableFuture.completedFuture(false)
-                            : CompletableFuture.failedFuture(failure)));
+                .exceptionallyCompose(failure ->
+                    Futures.cause(failure) instanceof StoreRefusedException
+                        ? CompletableFuture.completedFuture(false)
+                        : CompletableFuture.failedFuture(failure)));
   }
 }

@@ -103,12 +103,11 @@ final class Renewer {
     return manager
         .renewalWorker()
         .submit(timeout, this::extend)
-        .thenCompose(
-            extended ->
-                extended && isOnlyAttempt
-                    ? runChecks(heldRequests)
-                    : CompletableFuture.completedFuture(
-                        extended ? RenewAnswer.RENEWED : RenewAnswer.GONE))
+        .thenCompose(extended ->
+            extended && isOnlyAttempt
+                ? runChecks(heldRequests)
+                : CompletableFuture.completedFuture(
+                    extended ? RenewAnswer.RENEWED : RenewAnswer.GONE))
         .whenComplete((answer, failure) -> attemptsInProgress.decrementAndGet());
   }
 

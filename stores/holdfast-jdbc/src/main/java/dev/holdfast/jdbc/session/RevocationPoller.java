@@ -69,13 +69,12 @@ final class RevocationPoller {
     var unused =
         manager
             .changeWorker()
-            .submit(
-                tables -> {
-                  readQueued.set(false);
-                  Row row = tables.reader().read(List.of(key), List.of(), List.of()).row(key);
-                  deliverChanges(row);
-                  return true;
-                })
+            .submit(tables -> {
+              readQueued.set(false);
+              Row row = tables.reader().read(List.of(key), List.of(), List.of()).row(key);
+              deliverChanges(row);
+              return true;
+            })
             .exceptionally(failure -> readQueued.getAndSet(false));
   }
 

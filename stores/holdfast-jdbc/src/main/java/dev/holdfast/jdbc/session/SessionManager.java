@@ -77,10 +77,9 @@ public final class SessionManager {
     Duration timeout = options().connectTimeout();
     return changeWorker
         .submit(timeout, Tables::dialect)
-        .thenCompose(
-            dialect ->
-                CompletableFuture.allOf(
-                    startListening(dialect), renewalWorker.submit(timeout, Tables::dialect)));
+        .thenCompose(dialect ->
+            CompletableFuture.allOf(
+                startListening(dialect), renewalWorker.submit(timeout, Tables::dialect)));
   }
 
   /** Completes when it is known whether notifications arrive, or after the timeout. */
@@ -121,29 +120,28 @@ public final class SessionManager {
   }
 
   public CompletableFuture<StoreSession> open(Duration ttl, SessionListener events) {
-    return renewalWorker.submit(
-        tables -> {
-          long startNanos = time().nanos();
-          String server = tables.serverIdentity();
-          if (renewalWorker.connection().generation() > 1) {
-            // What has dropped one connection may have dropped the other. A first acquisition needs
-            // both, and has no time for two timeouts.
-            committer.refreshAll(server, time().nanos() - startNanos);
-          }
-          // A retry uses a new id, because the first insert may have been applied.
-          String id = NotificationChannels.sessionId(clientId, sessionsOpened.incrementAndGet());
-          LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
-          // The first connection attempt of a lazy client may have failed.
-          var unused = listener.start(tables.dialect(), this::onNotification);
-          Renewer renewer = new Renewer(this, local, server);
-          tables.sessions().insert(id, ttl);
-          committer.addSession(local);
-          RevocationPoller poller = new RevocationPoller(this, context.scheduler(), local);
-          revocationPollers.put(id, poller);
-          poller.start();
-          sweeper.runIfDue();
-          return new JdbcSession(this, local, renewer, tables.dialect());
-        });
+    return renewalWorker.submit(tables -> {
+      long startNanos = time().nanos();
+      String server = tables.serverIdentity();
+      if (renewalWorker.connection().generation() > 1) {
+        // What has dropped one connection may have dropped the other. A first acquisition needs
+        // both, and has no time for two timeouts.
+        committer.refreshAll(server, time().nanos() - startNanos);
+      }
+      // A retry uses a new id, because the first insert may have been applied.
+      String id = NotificationChannels.sessionId(clientId, sessionsOpened.incrementAndGet());
+      LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
+      // The first connection attempt of a lazy client may have failed.
+      var unused = listener.start(tables.dialect(), this::onNotification);
+      Renewer renewer = new Renewer(this, local, server);
+      tables.sessions().insert(id, ttl);
+      committer.addSession(local);
+      RevocationPoller poller = new RevocationPoller(this, context.scheduler(), local);
+      revocationPollers.put(id, poller);
+      poller.start();
+      sweeper.runIfDue();
+      return new JdbcSession(this, local, renewer, tables.dialect());
+    });
   }
 
   void warnOnce(String template, String lockName) {

@@ -201,15 +201,14 @@ public final class LockRules {
   public static Optional<Entry> removeMinimumHold(MutableRow row, long sequence) {
     Optional<Entry> found =
         holders(row).stream().filter(holder -> holder.sequence() == sequence).findFirst();
-    found.ifPresent(
-        holder -> {
-          if (holder.released()) {
-            row.remove(holder);
-            grantWaiters(row);
-          } else {
-            row.put(holder.with("hold", 0));
-          }
-        });
+    found.ifPresent(holder -> {
+      if (holder.released()) {
+        row.remove(holder);
+        grantWaiters(row);
+      } else {
+        row.put(holder.with("hold", 0));
+      }
+    });
     return found;
   }
 

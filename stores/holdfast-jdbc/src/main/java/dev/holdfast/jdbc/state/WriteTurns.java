@@ -69,10 +69,9 @@ public final class WriteTurns {
     // The absolute value also ends the turns after the clock has stepped back.
     List<Fields> lines =
         history.stream()
-            .filter(
-                line ->
-                    line.has(TURN_OWNER_FIELD)
-                        && Math.abs(now - line.number("at")) < ALL_TURNS_MICROS_MAX)
+            .filter(line ->
+                line.has(TURN_OWNER_FIELD)
+                    && Math.abs(now - line.number("at")) < ALL_TURNS_MICROS_MAX)
             .toList();
     long elapsed = now - lines.stream().mapToLong(line -> line.number("at")).max().orElse(now);
     int first = 0;

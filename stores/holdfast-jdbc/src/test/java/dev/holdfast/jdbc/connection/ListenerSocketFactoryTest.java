@@ -96,13 +96,12 @@ class ListenerSocketFactoryTest {
 
   private static Properties ofListener(Driver driver, String url) throws Exception {
     FutureTask<Properties> listener =
-        new FutureTask<>(
-            () -> {
-              Properties properties = new Properties();
-              ListenerSocketFactory.useOnThisThread();
-              ListenerSocketFactory.addTo(properties, driver, url);
-              return properties;
-            });
+        new FutureTask<>(() -> {
+          Properties properties = new Properties();
+          ListenerSocketFactory.useOnThisThread();
+          ListenerSocketFactory.addTo(properties, driver, url);
+          return properties;
+        });
     new Thread(listener).start();
     return listener.get(60, SECONDS);
   }

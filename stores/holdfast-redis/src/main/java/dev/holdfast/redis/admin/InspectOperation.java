@@ -98,27 +98,25 @@ final class InspectOperation {
   }
 
   private CompletionStage<LockView> toView(CompletionStage<Void> pages) {
-    return pages.handle(
-        (done, failure) -> {
-          if (failure != null) {
-            throw new CompletionException(
-                shard.errors.forServer(connection.server()).translate(failure, resource.name()));
-          }
-          mergeMinimumHolds();
-          return new LockView(resource.name(), resource.kind().shown(), capacity, holders, queue);
-        });
+    return pages.handle((done, failure) -> {
+      if (failure != null) {
+        throw new CompletionException(
+            shard.errors.forServer(connection.server()).translate(failure, resource.name()));
+      }
+      mergeMinimumHolds();
+      return new LockView(resource.name(), resource.kind().shown(), capacity, holders, queue);
+    });
   }
 
   private CompletionStage<Void> readPages(int offset) {
     return AdminScripts.inspect(connection, keys, offset)
-        .thenCompose(
-            page -> {
-              add(page);
-              int next = offset + ROWS_PER_PAGE;
-              return page.hasMore() && next < ROWS_MAX
-                  ? readPages(next)
-                  : CompletableFuture.completedFuture(null);
-            });
+        .thenCompose(page -> {
+          add(page);
+          int next = offset + ROWS_PER_PAGE;
+          return page.hasMore() && next < ROWS_MAX
+              ? readPages(next)
+              : CompletableFuture.completedFuture(null);
+        });
   }
 
   private void add(AdminScripts.Page page) {

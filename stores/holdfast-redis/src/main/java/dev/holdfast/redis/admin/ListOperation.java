@@ -52,14 +52,13 @@ final class ListOperation {
             cursor.startsWith(epochPrefix) ? cursor.substring(epochPrefix.length()) : FIRST_CURSOR,
             shard.keys.recordPattern(pattern))
         .thenCompose(this::inspectAll)
-        .handle(
-            (page, failure) -> {
-              if (failure != null) {
-                throw new CompletionException(
-                    shard.errors.forServer(connection.server()).translate(failure, ""));
-              }
-              return page;
-            });
+        .handle((page, failure) -> {
+          if (failure != null) {
+            throw new CompletionException(
+                shard.errors.forServer(connection.server()).translate(failure, ""));
+          }
+          return page;
+        });
   }
 
   private CompletionStage<ListPage> inspectAll(ScanPage scanPage) {
@@ -76,16 +75,15 @@ final class ListOperation {
             ? Optional.empty()
             : Optional.of(connection.epoch() + " " + scanPage.cursor());
     return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            all ->
-                new ListPage(
-                    views.stream()
-                        .map(Futures::resultOf)
-                        .flatMap(Optional::stream)
-                        .filter(LockView::inUse)
-                        .map(LockSummary::of)
-                        .toList(),
-                    next));
+        .thenApply(all ->
+            new ListPage(
+                views.stream()
+                    .map(Futures::resultOf)
+                    .flatMap(Optional::stream)
+                    .filter(LockView::inUse)
+                    .map(LockSummary::of)
+                    .toList(),
+                next));
   }
 
   /**
@@ -95,20 +93,19 @@ final class ListOperation {
   private CompletableFuture<Optional<LockView>> inspect(ResourceId resource) {
     return new InspectOperation(shard, connection, resource)
         .readFirstPage()
-        .handle(
-            (view, failure) -> {
-              if (failure == null) {
-                return Optional.of(view);
-              }
-              if (!RedisErrors.isSlotMigrating(failure)) {
-                throw new CompletionException(failure);
-              }
-              LOGGER.log(
-                  Level.WARNING,
-                  "''{0}'' is omitted from the list because its slot is migrating",
-                  resource.name());
-              return Optional.<LockView>empty();
-            })
+        .handle((view, failure) -> {
+          if (failure == null) {
+            return Optional.of(view);
+          }
+          if (!RedisErrors.isSlotMigrating(failure)) {
+            throw new CompletionException(failure);
+          }
+          LOGGER.log(
+              Level.WARNING,
+              "''{0}'' is omitted from the list because its slot is migrating",
+              resource.name());
+          return Optional.<LockView>empty();
+        })
         .toCompletableFuture();
   }
 }

@@ -42,54 +42,44 @@ final class RevokeOperation {
 
   CompletionStage<RevokeAnswer> run(long sequence, OptionalLong token, boolean force) {
     return AdminScripts.endMinimumHold(connection, keys, sequence)
-        .thenCompose(
-            minimumHoldEnded ->
-                notifyHolder(sequence, token, force)
-                    .thenApply(
-                        answer ->
-                            minimumHoldEnded && answer instanceof RevokeAnswer.NotHeld
-                                ? RevokeAnswer.HOLD_ENDED
-                                : answer))
-        .handle(
-            (answer, failure) -> {
-              if (failure != null) {
-                throw new CompletionException(
-                    shard
-                        .errors
-                        .forServer(connection.server())
-                        .translate(failure, resource.name()));
-              }
-              return answer;
-            });
+        .thenCompose(minimumHoldEnded ->
+            notifyHolder(sequence, token, force)
+                .thenApply(answer ->
+                    minimumHoldEnded && answer instanceof RevokeAnswer.NotHeld
+                        ? RevokeAnswer.HOLD_ENDED
+                        : answer))
+        .handle((answer, failure) -> {
+          if (failure != null) {
+            throw new CompletionException(
+                shard.errors.forServer(connection.server()).translate(failure, resource.name()));
+          }
+          return answer;
+        });
   }
 
   private CompletionStage<RevokeAnswer> notifyHolder(
       long sequence, OptionalLong token, boolean force) {
     return findHolder(sequence, 0)
-        .thenCompose(
-            holder ->
-                holder
-                    .map(row -> recordRevocation(row, token, force))
-                    .orElseGet(
-                        () -> CompletableFuture.completedFuture(new RevokeAnswer.NotHeld())));
+        .thenCompose(holder ->
+            holder
+                .map(row -> recordRevocation(row, token, force))
+                .orElseGet(() -> CompletableFuture.completedFuture(new RevokeAnswer.NotHeld())));
   }
 
   private CompletionStage<Optional<Row>> findHolder(long sequence, int offset) {
     return AdminScripts.inspect(connection, keys, offset)
-        .thenCompose(
-            page -> {
-              Optional<Row> holder =
-                  page.rows().stream()
-                      .filter(
-                          row ->
-                              isExclusiveHolder(row) || LockRecordParser.isSharedHolder(row.text()))
-                      .filter(row -> LockRecordParser.sequence(row.text()) == sequence)
-                      .findFirst();
-              int next = offset + InspectOperation.ROWS_PER_PAGE;
-              return holder.isEmpty() && page.hasMore() && next < InspectOperation.ROWS_MAX
-                  ? findHolder(sequence, next)
-                  : CompletableFuture.completedFuture(holder);
-            });
+        .thenCompose(page -> {
+          Optional<Row> holder =
+              page.rows().stream()
+                  .filter(
+                      row -> isExclusiveHolder(row) || LockRecordParser.isSharedHolder(row.text()))
+                  .filter(row -> LockRecordParser.sequence(row.text()) == sequence)
+                  .findFirst();
+          int next = offset + InspectOperation.ROWS_PER_PAGE;
+          return holder.isEmpty() && page.hasMore() && next < InspectOperation.ROWS_MAX
+              ? findHolder(sequence, next)
+              : CompletableFuture.completedFuture(holder);
+        });
   }
 
   private static RevokeAnswer recorded(String request, boolean alreadyPending) {
@@ -113,18 +103,17 @@ final class RevokeOperation {
         ClientDescriptionCodec.ofClient(context.pid(), context.host(), context.clientName());
     String revocation = RevocationCodec.of(request, token, force, keys.record(), revoker);
     return AdminScripts.revoke(connection, shard.keys, session, revocation)
-        .thenApply(
-            answer ->
-                switch (answer) {
-                  case NOTED -> recorded(request, /* alreadyPending= */ false);
-                  case PENDING -> recorded(request, /* alreadyPending= */ true);
-                  case GONE -> new RevokeAnswer.NotHeld();
-                  case FULL ->
-                      throw shard.errors.refused(
-                          "the holder's client has too many unacknowledged revocations;"
-                              + " retry later",
-                          resource.name(),
-                          null);
-                });
+        .thenApply(answer ->
+            switch (answer) {
+              case NOTED -> recorded(request, /* alreadyPending= */ false);
+              case PENDING -> recorded(request, /* alreadyPending= */ true);
+              case GONE -> new RevokeAnswer.NotHeld();
+              case FULL ->
+                  throw shard.errors.refused(
+                      "the holder's client has too many unacknowledged revocations;"
+                          + " retry later",
+                      resource.name(),
+                      null);
+            });
   }
 }

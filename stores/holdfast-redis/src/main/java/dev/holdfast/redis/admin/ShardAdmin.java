@@ -60,12 +60,10 @@ public final class ShardAdmin {
   public CompletionStage<Optional<Permits>> permits(ResourceId semaphore) {
     return currentConnection
         .get()
-        .thenCompose(
-            connection ->
-                Futures.mapFailure(
-                    AdminScripts.readPermits(connection, keys.lock(semaphore)),
-                    cause ->
-                        errors.forServer(connection.server()).translate(cause, semaphore.name())));
+        .thenCompose(connection ->
+            Futures.mapFailure(
+                AdminScripts.readPermits(connection, keys.lock(semaphore)),
+                cause -> errors.forServer(connection.server()).translate(cause, semaphore.name())));
   }
 
   public CompletionStage<ListPage> list(NamePattern pattern, String cursor) {
@@ -77,30 +75,27 @@ public final class ShardAdmin {
   public CompletionStage<List<String>> readActivity(int limit) {
     return currentConnection
         .get()
-        .thenCompose(
-            connection ->
-                Futures.mapFailure(
-                    AdminScripts.readActivity(connection, keys, limit),
-                    cause -> errors.forServer(connection.server()).translate(cause, "")));
+        .thenCompose(connection ->
+            Futures.mapFailure(
+                AdminScripts.readActivity(connection, keys, limit),
+                cause -> errors.forServer(connection.server()).translate(cause, "")));
   }
 
   public CompletionStage<RevokeAnswer> revoke(
       ResourceId resource, long sequence, OptionalLong token, boolean force) {
     return currentConnection
         .get()
-        .thenCompose(
-            connection ->
-                new RevokeOperation(this, connection, resource).run(sequence, token, force));
+        .thenCompose(connection ->
+            new RevokeOperation(this, connection, resource).run(sequence, token, force));
   }
 
   /** Removes the keys of dead sessions if this shard is on the named server. */
   public CompletionStage<Void> reclaimMemory(String server) {
     return currentConnection
         .get()
-        .thenCompose(
-            connection ->
-                connection.serverName().equals(server)
-                    ? sweeper.reclaimMemory(connection)
-                    : CompletableFuture.completedFuture(null));
+        .thenCompose(connection ->
+            connection.serverName().equals(server)
+                ? sweeper.reclaimMemory(connection)
+                : CompletableFuture.completedFuture(null));
   }
 }

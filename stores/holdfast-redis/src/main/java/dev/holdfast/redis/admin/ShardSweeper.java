@@ -88,23 +88,22 @@ public final class ShardSweeper {
   private void runStep(ShardConnection connection) {
     SweepScripts.sampleDueResources(connection, keys, /* includeRecent= */ false)
         .thenCompose(resources -> sweepAll(connection, resources))
-        .whenComplete(
-            (replies, failure) -> {
-              if (failure == null && shouldContinue(replies)) {
-                boolean backlog =
-                    Collections.frequency(replies, SweepReply.REMOVED) >= REMOVED_IN_BACKLOG;
-                context
-                    .scheduler()
-                    .schedule(
-                        () -> runStep(connection),
-                        (backlog ? BACKLOG_STEP_DELAY : STEP_DELAY).toNanos());
-                return;
-              }
-              sweepRunning.set(false);
-              if (failure != null) {
-                logFailure(errors.forServer(connection.server()).translate(failure, ""));
-              }
-            });
+        .whenComplete((replies, failure) -> {
+          if (failure == null && shouldContinue(replies)) {
+            boolean backlog =
+                Collections.frequency(replies, SweepReply.REMOVED) >= REMOVED_IN_BACKLOG;
+            context
+                .scheduler()
+                .schedule(
+                    () -> runStep(connection),
+                    (backlog ? BACKLOG_STEP_DELAY : STEP_DELAY).toNanos());
+            return;
+          }
+          sweepRunning.set(false);
+          if (failure != null) {
+            logFailure(errors.forServer(connection.server()).translate(failure, ""));
+          }
+        });
   }
 
   /**
@@ -125,19 +124,18 @@ public final class ShardSweeper {
   private void runReclaimStep(ShardConnection connection, CompletableFuture<Void> done) {
     SweepScripts.sampleDueResources(connection, keys, /* includeRecent= */ true)
         .thenCompose(sample -> sweepAll(connection, sample))
-        .whenComplete(
-            (replies, failure) -> {
-              if (failure == null && replies.stream().anyMatch(r -> r != SweepReply.KEPT)) {
-                context
-                    .scheduler()
-                    .schedule(() -> runReclaimStep(connection, done), BACKLOG_STEP_DELAY.toNanos());
-                return;
-              }
-              done.complete(null);
-              if (failure != null) {
-                logFailure(errors.forServer(connection.server()).translate(failure, ""));
-              }
-            });
+        .whenComplete((replies, failure) -> {
+          if (failure == null && replies.stream().anyMatch(r -> r != SweepReply.KEPT)) {
+            context
+                .scheduler()
+                .schedule(() -> runReclaimStep(connection, done), BACKLOG_STEP_DELAY.toNanos());
+            return;
+          }
+          done.complete(null);
+          if (failure != null) {
+            logFailure(errors.forServer(connection.server()).translate(failure, ""));
+          }
+        });
   }
 
   private CompletionStage<List<SweepReply>> sweepAll(

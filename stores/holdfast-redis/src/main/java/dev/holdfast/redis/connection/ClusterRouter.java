@@ -46,37 +46,32 @@ final class ClusterRouter implements KeyRouter {
   public CompletionStage<ShardConnection> connectionFor(String key) {
     int slot = slot(key);
     return slotMap(false)
-        .thenCompose(
-            map ->
-                map.primary(slot)
-                    .map(this::connectionTo)
-                    .orElseGet(
-                        () ->
-                            failedFuture(
-                                new ConnectionDownException("no server has slot " + slot))))
-        .whenComplete(
-            (connection, failure) -> {
-              if (failure != null) {
-                cachedSlotMap = null;
-              }
-            });
+        .thenCompose(map ->
+            map.primary(slot)
+                .map(this::connectionTo)
+                .orElseGet(
+                    () -> failedFuture(new ConnectionDownException("no server has slot " + slot))))
+        .whenComplete((connection, failure) -> {
+          if (failure != null) {
+            cachedSlotMap = null;
+          }
+        });
   }
 
   @Override
   public CompletionStage<List<ShardConnection>> allPrimaries(boolean refresh) {
     return slotMap(refresh)
-        .thenCompose(
-            map -> {
-              List<CompletableFuture<ShardConnection>> pending =
-                  map.ranges().stream()
-                      .sorted(Comparator.comparingInt(SlotMap.Range::first))
-                      .map(SlotMap.Range::primary)
-                      .distinct()
-                      .map(server -> connectionTo(server).toCompletableFuture())
-                      .toList();
-              return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
-                  .thenApply(done -> pending.stream().map(Futures::resultOf).toList());
-            });
+        .thenCompose(map -> {
+          List<CompletableFuture<ShardConnection>> pending =
+              map.ranges().stream()
+                  .sorted(Comparator.comparingInt(SlotMap.Range::first))
+                  .map(SlotMap.Range::primary)
+                  .distinct()
+                  .map(server -> connectionTo(server).toCompletableFuture())
+                  .toList();
+          return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
+              .thenApply(done -> pending.stream().map(Futures::resultOf).toList());
+        });
   }
 
   private CompletionStage<SlotMap> slotMap(boolean refresh) {
@@ -86,11 +81,10 @@ final class ClusterRouter implements KeyRouter {
     }
     return locator
         .fetchSlotMap()
-        .thenApply(
-            map -> {
-              cachedSlotMap = map;
-              return map;
-            });
+        .thenApply(map -> {
+          cachedSlotMap = map;
+          return map;
+        });
   }
 
   private CompletionStage<ShardConnection> connectionTo(Endpoint server) {
@@ -100,17 +94,15 @@ final class ClusterRouter implements KeyRouter {
     }
     return nodePool
         .openShardConnection(server, /* epoch= */ 0, listener, listener)
-        .thenApply(
-            created -> {
-              ShardConnection kept =
-                  connections.merge(
-                      server, created, (first, second) -> first.isDown() ? second : first);
-              if (kept != created) {
-                created.fail(
-                    new ConnectionDownException("another connection was established first"));
-              }
-              return kept;
-            });
+        .thenApply(created -> {
+          ShardConnection kept =
+              connections.merge(
+                  server, created, (first, second) -> first.isDown() ? second : first);
+          if (kept != created) {
+            created.fail(new ConnectionDownException("another connection was established first"));
+          }
+          return kept;
+        });
   }
 
   private final class ConnectionListener

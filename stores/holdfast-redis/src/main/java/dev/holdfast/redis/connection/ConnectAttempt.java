@@ -59,14 +59,13 @@ final class ConnectAttempt {
       Duration timeout, CompletionStage<Void> driverLoaded, ConnectionFactory factory) {
     locator
         .locate(shard)
-        .whenComplete(
-            (server, failure) -> {
-              if (failure != null) {
-                result.completeExceptionally(failure);
-              } else {
-                connectTo(server, factory);
-              }
-            });
+        .whenComplete((server, failure) -> {
+          if (failure != null) {
+            result.completeExceptionally(failure);
+          } else {
+            connectTo(server, factory);
+          }
+        });
     driverLoaded.thenRun(() -> failAfter(timeout));
     return result;
   }
@@ -88,15 +87,13 @@ final class ConnectAttempt {
     // timeout.
     CompletableFuture.completedStage(server)
         .thenCompose(factory::connect)
-        .whenComplete(
-            (connection, failure) -> {
-              if (failure != null) {
-                result.completeExceptionally(serverErrors.translate(failure, ""));
-              } else if (!result.complete(connection)) {
-                connection.fail(
-                    new ConnectionDownException("the connection attempt was abandoned"));
-              }
-            });
+        .whenComplete((connection, failure) -> {
+          if (failure != null) {
+            result.completeExceptionally(serverErrors.translate(failure, ""));
+          } else if (!result.complete(connection)) {
+            connection.fail(new ConnectionDownException("the connection attempt was abandoned"));
+          }
+        });
     if (locator.canFailOver()) {
       scheduleRecheck(server);
     }
@@ -115,17 +112,15 @@ final class ConnectAttempt {
     }
     locator
         .recheck(shard)
-        .whenComplete(
-            (@Nullable Endpoint primary, @Nullable Throwable failure) -> {
-              if (primary != null && !primary.equals(server)) {
-                result.completeExceptionally(
-                    serverErrors.translate(
-                        new ConnectionDownException(
-                            "it did not respond and is no longer the primary"),
-                        ""));
-              } else {
-                scheduleRecheck(server);
-              }
-            });
+        .whenComplete((@Nullable Endpoint primary, @Nullable Throwable failure) -> {
+          if (primary != null && !primary.equals(server)) {
+            result.completeExceptionally(
+                serverErrors.translate(
+                    new ConnectionDownException("it did not respond and is no longer the primary"),
+                    ""));
+          } else {
+            scheduleRecheck(server);
+          }
+        });
   }
 }

@@ -111,14 +111,12 @@ public final class ConnectionManager {
                         server ->
                             nodePool
                                 .openShardConnection(server, epoch, events, redirectHandler)
-                                .thenCompose(
-                                    connection ->
-                                        verifyShard(connection, layoutKey, layoutVersion)))
-                    .thenApply(
-                        connection -> {
-                          warnings.update(shard, connection.node().warnings());
-                          return connection;
-                        }),
+                                .thenCompose(connection ->
+                                    verifyShard(connection, layoutKey, layoutVersion)))
+                    .thenApply(connection -> {
+                      warnings.update(shard, connection.node().warnings());
+                      return connection;
+                    }),
             context,
             options.timeout(),
             options.topology() == RedisOptions.Topology.INDEPENDENT
@@ -138,20 +136,18 @@ public final class ConnectionManager {
             : ScriptPermissionProbe.requireTimePermission(connection.node(), layoutKey, errors);
     return connection
         .readProbeKey(layoutKey)
-        .thenApply(
-            (@Nullable String layout) -> {
-              if (layout != null && !layout.equals(layoutVersion)) {
-                throw errors.layoutMismatch(layoutKey, layout, layoutVersion);
-              }
-              return connection;
-            })
+        .thenApply((@Nullable String layout) -> {
+          if (layout != null && !layout.equals(layoutVersion)) {
+            throw errors.layoutMismatch(layoutKey, layout, layoutVersion);
+          }
+          return connection;
+        })
         .thenCombine(timePermissionCheck, (verified, allowed) -> verified)
-        .whenComplete(
-            (verified, failure) -> {
-              if (failure != null) {
-                connection.fail(failure);
-              }
-            });
+        .whenComplete((verified, failure) -> {
+          if (failure != null) {
+            connection.fail(failure);
+          }
+        });
   }
 
   /**

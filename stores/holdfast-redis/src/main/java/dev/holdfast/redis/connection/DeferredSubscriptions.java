@@ -65,18 +65,17 @@ final class DeferredSubscriptions {
     connection
         .subscriptions()
         .resubscribe(channel)
-        .whenComplete(
-            (subscribed, failure) -> {
-              if (failure != null) {
-                retryLater();
-                return;
-              }
-              Runnable callback = callbacks.remove(channel);
-              connection.node().schedule(this::retry, Duration.ZERO);
-              if (callback != null) {
-                callback.run();
-              }
-            });
+        .whenComplete((subscribed, failure) -> {
+          if (failure != null) {
+            retryLater();
+            return;
+          }
+          Runnable callback = callbacks.remove(channel);
+          connection.node().schedule(this::retry, Duration.ZERO);
+          if (callback != null) {
+            callback.run();
+          }
+        });
   }
 
   private void stop() {

@@ -246,15 +246,14 @@ public final class NodeConnection {
    */
   boolean attach(ShardConnection shardConnection) {
     Set<ShardConnection> updatedConnections =
-        shardConnections.updateAndGet(
-            current -> {
-              if (current == null) {
-                return null;
-              }
-              Set<ShardConnection> updated = new HashSet<>(current);
-              updated.add(shardConnection);
-              return Set.copyOf(updated);
-            });
+        shardConnections.updateAndGet(current -> {
+          if (current == null) {
+            return null;
+          }
+          Set<ShardConnection> updated = new HashSet<>(current);
+          updated.add(shardConnection);
+          return Set.copyOf(updated);
+        });
     return updatedConnections != null;
   }
 
@@ -266,15 +265,14 @@ public final class NodeConnection {
    */
   boolean detach(ShardConnection shardConnection, Throwable cause) {
     Set<ShardConnection> updatedConnections =
-        shardConnections.updateAndGet(
-            current -> {
-              if (current == null || !current.contains(shardConnection)) {
-                return current;
-              }
-              Set<ShardConnection> updated = new HashSet<>(current);
-              updated.remove(shardConnection);
-              return updated.isEmpty() ? null : Set.copyOf(updated);
-            });
+        shardConnections.updateAndGet(current -> {
+          if (current == null || !current.contains(shardConnection)) {
+            return current;
+          }
+          Set<ShardConnection> updated = new HashSet<>(current);
+          updated.remove(shardConnection);
+          return updated.isEmpty() ? null : Set.copyOf(updated);
+        });
     if (updatedConnections == null) {
       fail(cause);
     }
@@ -313,13 +311,9 @@ public final class NodeConnection {
 
   /** Runs a one-off script that returns a string. */
   CompletableFuture<String> evaluate(String script, String key, List<String> arguments) {
-    return commandSocket.send(
-        () ->
-            commands.eval(
-                script,
-                ScriptOutputType.VALUE,
-                new String[] {key},
-                arguments.toArray(String[]::new)));
+    return commandSocket.send(() ->
+        commands.eval(
+            script, ScriptOutputType.VALUE, new String[] {key}, arguments.toArray(String[]::new)));
   }
 
   /** Runs a script after {@code ASKING}, on a slot that is migrating to this server. */
@@ -367,9 +361,8 @@ public final class NodeConnection {
     ScanArgs limited = filter.limit(SCAN_COUNT);
     return commandSocket
         .send(() -> commands.scan(ScanCursor.of(cursor), limited))
-        .thenApply(
-            found ->
-                new ScanPage(List.copyOf(found.getKeys()), found.getCursor(), found.isFinished()));
+        .thenApply(found ->
+            new ScanPage(List.copyOf(found.getKeys()), found.getCursor(), found.isFinished()));
   }
 
   /**
@@ -390,11 +383,10 @@ public final class NodeConnection {
     if (first != null) {
       first.accept(channel);
     }
-    return pubSubSocket.send(
-        () ->
-            shardedPubSub
-                ? LettucePubSub.subscribeSharded(pubSubCommands, channel)
-                : subscribeUnsharded(channel));
+    return pubSubSocket.send(() ->
+        shardedPubSub
+            ? LettucePubSub.subscribeSharded(pubSubCommands, channel)
+            : subscribeUnsharded(channel));
   }
 
   private RedisFuture<Void> subscribeUnsharded(String channel) {
@@ -417,11 +409,10 @@ public final class NodeConnection {
   /** Unsubscribes from a channel. A failure closes this connection, so it is not reported here. */
   void unsubscribe(String channel) {
     CompletableFuture<Void> unused =
-        pubSubSocket.send(
-            () ->
-                shardedPubSub
-                    ? LettucePubSub.unsubscribeSharded(pubSubCommands, channel)
-                    : pubSubCommands.unsubscribe(channel));
+        pubSubSocket.send(() ->
+            shardedPubSub
+                ? LettucePubSub.unsubscribeSharded(pubSubCommands, channel)
+                : pubSubCommands.unsubscribe(channel));
   }
 
   /**
@@ -443,13 +434,12 @@ public final class NodeConnection {
     }
     CompletableFuture<Void> unused =
         CompletableFuture.allOf(pubSubSocket.close(cause), commandSocket.close(cause))
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    LOGGER.log(Level.DEBUG, "Closing " + this + " failed", failure);
-                  }
-                  closed.complete(null);
-                });
+            .whenComplete((done, failure) -> {
+              if (failure != null) {
+                LOGGER.log(Level.DEBUG, "Closing " + this + " failed", failure);
+              }
+              closed.complete(null);
+            });
     ReplicationWaiter waiter = replicationWaiter;
     if (waiter != null) {
       waiter.close(cause);

@@ -32,15 +32,14 @@ final class NodeConnectionPool {
       ShardConnection.Listener listener,
       ShardConnection.RedirectHandler redirectHandler) {
     return getOrConnect(server)
-        .thenCompose(
-            node -> {
-              ShardConnection connection =
-                  ShardConnection.attach(node, epoch, listener, redirectHandler, switchover);
-              // If the node connection has just closed, the retry opens a new one.
-              return connection != null
-                  ? CompletableFuture.completedFuture(connection)
-                  : openShardConnection(server, epoch, listener, redirectHandler);
-            });
+        .thenCompose(node -> {
+          ShardConnection connection =
+              ShardConnection.attach(node, epoch, listener, redirectHandler, switchover);
+          // If the node connection has just closed, the retry opens a new one.
+          return connection != null
+              ? CompletableFuture.completedFuture(connection)
+              : openShardConnection(server, epoch, listener, redirectHandler);
+        });
   }
 
   /**
@@ -49,11 +48,10 @@ final class NodeConnectionPool {
    */
   CompletionStage<NodeConnection> attach(Endpoint server, ShardConnection connection) {
     return getOrConnect(server)
-        .thenCompose(
-            node ->
-                node.attach(connection)
-                    ? CompletableFuture.completedFuture(node)
-                    : attach(server, connection));
+        .thenCompose(node ->
+            node.attach(connection)
+                ? CompletableFuture.completedFuture(node)
+                : attach(server, connection));
   }
 
   /** Returns the open or pending connection to a server, or starts a new one. */
@@ -65,17 +63,16 @@ final class NodeConnectionPool {
     if (current == candidate) {
       connector
           .connect(server)
-          .whenComplete(
-              (node, failure) -> {
-                if (failure != null) {
-                  connectionsByServer.remove(server, candidate);
-                  candidate.completeExceptionally(failure);
-                } else {
-                  CompletableFuture<Boolean> unused =
-                      node.closed().thenApply(end -> connectionsByServer.remove(server, candidate));
-                  candidate.complete(node);
-                }
-              });
+          .whenComplete((node, failure) -> {
+            if (failure != null) {
+              connectionsByServer.remove(server, candidate);
+              candidate.completeExceptionally(failure);
+            } else {
+              CompletableFuture<Boolean> unused =
+                  node.closed().thenApply(end -> connectionsByServer.remove(server, candidate));
+              candidate.complete(node);
+            }
+          });
     }
     return current;
   }
@@ -91,11 +88,10 @@ final class NodeConnectionPool {
         connectionsByServer.values().stream()
             .filter(node -> node.isDone() && !node.isCompletedExceptionally())
             .map(Futures::resultOf)
-            .map(
-                node -> {
-                  node.fail(cause);
-                  return node.closed();
-                })
+            .map(node -> {
+              node.fail(cause);
+              return node.closed();
+            })
             .toArray(CompletableFuture<?>[]::new));
   }
 }

@@ -91,11 +91,10 @@ final class NodeConnector {
         options.protocol() == RedisOptions.Protocol.RESP2
             ? connectResp2(server, uri)
             : connectResp3(server, uri)
-                .exceptionallyCompose(
-                    failure ->
-                        isHelloRejected(failure)
-                            ? connectResp2(server, uri)
-                            : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(failure ->
+                    isHelloRejected(failure)
+                        ? connectResp2(server, uri)
+                        : CompletableFuture.failedFuture(failure));
     return connecting.thenCompose(this::verify);
   }
 
@@ -124,12 +123,11 @@ final class NodeConnector {
         .toCompletableFuture()
         .thenApply(
             commandConnection -> createNode(server, uri, pubSubConnection, commandConnection))
-        .whenComplete(
-            (node, failure) -> {
-              if (failure != null) {
-                CompletableFuture<?> unused = LettuceDriver.close(pubSubConnection);
-              }
-            });
+        .whenComplete((node, failure) -> {
+          if (failure != null) {
+            CompletableFuture<?> unused = LettuceDriver.close(pubSubConnection);
+          }
+        });
   }
 
   private NodeConnection createNode(
@@ -159,25 +157,22 @@ final class NodeConnector {
     Duration replyTimeout = options.timeout().plus(options.minReplicasTimeout());
     return dialer
         .refresh(uri)
-        .thenCompose(
-            refreshed ->
-                NettyThreadLocals.removeAfter(
-                        () -> resp2Client.connectAsync(TextCodec.INSTANCE, refreshed))
-                    .toCompletableFuture())
-        .thenCompose(
-            connection -> {
-              ReplicaWaitConnection waitConnection =
-                  new ReplicaWaitConnection(
-                      connection, context, replyTimeout, node.usesShardedPubSub(), node::fail);
-              return waitConnection
-                  .verifyIdentity(node.serverInfo().identity())
-                  .whenComplete(
-                      (verified, failure) -> {
-                        if (failure != null) {
-                          waitConnection.fail(failure);
-                        }
-                      });
-            });
+        .thenCompose(refreshed ->
+            NettyThreadLocals.removeAfter(
+                    () -> resp2Client.connectAsync(TextCodec.INSTANCE, refreshed))
+                .toCompletableFuture())
+        .thenCompose(connection -> {
+          ReplicaWaitConnection waitConnection =
+              new ReplicaWaitConnection(
+                  connection, context, replyTimeout, node.usesShardedPubSub(), node::fail);
+          return waitConnection
+              .verifyIdentity(node.serverInfo().identity())
+              .whenComplete((verified, failure) -> {
+                if (failure != null) {
+                  waitConnection.fail(failure);
+                }
+              });
+        });
   }
 
   private static boolean isHelloRejected(Throwable failure) {
@@ -194,21 +189,19 @@ final class NodeConnector {
    */
   private CompletionStage<NodeConnection> verify(NodeConnection node) {
     return node.info()
-        .thenApply(
-            info -> {
-              ServerInfo serverInfo = ServerInfo.parse(info);
-              List<String> warnings =
-                  serverCheck.forServer(node.server()).check(serverInfo, node.usesSingleSocket());
-              node.markVerified(serverInfo, warnings, context.time().nanos());
-              return node;
-            })
+        .thenApply(info -> {
+          ServerInfo serverInfo = ServerInfo.parse(info);
+          List<String> warnings =
+              serverCheck.forServer(node.server()).check(serverInfo, node.usesSingleSocket());
+          node.markVerified(serverInfo, warnings, context.time().nanos());
+          return node;
+        })
         .thenCompose(this::loadScripts)
-        .whenComplete(
-            (verified, failure) -> {
-              if (failure != null) {
-                node.fail(failure);
-              }
-            });
+        .whenComplete((verified, failure) -> {
+          if (failure != null) {
+            node.fail(failure);
+          }
+        });
   }
 
   private CompletionStage<NodeConnection> loadScripts(NodeConnection node) {
@@ -219,13 +212,12 @@ final class NodeConnector {
       loads.add(node.loadScript(script.variant(node.usesShardedPubSub())));
     }
     return CompletableFuture.allOf(loads.toArray(CompletableFuture<?>[]::new))
-        .handle(
-            (loaded, failure) -> {
-              if (failure != null && node.failureCause() != null) {
-                throw new CompletionException(failure);
-              }
-              return node;
-            });
+        .handle((loaded, failure) -> {
+          if (failure != null && node.failureCause() != null) {
+            throw new CompletionException(failure);
+          }
+          return node;
+        });
   }
 
   /** Returns the client for auxiliary connections, such as those to sentinels. */
@@ -255,13 +247,12 @@ final class NodeConnector {
     CompletableFuture<Void> terminated = new CompletableFuture<>();
     Future<?> unused =
         NettyThreadLocals.removeAfter(shutdown)
-            .addListener(
-                result -> {
-                  if (!result.isSuccess()) {
-                    LOGGER.log(Level.DEBUG, "Shutting down failed", result.cause());
-                  }
-                  terminated.complete(null);
-                });
+            .addListener(result -> {
+              if (!result.isSuccess()) {
+                LOGGER.log(Level.DEBUG, "Shutting down failed", result.cause());
+              }
+              terminated.complete(null);
+            });
     return terminated;
   }
 

@@ -86,11 +86,10 @@ final class ScriptBatcher implements ScriptRunner {
       return unbatchedRunner.runForList(script, keys, arguments);
     }
     CompletableFuture<List<String>> reply = new CompletableFuture<>();
-    queue.add(
-        runner ->
-            runner
-                .runForList(script, keys, arguments)
-                .whenComplete(DriverSocket.ReplyHandler.completing(reply)::accept));
+    queue.add(runner ->
+        runner
+            .runForList(script, keys, arguments)
+            .whenComplete(DriverSocket.ReplyHandler.completing(reply)::accept));
     scheduleDrain();
     return reply;
   }
@@ -98,11 +97,10 @@ final class ScriptBatcher implements ScriptRunner {
   private void scheduleDrain() {
     while (!drainScheduled.get() && !queue.isEmpty() && drainScheduled.compareAndSet(false, true)) {
       try {
-        eventLoop.execute(
-            () -> {
-              drain();
-              scheduleDrain();
-            });
+        eventLoop.execute(() -> {
+          drain();
+          scheduleDrain();
+        });
         return;
       } catch (RejectedExecutionException closed) {
         // The event loop has shut down and the connection is closed, so draining here only fails
@@ -150,16 +148,15 @@ final class ScriptBatcher implements ScriptRunner {
       calls.forEach(call -> batch.add(call.keys(), call.arguments()));
       batch
           .call(unbatchedRunner)
-          .whenComplete(
-              (replies, failure) -> {
-                if (failure == null) {
-                  completeOrResend(calls, replies);
-                } else if (failure instanceof ScriptFailedException) {
-                  completeOrResend(calls, List.of());
-                } else {
-                  calls.forEach(call -> call.reply().completeExceptionally(failure));
-                }
-              });
+          .whenComplete((replies, failure) -> {
+            if (failure == null) {
+              completeOrResend(calls, replies);
+            } else if (failure instanceof ScriptFailedException) {
+              completeOrResend(calls, List.of());
+            } else {
+              calls.forEach(call -> call.reply().completeExceptionally(failure));
+            }
+          });
     }
     return calls.size();
   }

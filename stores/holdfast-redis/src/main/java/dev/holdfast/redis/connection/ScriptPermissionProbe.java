@@ -85,11 +85,10 @@ public final class ScriptPermissionProbe {
       NodeConnection node, String key, List<String> command, Consumer<String> onError) {
     return node.evaluate(SCRIPT, key, command)
         .exceptionally(failure -> "")
-        .thenAccept(
-            error -> {
-              if (!error.isEmpty() && !RedisErrors.isTemporary(error)) {
-                onError.accept(error);
-              }
-            });
+        .thenAccept(error -> {
+          if (!error.isEmpty() && !RedisErrors.isTemporary(error)) {
+            onError.accept(error);
+          }
+        });
   }
 }

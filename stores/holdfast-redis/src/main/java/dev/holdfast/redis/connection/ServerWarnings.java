@@ -23,12 +23,11 @@ final class ServerWarnings {
   /** Logs only new warnings, so an ordinary reconnect logs nothing. */
   void update(int shard, List<String> warnings) {
     Map<Integer, List<String>> before =
-        byShard.getAndUpdate(
-            current -> {
-              Map<Integer, List<String>> next = new TreeMap<>(current);
-              next.put(shard, warnings);
-              return next;
-            });
+        byShard.getAndUpdate(current -> {
+          Map<Integer, List<String>> next = new TreeMap<>(current);
+          next.put(shard, warnings);
+          return next;
+        });
     for (String warning : warnings) {
       if (!distinct(before).contains(warning)) {
         LOGGER.log(Level.WARNING, "{0}", warning);

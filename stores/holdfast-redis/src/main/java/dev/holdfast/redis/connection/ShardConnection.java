@@ -265,21 +265,20 @@ public final class ShardConnection implements ScriptRunner {
       Endpoint server, CompletableFuture<?> reply, Consumer<NodeConnection> send) {
     redirectHandler
         .attachToNode(server, this)
-        .whenComplete(
-            (targetNode, error) -> {
-              if (error != null) {
-                reply.completeExceptionally(error);
-                return;
-              }
-              redirectNodes.add(targetNode);
-              Throwable cause = failureCause.get();
-              if (cause != null) {
-                targetNode.detach(this, cause);
-                reply.completeExceptionally(cause);
-                return;
-              }
-              send.accept(targetNode);
-            });
+        .whenComplete((targetNode, error) -> {
+          if (error != null) {
+            reply.completeExceptionally(error);
+            return;
+          }
+          redirectNodes.add(targetNode);
+          Throwable cause = failureCause.get();
+          if (cause != null) {
+            targetNode.detach(this, cause);
+            reply.completeExceptionally(cause);
+            return;
+          }
+          send.accept(targetNode);
+        });
   }
 
   private <T> void completeCall(
@@ -290,9 +289,8 @@ public final class ShardConnection implements ScriptRunner {
     if (error instanceof RedisCommandExecutionException) {
       failIfMoved(error);
       node.isDueToOutdatedLogin(error)
-          .thenAccept(
-              outdated ->
-                  reply.completeExceptionally(outdated ? failLogin() : call.toException(error)));
+          .thenAccept(outdated ->
+              reply.completeExceptionally(outdated ? failLogin() : call.toException(error)));
       return;
     }
     Throwable cause = error != null ? error : failureCause.get();
@@ -345,14 +343,13 @@ public final class ShardConnection implements ScriptRunner {
         .awaitReplication(marker)
         .exceptionallyCompose(
             failure -> CompletableFuture.failedFuture(gate.onReplicationFailure(failure)))
-        .thenAccept(
-            confirmed -> {
-              // The shard may have moved to another server, whose replicas were not checked.
-              Throwable causeAfter = failureCause.get();
-              if (causeAfter != null) {
-                throw new CompletionException(causeAfter);
-              }
-            });
+        .thenAccept(confirmed -> {
+          // The shard may have moved to another server, whose replicas were not checked.
+          Throwable causeAfter = failureCause.get();
+          if (causeAfter != null) {
+            throw new CompletionException(causeAfter);
+          }
+        });
   }
 
   /**
@@ -362,19 +359,17 @@ public final class ShardConnection implements ScriptRunner {
    */
   public CompletionStage<Void> awaitReplicationOfKey(String key) {
     return awaitReplication(key)
-        .exceptionallyCompose(
-            error -> {
-              Optional<ClusterRedirect> redirect = ClusterRedirect.of(error, node.server());
-              if (redirect.isEmpty() || redirect.get().permanent()) {
-                return CompletableFuture.failedFuture(error);
-              }
-              CompletableFuture<NodeConnection> target = new CompletableFuture<>();
-              sendToNode(redirect.get().server(), target, target::complete);
-              return target.thenCompose(
-                  targetNode ->
-                      awaitReplication(
-                          targetNode, new ReplicaWaitConnection.Marker(key, /* asking= */ true)));
-            });
+        .exceptionallyCompose(error -> {
+          Optional<ClusterRedirect> redirect = ClusterRedirect.of(error, node.server());
+          if (redirect.isEmpty() || redirect.get().permanent()) {
+            return CompletableFuture.failedFuture(error);
+          }
+          CompletableFuture<NodeConnection> target = new CompletableFuture<>();
+          sendToNode(redirect.get().server(), target, target::complete);
+          return target.thenCompose(targetNode ->
+              awaitReplication(
+                  targetNode, new ReplicaWaitConnection.Marker(key, /* asking= */ true)));
+        });
   }
 
   // ---- other commands ----------------------------------------------------------------------
@@ -387,18 +382,17 @@ public final class ShardConnection implements ScriptRunner {
   CompletionStage<@Nullable String> readProbeKey(String key) {
     probeKey = key;
     return node.get(key)
-        .handle(
-            (text, error) -> {
-              if (error == null) {
-                return text;
-              }
-              Optional<ClusterRedirect> redirect = ClusterRedirect.of(error, node.server());
-              if (redirect.isPresent() && !redirect.get().permanent()) {
-                return null;
-              }
-              failIfMoved(error);
-              throw new CompletionException(error);
-            });
+        .handle((text, error) -> {
+          if (error == null) {
+            return text;
+          }
+          Optional<ClusterRedirect> redirect = ClusterRedirect.of(error, node.server());
+          if (redirect.isPresent() && !redirect.get().permanent()) {
+            return null;
+          }
+          failIfMoved(error);
+          throw new CompletionException(error);
+        });
   }
 
   /** Fails this connection if the server no longer owns the shard's slot. */
@@ -408,12 +402,11 @@ public final class ShardConnection implements ScriptRunner {
     }
     CompletableFuture<@Nullable String> unused =
         node.get(probeKey)
-            .whenComplete(
-                (text, error) -> {
-                  if (error != null) {
-                    failIfMoved(error);
-                  }
-                });
+            .whenComplete((text, error) -> {
+              if (error != null) {
+                failIfMoved(error);
+              }
+            });
   }
 
   /**

@@ -243,14 +243,13 @@ public final class ShardReconnector {
   private void startAttempt(State connecting) {
     source
         .connection(connecting.epoch(), new ConnectionListener())
-        .whenComplete(
-            (connection, failure) -> {
-              if (failure != null) {
-                onAttemptFailed(connecting, failure);
-              } else {
-                onAttemptSucceeded(connecting, connection);
-              }
-            });
+        .whenComplete((connection, failure) -> {
+          if (failure != null) {
+            onAttemptFailed(connecting, failure);
+          } else {
+            onAttemptSucceeded(connecting, connection);
+          }
+        });
   }
 
   private void onAttemptSucceeded(State connecting, ShardConnection connection) {

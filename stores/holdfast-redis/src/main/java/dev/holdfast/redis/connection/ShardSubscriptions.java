@@ -63,17 +63,16 @@ public final class ShardSubscriptions {
    */
   public CompletionStage<Void> subscribeOrDefer(String channel, Runnable onSubscribedLate) {
     return subscribe(channel)
-        .exceptionallyCompose(
-            error -> {
-              if (!RedisErrors.isOutOfMemory(error)) {
-                return CompletableFuture.failedFuture(error);
-              }
-              deferred.add(channel, onSubscribedLate);
-              if (!subscribedChannels.contains(channel)) {
-                deferred.remove(channel);
-              }
-              return CompletableFuture.completedFuture(null);
-            });
+        .exceptionallyCompose(error -> {
+          if (!RedisErrors.isOutOfMemory(error)) {
+            return CompletableFuture.failedFuture(error);
+          }
+          deferred.add(channel, onSubscribedLate);
+          if (!subscribedChannels.contains(channel)) {
+            deferred.remove(channel);
+          }
+          return CompletableFuture.completedFuture(null);
+        });
   }
 
   /**
@@ -87,22 +86,20 @@ public final class ShardSubscriptions {
   /** Retries a deferred subscription, and undoes it if it was cancelled meanwhile. */
   CompletionStage<Void> resubscribe(String channel) {
     return sendSubscribe(channel)
-        .thenRun(
-            () -> {
-              if (!subscribedChannels.contains(channel)) {
-                node.unsubscribe(channel);
-              }
-            });
+        .thenRun(() -> {
+          if (!subscribedChannels.contains(channel)) {
+            node.unsubscribe(channel);
+          }
+        });
   }
 
   private CompletionStage<Void> sendSubscribe(String channel) {
     return node.subscribe(channel)
-        .whenComplete(
-            (subscribed, error) -> {
-              if (error != null) {
-                connection.failIfMoved(error);
-              }
-            });
+        .whenComplete((subscribed, error) -> {
+          if (error != null) {
+            connection.failIfMoved(error);
+          }
+        });
   }
 
   /**

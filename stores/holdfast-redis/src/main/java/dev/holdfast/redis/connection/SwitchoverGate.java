@@ -53,15 +53,14 @@ final class SwitchoverGate {
   private <T> void forwardReply(
       Script script, CompletionStage<T> reply, CompletableFuture<T> result) {
     ReplyHandler<T> handler = ReplyHandler.completing(result);
-    reply.whenComplete(
-        (value, failure) -> {
-          // Only its own reply can show that a release found the lock still held.
-          if (failure != null || script == Script.RELEASE_LOCK || isOpen()) {
-            handler.accept(value, failure);
-          } else {
-            holdBack(() -> handler.accept(value, connection.failureCause()));
-          }
-        });
+    reply.whenComplete((value, failure) -> {
+      // Only its own reply can show that a release found the lock still held.
+      if (failure != null || script == Script.RELEASE_LOCK || isOpen()) {
+        handler.accept(value, failure);
+      } else {
+        holdBack(() -> handler.accept(value, connection.failureCause()));
+      }
+    });
   }
 
   /** Delivers a message, which may be a grant, unless its server is replaced first. */
@@ -69,12 +68,11 @@ final class SwitchoverGate {
     if (isOpen()) {
       message.run();
     } else {
-      holdBack(
-          () -> {
-            if (!connection.isDown()) {
-              message.run();
-            }
-          });
+      holdBack(() -> {
+        if (!connection.isDown()) {
+          message.run();
+        }
+      });
     }
   }
 

@@ -49,9 +49,8 @@ final class DoctorCleanup {
   CompletionStage<Supplier<CompletionStage<Void>>> prepareIfShardUnused(ShardKeys shard) {
     String[] keys = {shard.sessions(), shard.layout()};
     return call(commands -> commands.exists(keys))
-        .thenApply(
-            existing ->
-                () -> existing == 0 ? deleteIfIdle(keys) : CompletableFuture.completedFuture(null));
+        .thenApply(existing ->
+            () -> existing == 0 ? deleteIfIdle(keys) : CompletableFuture.completedFuture(null));
   }
 
   private CompletionStage<Void> deleteIfIdle(String[] keys) {
@@ -67,14 +66,12 @@ final class DoctorCleanup {
       Function<RedisAsyncCommands<String, String>, RedisFuture<Long>> command) {
     return reconnector
         .awaitConnection()
-        .thenCompose(
-            connection ->
-                connection
-                    .node()
-                    .call(command)
-                    .exceptionallyCompose(
-                        failure ->
-                            CompletableFuture.failedFuture(
-                                errors.forServer(connection.server()).translate(failure, ""))));
+        .thenCompose(connection ->
+            connection
+                .node()
+                .call(command)
+                .exceptionallyCompose(failure ->
+                    CompletableFuture.failedFuture(
+                        errors.forServer(connection.server()).translate(failure, ""))));
   }
 }

@@ -32,17 +32,15 @@ final class GraceCheck {
   static CompletionStage<List<StoreFinding>> pause(ShardConnection connection, ShardKeys keys) {
     StoreCheck check = new StoreCheck("grace", connection.serverName());
     return GracePeriod.awaitGrace(connection, keys, List.of(), List.of())
-        .thenApply(
-            pause ->
-                pause.stream()
-                    .map(
-                        running ->
-                            check.problem(
-                                Status.WARNING,
-                                GracePeriod.describe(running),
-                                "No lock is granted while holders reclaim their leases after a start or failover.",
-                                "Wait; the pause ends by itself."))
-                    .toList())
+        .thenApply(pause ->
+            pause.stream()
+                .map(running ->
+                    check.problem(
+                        Status.WARNING,
+                        GracePeriod.describe(running),
+                        "No lock is granted while holders reclaim their leases after a start or failover.",
+                        "Wait; the pause ends by itself."))
+                .toList())
         .exceptionally(failure -> List.of());
   }
 

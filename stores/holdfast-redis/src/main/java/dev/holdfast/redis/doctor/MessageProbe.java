@@ -49,25 +49,22 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
     connection
         .subscriptions()
         .subscribe(channel)
-        .thenCompose(
-            subscribed ->
-                runInScript(node.usesShardedPubSub() ? "SPUBLISH" : "PUBLISH", channel, ""))
+        .thenCompose(subscribed ->
+            runInScript(node.usesShardedPubSub() ? "SPUBLISH" : "PUBLISH", channel, ""))
         .exceptionally(
             failure -> RedisErrors.serverError(failure).orElse("the connection was closed"))
-        .thenAccept(
-            errorReply -> {
-              if (!errorReply.isEmpty()) {
-                deliveryError.complete(errorReply);
-              }
-            });
-    return deliveryError.thenCompose(
-        text -> {
-          timeoutTimer.cancel();
-          connection.fail(new ConnectionDownException("the probe has ended"));
-          return text.isEmpty()
-              ? countSubscribers()
-              : CompletableFuture.completedFuture(undeliveredFinding(text));
+        .thenAccept(errorReply -> {
+          if (!errorReply.isEmpty()) {
+            deliveryError.complete(errorReply);
+          }
         });
+    return deliveryError.thenCompose(text -> {
+      timeoutTimer.cancel();
+      connection.fail(new ConnectionDownException("the probe has ended"));
+      return text.isEmpty()
+          ? countSubscribers()
+          : CompletableFuture.completedFuture(undeliveredFinding(text));
+    });
   }
 
   private StoreFinding undeliveredFinding(String reason) {
@@ -87,24 +84,22 @@ final class MessageProbe implements ShardConnection.Listener, ShardConnection.Re
     }
     String subcommand = node.usesShardedPubSub() ? "SHARDNUMSUB" : "NUMSUB";
     return runInScript("PUBSUB", subcommand, channel)
-        .thenApply(
-            errorReply ->
-                errorReply.isEmpty()
-                    ? delivered
-                    : check.problem(
-                        Status.WARNING,
-                        errorReply,
-                        "A disconnected waiter can delay a lock until its session expires.",
-                        "Allow the user to run PUBSUB " + subcommand + "."));
+        .thenApply(errorReply ->
+            errorReply.isEmpty()
+                ? delivered
+                : check.problem(
+                    Status.WARNING,
+                    errorReply,
+                    "A disconnected waiter can delay a lock until its session expires.",
+                    "Allow the user to run PUBSUB " + subcommand + "."));
   }
 
   private CompletionStage<String> runInScript(String... command) {
     // Only sharded pub/sub needs a key, to select the slot. Otherwise none is passed, because an
     // ACL may forbid it.
     String[] keys = node.usesShardedPubSub() ? new String[] {channel} : new String[0];
-    return node.<String>call(
-            commands ->
-                commands.eval(ScriptPermissionProbe.SCRIPT, ScriptOutputType.VALUE, keys, command))
+    return node.<String>call(commands ->
+            commands.eval(ScriptPermissionProbe.SCRIPT, ScriptOutputType.VALUE, keys, command))
         .thenApply(
             errorReply -> errorReply.isEmpty() ? "" : command[0] + " in a script: " + errorReply);
   }

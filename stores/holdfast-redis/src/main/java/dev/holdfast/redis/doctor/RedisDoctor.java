@@ -82,11 +82,10 @@ public final class RedisDoctor {
     return diagnose(
             new Limits(ttl, options.timeout(), Duration.ZERO),
             (shard, name) -> keys(shard).channel(name))
-        .thenCompose(
-            findings ->
-                findings.stream().allMatch(finding -> finding.status() == Status.FAILED)
-                    ? CompletableFuture.completedFuture(findings)
-                    : withGracePeriods(findings, ttl));
+        .thenCompose(findings ->
+            findings.stream().allMatch(finding -> finding.status() == Status.FAILED)
+                ? CompletableFuture.completedFuture(findings)
+                : withGracePeriods(findings, ttl));
   }
 
   private CompletionStage<List<StoreFinding>> withGracePeriods(
@@ -121,13 +120,12 @@ public final class RedisDoctor {
                     .awaitConnection()
                     .thenCompose(connection -> AdminScripts.listSessions(connection, keys(i)))
                     .thenAccept(sessions::addAll))
-        .handle(
-            (done, failure) ->
-                failure != null && hasOption
-                    ? List.of(
-                        RolloutCheck.unreadable(
-                            String.valueOf(errors.translate(failure, "").getMessage())))
-                    : RolloutCheck.rate(List.copyOf(sessions), hasOption));
+        .handle((done, failure) ->
+            failure != null && hasOption
+                ? List.of(
+                    RolloutCheck.unreadable(
+                        String.valueOf(errors.translate(failure, "").getMessage())))
+                : RolloutCheck.rate(List.copyOf(sessions), hasOption));
   }
 
   /**
@@ -148,16 +146,14 @@ public final class RedisDoctor {
           shards
               .get(i)
               .awaitConnection()
-              .thenCompose(
-                  connection ->
-                      checkedServers.add(connection.server())
-                          ? checkPrimary(connection.node(), limits, probeChannel)
-                          : CompletableFuture.completedFuture(List.of()))
-              .exceptionally(
-                  failure ->
-                      List.of(
-                          new StoreCheck("connection", server)
-                              .unusable(errors.translate(failure, "")))));
+              .thenCompose(connection ->
+                  checkedServers.add(connection.server())
+                      ? checkPrimary(connection.node(), limits, probeChannel)
+                      : CompletableFuture.completedFuture(List.of()))
+              .exceptionally(failure ->
+                  List.of(
+                      new StoreCheck("connection", server)
+                          .unusable(errors.translate(failure, "")))));
     }
     if (options.topology() == Topology.SENTINEL) {
       options.endpoints().forEach(sentinel -> checks.add(checkSentinel(sentinel)));
@@ -191,49 +187,43 @@ public final class RedisDoctor {
     List<StoreFinding> findings = new ArrayList<>();
     return node.info()
         .thenApply(ServerInfo::parse)
-        .thenCompose(
-            info -> {
-              findings.add(checkVersion("version", node.server(), info));
-              findings.add(checkEviction(node.server(), info));
-              findings.add(DurabilityCheck.replication(server, info, options));
-              return Probes.latency(
-                      server, () -> ping(node), context.time(), limits.ttl(), limits.timeout())
-                  .thenAccept(findings::add)
-                  .thenCompose(
-                      done -> checkClock(server, () -> node.call(commands -> commands.time())))
-                  .thenAccept(findings::add)
-                  .thenCompose(
-                      done -> new MessageProbe(node, channel, options).run(context.scheduler()))
-                  .thenAccept(findings::add)
-                  .thenCompose(done -> settings(node.server(), "*appendfsync*"))
-                  .thenAccept(
-                      config ->
-                          findings.add(
-                              DurabilityCheck.persistence(
-                                  server, info, config, options, limits.quarantine())))
-                  .thenCompose(done -> checkOverlap(node.server(), info))
-                  .thenAccept(findings::addAll)
-                  .thenCompose(done -> checkReplicas(info))
-                  .thenAccept(findings::addAll);
-            })
-        .handle(
-            (done, failure) -> {
-              if (failure != null) {
-                findings.add(
-                    new StoreCheck("connection", server)
-                        .unusable(errors.forServer(node.server()).translate(failure, "")));
-              }
-              return findings;
-            });
+        .thenCompose(info -> {
+          findings.add(checkVersion("version", node.server(), info));
+          findings.add(checkEviction(node.server(), info));
+          findings.add(DurabilityCheck.replication(server, info, options));
+          return Probes.latency(
+                  server, () -> ping(node), context.time(), limits.ttl(), limits.timeout())
+              .thenAccept(findings::add)
+              .thenCompose(done -> checkClock(server, () -> node.call(commands -> commands.time())))
+              .thenAccept(findings::add)
+              .thenCompose(
+                  done -> new MessageProbe(node, channel, options).run(context.scheduler()))
+              .thenAccept(findings::add)
+              .thenCompose(done -> settings(node.server(), "*appendfsync*"))
+              .thenAccept(config ->
+                  findings.add(
+                      DurabilityCheck.persistence(
+                          server, info, config, options, limits.quarantine())))
+              .thenCompose(done -> checkOverlap(node.server(), info))
+              .thenAccept(findings::addAll)
+              .thenCompose(done -> checkReplicas(info))
+              .thenAccept(findings::addAll);
+        })
+        .handle((done, failure) -> {
+          if (failure != null) {
+            findings.add(
+                new StoreCheck("connection", server)
+                    .unusable(errors.forServer(node.server()).translate(failure, "")));
+          }
+          return findings;
+        });
   }
 
   /** An error reply counts as success, because it also measures a round trip. */
   private static CompletionStage<String> ping(NodeConnection node) {
     return node.call(commands -> commands.ping())
-        .exceptionally(
-            failure ->
-                RedisErrors.serverError(failure)
-                    .orElseThrow(() -> new CompletionException(failure)));
+        .exceptionally(failure ->
+            RedisErrors.serverError(failure).orElseThrow(() -> new CompletionException(failure)));
   }
 
   /** Uses a separate connection, because a proxy may respond to CONFIG by disconnecting. */
@@ -282,15 +272,13 @@ public final class RedisDoctor {
   private CompletionStage<OptionalLong> detectionMillis() {
     SentinelQuorumQuery sentinels = new SentinelQuorumQuery(queries, errors, options);
     return options.endpoints().stream()
-        .map(
-            sentinel ->
-                sentinels
-                    .describePrimary(sentinel)
-                    .exceptionally(failure -> Map.of())
-                    .thenApply(fields -> GraceCheck.number(fields, "down-after-milliseconds")))
-        .reduce(
-            (one, other) ->
-                one.thenCombine(other, (a, b) -> LongStream.concat(a.stream(), b.stream()).min()))
+        .map(sentinel ->
+            sentinels
+                .describePrimary(sentinel)
+                .exceptionally(failure -> Map.of())
+                .thenApply(fields -> GraceCheck.number(fields, "down-after-milliseconds")))
+        .reduce((one, other) ->
+            one.thenCombine(other, (a, b) -> LongStream.concat(a.stream(), b.stream()).min()))
         .orElseThrow();
   }
 
@@ -313,27 +301,26 @@ public final class RedisDoctor {
     String remedy = "Synchronize the servers and this machine with NTP, by slewing.";
     long before = context.time().wallMillis();
     return time.get()
-        .handle(
-            (reply, failure) -> {
-              if (failure != null) {
-                return check.problem(Status.UNKNOWN, "TIME is not available", consequence, remedy);
-              }
-              long uncertainty = Math.abs(context.time().wallMillis() - before) / 2;
-              long offset =
-                  Long.parseLong(reply.get(0)) * 1_000
-                      + Long.parseLong(reply.get(1)) / 1_000
-                      - (before + uncertainty);
-              String detail =
-                  Math.abs(offset)
-                      + "ms "
-                      + (offset < 0 ? "behind" : "ahead of")
-                      + " this machine (+/-"
-                      + (uncertainty + 1)
-                      + "ms)";
-              return Math.abs(offset) - uncertainty <= CLOCK_OFFSET_MAX_MILLIS
-                  ? check.ok(detail)
-                  : check.problem(Status.WARNING, detail, consequence, remedy);
-            });
+        .handle((reply, failure) -> {
+          if (failure != null) {
+            return check.problem(Status.UNKNOWN, "TIME is not available", consequence, remedy);
+          }
+          long uncertainty = Math.abs(context.time().wallMillis() - before) / 2;
+          long offset =
+              Long.parseLong(reply.get(0)) * 1_000
+                  + Long.parseLong(reply.get(1)) / 1_000
+                  - (before + uncertainty);
+          String detail =
+              Math.abs(offset)
+                  + "ms "
+                  + (offset < 0 ? "behind" : "ahead of")
+                  + " this machine (+/-"
+                  + (uncertainty + 1)
+                  + "ms)";
+          return Math.abs(offset) - uncertainty <= CLOCK_OFFSET_MAX_MILLIS
+              ? check.ok(detail)
+              : check.problem(Status.WARNING, detail, consequence, remedy);
+        });
   }
 
   /**
@@ -362,30 +349,28 @@ public final class RedisDoctor {
                                 checkVersion("replica", server, info),
                                 checkEviction(server, info),
                                 clock)))
-        .exceptionally(
-            failure ->
-                List.of(
-                    check.problem(
-                        Status.UNKNOWN,
-                        message(server, failure),
-                        "After a failover, clients may find this server unusable or unsafe.",
-                        "Check that clients can reach it, and that it has the primary's users and settings.")));
+        .exceptionally(failure ->
+            List.of(
+                check.problem(
+                    Status.UNKNOWN,
+                    message(server, failure),
+                    "After a failover, clients may find this server unusable or unsafe.",
+                    "Check that clients can reach it, and that it has the primary's users and settings.")));
   }
 
   private CompletionStage<List<StoreFinding>> checkSentinel(Endpoint server) {
     StoreCheck check = new StoreCheck("sentinel", server.toString());
     return queries
         .query(server, Dialer.Role.SENTINEL, commands -> commands.ping())
-        .handle(
-            (pong, failure) ->
-                List.of(
-                    failure == null
-                        ? check.ok("reachable")
-                        : check.problem(
-                            Status.WARNING,
-                            message(server, failure),
-                            "Without a majority of the sentinels there is no failover.",
-                            "Start it, or correct its address, sentinelUser and sentinelPassword.")));
+        .handle((pong, failure) ->
+            List.of(
+                failure == null
+                    ? check.ok("reachable")
+                    : check.problem(
+                        Status.WARNING,
+                        message(server, failure),
+                        "Without a majority of the sentinels there is no failover.",
+                        "Start it, or correct its address, sentinelUser and sentinelPassword.")));
   }
 
   private String message(Endpoint server, Throwable failure) {

@@ -77,10 +77,9 @@ public final class Dialer {
       Function<ResolvedUri, CompletionStage<T>> connect,
       Consumer<T> discard) {
     return credentials(role)
-        .thenCompose(
-            login ->
-                outlastSlowStart(
-                    server, timeout, address -> connect.apply(uri(address, role, login)), discard))
+        .thenCompose(login ->
+            outlastSlowStart(
+                server, timeout, address -> connect.apply(uri(address, role, login)), discard))
         .whenComplete((value, failure) -> warmedUp.complete(null));
   }
 
@@ -93,12 +92,10 @@ public final class Dialer {
     long startNanos = context.time().nanos();
     Duration shortest = Collections.min(List.of(timeout, options.connectTimeout()));
     return tryAddresses(server, timeout, connect, discard)
-        .exceptionallyCompose(
-            failure ->
-                SlowStart.of(context.scheduler()).hasUsedUp(startNanos, shortest)
-                        && !isRefusal(failure)
-                    ? outlastSlowStart(server, timeout, connect, discard)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            SlowStart.of(context.scheduler()).hasUsedUp(startNanos, shortest) && !isRefusal(failure)
+                ? outlastSlowStart(server, timeout, connect, discard)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private boolean isRefusal(Throwable failure) {
@@ -120,21 +117,19 @@ public final class Dialer {
           return connecting.thenApply(value -> new Connected<>(address, value));
         };
     return NettyThreadLocals.removeAfter(() -> lookup.addresses(server, timeout))
-        .thenCompose(
-            addresses ->
-                new StaggeredRace<>(
-                        lastWorkingFirst(server, addresses),
-                        attempt,
-                        unusedConnection -> discard.accept(unusedConnection.value()),
-                        this::isRefusal,
-                        context.scheduler(),
-                        Collections.min(
-                            List.of(NEXT_ADDRESS_DELAY_MAX, timeout.dividedBy(addresses.size()))))
-                    .start())
-        .whenComplete(
-            (connected, failure) ->
-                lastWorkingAddresses.compute(
-                    server, (key, previous) -> failure == null ? connected.address() : null))
+        .thenCompose(addresses ->
+            new StaggeredRace<>(
+                    lastWorkingFirst(server, addresses),
+                    attempt,
+                    unusedConnection -> discard.accept(unusedConnection.value()),
+                    this::isRefusal,
+                    context.scheduler(),
+                    Collections.min(
+                        List.of(NEXT_ADDRESS_DELAY_MAX, timeout.dividedBy(addresses.size()))))
+                .start())
+        .whenComplete((connected, failure) ->
+            lastWorkingAddresses.compute(
+                server, (key, previous) -> failure == null ? connected.address() : null))
         .thenApply(Connected::value);
   }
 
@@ -181,12 +176,11 @@ public final class Dialer {
         .credentials()
         .get()
         .fetch()
-        .thenApply(
-            supplied ->
-                Optional.of(
-                    supplied.username().isEmpty()
-                        ? new Credentials(options.user(), supplied.password())
-                        : supplied));
+        .thenApply(supplied ->
+            Optional.of(
+                supplied.username().isEmpty()
+                    ? new Credentials(options.user(), supplied.password())
+                    : supplied));
   }
 
   private static CompletionStage<Optional<Credentials>> staticCredentials(

@@ -91,17 +91,16 @@ public final class DriverSocket {
     }
     silenceDetector.onSend();
     NettyThreadLocals.removeAfter(command)
-        .whenComplete(
-            (value, failure) -> {
-              silenceDetector.onReply();
-              if (failure == null) {
-                reply.accept(value, null);
-              } else if (failure instanceof RedisNoScriptException && onNoScript != null) {
-                send(reply, onNoScript, null);
-              } else {
-                reply.accept(null, handleFailure(failure));
-              }
-            });
+        .whenComplete((value, failure) -> {
+          silenceDetector.onReply();
+          if (failure == null) {
+            reply.accept(value, null);
+          } else if (failure instanceof RedisNoScriptException && onNoScript != null) {
+            send(reply, onNoScript, null);
+          } else {
+            reply.accept(null, handleFailure(failure));
+          }
+        });
     Throwable causeAfterSend = closeCause.get();
     if (causeAfterSend != null) {
       reply.accept(null, causeAfterSend);

@@ -33,16 +33,14 @@ final class HandshakeFailure {
     builder.bootstrap().attr(KEY, handshake);
     return connect
         .get()
-        .thenCompose(
-            (connection, failure) -> {
-              if (failure == null) {
-                return CompletableFuture.completedFuture(connection);
-              }
-              Throwable cause = handshake.cause;
-              boolean handlerMissing = Futures.cause(failure) instanceof IllegalStateException;
-              return CompletableFuture.failedFuture(
-                  handlerMissing && cause != null ? cause : failure);
-            });
+        .thenCompose((connection, failure) -> {
+          if (failure == null) {
+            return CompletableFuture.completedFuture(connection);
+          }
+          Throwable cause = handshake.cause;
+          boolean handlerMissing = Futures.cause(failure) instanceof IllegalStateException;
+          return CompletableFuture.failedFuture(handlerMissing && cause != null ? cause : failure);
+        });
   }
 
   /** Call this when Lettuce has built the channel's pipeline, before the channel connects. */

@@ -77,16 +77,15 @@ public final class LettuceDriver {
   }
 
   public ClientResources resources() {
-    return NettyThreadLocals.removeAfter(
-        () ->
-            ClientResources.builder()
-                .eventLoopGroupProvider(loops)
-                .threadFactoryProvider(threadFactories)
-                .computationThreadPoolSize(THREADS)
-                .commandLatencyRecorder(CommandLatencyRecorder.disabled())
-                .socketAddressResolver(ResolvedUri.RESOLVER)
-                .nettyCustomizer(new ChannelSetup())
-                .build());
+    return NettyThreadLocals.removeAfter(() ->
+        ClientResources.builder()
+            .eventLoopGroupProvider(loops)
+            .threadFactoryProvider(threadFactories)
+            .computationThreadPoolSize(THREADS)
+            .commandLatencyRecorder(CommandLatencyRecorder.disabled())
+            .socketAddressResolver(ResolvedUri.RESOLVER)
+            .nettyCustomizer(new ChannelSetup())
+            .build());
   }
 
   /** Stops the network threads. Shutting down the client resources leaves them running. */
@@ -128,12 +127,11 @@ public final class LettuceDriver {
           case CA -> SslVerifyMode.CA;
           case NONE -> SslVerifyMode.NONE;
         });
-    login.ifPresent(
-        credentials ->
-            uri.setCredentialsProvider(
-                new StaticCredentialsProvider(
-                    credentials.username().isEmpty() ? null : credentials.username(),
-                    credentials.password().toCharArray())));
+    login.ifPresent(credentials ->
+        uri.setCredentialsProvider(
+            new StaticCredentialsProvider(
+                credentials.username().isEmpty() ? null : credentials.username(),
+                credentials.password().toCharArray())));
     // Otherwise Lettuce sends CLIENT SETINFO, which few servers support and which a restricted user
     // may not run.
     uri.setLibraryName("");

@@ -112,15 +112,14 @@ public final class LettucePubSub {
           });
       return;
     }
-    connection.addListener(
-        (PushMessage push) -> {
-          if (push.getType().equals("smessage")) {
-            List<Object> content = push.getContent(TextCodec.INSTANCE::decodeValue);
-            onMessage.accept((String) content.get(1), (String) content.get(2));
-          } else if (push.getType().equals("sunsubscribe")) {
-            onUnsubscribed.accept((String) push.getContent(TextCodec.INSTANCE::decodeValue).get(1));
-          }
-        });
+    connection.addListener((PushMessage push) -> {
+      if (push.getType().equals("smessage")) {
+        List<Object> content = push.getContent(TextCodec.INSTANCE::decodeValue);
+        onMessage.accept((String) content.get(1), (String) content.get(2));
+      } else if (push.getType().equals("sunsubscribe")) {
+        onUnsubscribed.accept((String) push.getContent(TextCodec.INSTANCE::decodeValue).get(1));
+      }
+    });
   }
 
   /** Prepares a connection that is about to be opened with {@link TextCodec}. */

@@ -57,14 +57,13 @@ public final class OneShotQueries {
         client
             .connectAsync(TextCodec.INSTANCE, uri)
             .toCompletableFuture()
-            .whenComplete(
-                (connection, failure) -> {
-                  if (failure != null) {
-                    reply.completeExceptionally(failure);
-                  } else {
-                    query(connection, command, reply);
-                  }
-                });
+            .whenComplete((connection, failure) -> {
+              if (failure != null) {
+                reply.completeExceptionally(failure);
+              } else {
+                query(connection, command, reply);
+              }
+            });
     return reply.whenComplete((done, failure) -> timeoutTimer.cancel());
   }
 
@@ -79,14 +78,13 @@ public final class OneShotQueries {
     }
     command
         .apply(connection.async())
-        .whenComplete(
-            (value, failure) -> {
-              if (failure != null) {
-                reply.completeExceptionally(failure);
-              } else {
-                reply.complete(value);
-              }
-            });
+        .whenComplete((value, failure) -> {
+          if (failure != null) {
+            reply.completeExceptionally(failure);
+          } else {
+            reply.complete(value);
+          }
+        });
   }
 
   private static void disconnect(StatefulRedisConnection<String, String> connection) {

@@ -23,11 +23,10 @@ final class PasswordRedactor {
    * the arguments.
    */
   static <T> CompletionStage<T> redact(CompletionStage<T> connecting) {
-    return connecting.exceptionallyCompose(
-        failure -> {
-          Matcher echo = UNKNOWN_LOGIN_COMMAND.matcher(RedisErrors.serverError(failure).orElse(""));
-          return CompletableFuture.failedFuture(
-              echo.find() ? new RedisCommandExecutionException(echo.group()) : failure);
-        });
+    return connecting.exceptionallyCompose(failure -> {
+      Matcher echo = UNKNOWN_LOGIN_COMMAND.matcher(RedisErrors.serverError(failure).orElse(""));
+      return CompletableFuture.failedFuture(
+          echo.find() ? new RedisCommandExecutionException(echo.group()) : failure);
+    });
   }
 }

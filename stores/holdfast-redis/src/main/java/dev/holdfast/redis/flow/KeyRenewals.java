@@ -75,13 +75,12 @@ public final class KeyRenewals<T> {
   /** Completes when a pass that began after this call has extended every lock. */
   public CompletionStage<Void> renew() {
     CompletableFuture<Void> renewed = new CompletableFuture<>();
-    executor.execute(
-        () -> {
-          RenewalPass pass = nextPass == null ? new RenewalPass() : nextPass;
-          nextPass = pass;
-          Futures.forward(() -> pass.done, renewed);
-          startNext();
-        });
+    executor.execute(() -> {
+      RenewalPass pass = nextPass == null ? new RenewalPass() : nextPass;
+      nextPass = pass;
+      Futures.forward(() -> pass.done, renewed);
+      startNext();
+    });
     return renewed;
   }
 

@@ -48,15 +48,14 @@ public final class CrashDetector {
 
   /** Records a connection. Idempotent. */
   public void observe(ShardConnection connection) {
-    seen.updateAndGet(
-        last -> {
-          if (connection.epoch() <= last.epoch()) {
-            return last;
-          }
-          return connection.runId().equals(last.runId())
-              ? new Seen(connection.epoch(), last.runId(), last.previousRunId(), last.leftNanos())
-              : new Seen(connection.epoch(), connection.runId(), last.runId(), disconnectedNanos);
-        });
+    seen.updateAndGet(last -> {
+      if (connection.epoch() <= last.epoch()) {
+        return last;
+      }
+      return connection.runId().equals(last.runId())
+          ? new Seen(connection.epoch(), last.runId(), last.previousRunId(), last.leftNanos())
+          : new Seen(connection.epoch(), connection.runId(), last.runId(), disconnectedNanos);
+    });
   }
 
   public void onDisconnected() {
@@ -68,16 +67,15 @@ public final class CrashDetector {
       ShardConnection connection, Duration ttl, String predecessor) {
     return mayReclaim(connection, ttl, /* confirmedBy= */ null)
         ? currentInfo(connection)
-            .thenApply(
-                server ->
-                    Optional.of(
-                        new CrashCheck(
-                            server.startMillis(),
-                            server.identity(),
-                            server.wasPromoted(),
-                            server.followedStream(),
-                            predecessor,
-                            options.longestTtl())))
+            .thenApply(server ->
+                Optional.of(
+                    new CrashCheck(
+                        server.startMillis(),
+                        server.identity(),
+                        server.wasPromoted(),
+                        server.followedStream(),
+                        predecessor,
+                        options.longestTtl())))
         : CompletableFuture.completedFuture(Optional.empty());
   }
 

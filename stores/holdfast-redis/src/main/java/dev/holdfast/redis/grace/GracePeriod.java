@@ -108,11 +108,10 @@ public final class GracePeriod {
     String[] tables = keys.sessionsAndDescriptions();
     // An ACL that lists the keys of an earlier release must not keep a pause from ending.
     return SessionScripts.awaitGrace(connection, keys.withRoster(tables), attached, ended)
-        .exceptionallyCompose(
-            failure ->
-                RedisErrors.isForbiddenKey(failure)
-                    ? SessionScripts.awaitGrace(connection, tables, attached, ended)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            RedisErrors.isForbiddenKey(failure)
+                ? SessionScripts.awaitGrace(connection, tables, attached, ended)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Says when a pause ends and whom it awaits. */
@@ -168,9 +167,8 @@ public final class GracePeriod {
   public void awaitEnd(ShardConnection connection) {
     Wait started = new Wait(connection);
     if (started
-        == current.updateAndGet(
-            wait ->
-                wait != null && wait.connection.epoch() >= connection.epoch() ? wait : started)) {
+        == current.updateAndGet(wait ->
+            wait != null && wait.connection.epoch() >= connection.epoch() ? wait : started)) {
       started.poll();
     }
   }
@@ -203,9 +201,8 @@ public final class GracePeriod {
    * @param closed whether they were closed in the normal way, without a reconnect
    */
   public void onSessionsEnded(List<String> ids, boolean closed) {
-    endedSessions.updateAndGet(
-        earlier ->
-            Stream.concat(ids.stream(), earlier.stream()).limit(ENDED_SESSIONS_MAX).toList());
+    endedSessions.updateAndGet(earlier ->
+        Stream.concat(ids.stream(), earlier.stream()).limit(ENDED_SESSIONS_MAX).toList());
     unreported.addAll(ids);
     unreported.removeIf(id -> !endedSessions().contains(id));
     // At once, because the client may be closed before the next poll.
@@ -241,15 +238,14 @@ public final class GracePeriod {
       return;
     }
     send(connection)
-        .whenComplete(
-            (pause, failure) -> {
-              // A new primary may refuse writes until it has a replica.
-              if (failure != null
-                  && RedisErrors.serverError(failure).filter(RedisErrors::isTemporary).isPresent()
-                  && retryScheduled.compareAndSet(false, true)) {
-                var unused = context.scheduler().schedule(this::retryReport, POLL_NANOS);
-              }
-            });
+        .whenComplete((pause, failure) -> {
+          // A new primary may refuse writes until it has a replica.
+          if (failure != null
+              && RedisErrors.serverError(failure).filter(RedisErrors::isTemporary).isPresent()
+              && retryScheduled.compareAndSet(false, true)) {
+            var unused = context.scheduler().schedule(this::retryReport, POLL_NANOS);
+          }
+        });
   }
 
   private void retryReport() {
@@ -265,11 +261,10 @@ public final class GracePeriod {
     Optional<List<String>> attached = sessions.attachedTo(connection);
     List<String> ended = attached.isPresent() ? endedSessions() : List.of();
     return awaitGrace(connection, keys, attached.orElse(List.of()), ended)
-        .thenApply(
-            pause -> {
-              ended.forEach(unreported::remove);
-              return pause;
-            });
+        .thenApply(pause -> {
+          ended.forEach(unreported::remove);
+          return pause;
+        });
   }
 
   /** Returns the client's last sessions in this shard that have ended, the latest first. */
@@ -297,10 +292,8 @@ public final class GracePeriod {
     void poll() {
       send(connection)
           .thenApply(pause -> pause.map(this::onPaused))
-          .exceptionally(
-              failure ->
-                  Optional.of(
-                      "ending the pause failed: " + errors.translate(failure, "").getMessage()))
+          .exceptionally(failure ->
+              Optional.of("ending the pause failed: " + errors.translate(failure, "").getMessage()))
           .thenAccept(this::onReply);
     }
 

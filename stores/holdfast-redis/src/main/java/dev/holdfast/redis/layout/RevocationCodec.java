@@ -55,9 +55,8 @@ public final class RevocationCodec {
             : OptionalLong.of(Long.parseUnsignedLong(fields[1]));
     Optional<ResourceId> resource = keys.resourceOf(unescape(fields[2]));
     Party revoker = ClientDescriptionCodec.parse(unescape(fields[3]), "");
-    return resource.map(
-        revokedResource ->
-            new Revocation(new RequestId(fields[0]), revokedResource, token, force, revoker));
+    return resource.map(revokedResource ->
+        new Revocation(new RequestId(fields[0]), revokedResource, token, force, revoker));
   }
 
   private static String escape(String text) {
@@ -76,9 +75,7 @@ public final class RevocationCodec {
   private static String unescape(String field) {
     return ESCAPED
         .matcher(field)
-        .replaceAll(
-            found ->
-                Matcher.quoteReplacement(
-                    String.valueOf((char) Integer.parseInt(found.group(1), 16))));
+        .replaceAll(found ->
+            Matcher.quoteReplacement(String.valueOf((char) Integer.parseInt(found.group(1), 16))));
   }
 }

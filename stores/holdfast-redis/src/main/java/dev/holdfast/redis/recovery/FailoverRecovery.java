@@ -99,24 +99,22 @@ final class FailoverRecovery {
             .toList();
     List<Known> releasedEarlier = events.releasing();
     return SessionOpener.open(shard, connection, runner, newId, ttl, oldIds.get(oldIds.size() - 1))
-        .thenCompose(
-            found -> {
-              opened = true;
-              if (found != ShardState.UNTOUCHED && found != ShardState.MARKED) {
-                mayReclaim = false;
-              } else if (mayReclaim && found == ShardState.UNTOUCHED) {
-                // Their work ended before anyone else could have acquired the lock.
-                releasedEarlier.forEach(request -> pendingReleases.markIntact(request.id()));
-              }
-              return events.trackedRequestsInOrder();
-            })
-        .thenCompose(
-            requests -> {
-              session.restoredLeaseTimes().clear();
-              session.endingSoon().retainAll(idsOf(requests));
-              return inChunks(requests, 0, request -> moveRequest(caller, sourceIds, request))
-                  .thenCompose(moved -> completeReleases(caller, sourceIds, requests));
-            })
+        .thenCompose(found -> {
+          opened = true;
+          if (found != ShardState.UNTOUCHED && found != ShardState.MARKED) {
+            mayReclaim = false;
+          } else if (mayReclaim && found == ShardState.UNTOUCHED) {
+            // Their work ended before anyone else could have acquired the lock.
+            releasedEarlier.forEach(request -> pendingReleases.markIntact(request.id()));
+          }
+          return events.trackedRequestsInOrder();
+        })
+        .thenCompose(requests -> {
+          session.restoredLeaseTimes().clear();
+          session.endingSoon().retainAll(idsOf(requests));
+          return inChunks(requests, 0, request -> moveRequest(caller, sourceIds, request))
+              .thenCompose(moved -> completeReleases(caller, sourceIds, requests));
+        })
         .thenCompose(moved -> closeOldSessions(oldIds, newId))
         .thenApply(closed -> Collections.unmodifiableSet(lostGrants));
   }
@@ -129,9 +127,8 @@ final class FailoverRecovery {
   private CompletionStage<Void> closeOldSessions(List<String> oldIds, String newId) {
     return CompletableFuture.allOf(
         oldIds.stream()
-            .map(
-                id ->
-                    SessionScripts.close(runner, shard.keys, connection.sessionIdentity(id), newId))
+            .map(id ->
+                SessionScripts.close(runner, shard.keys, connection.sessionIdentity(id), newId))
             .map(CompletionStage::toCompletableFuture)
             .toArray(CompletableFuture<?>[]::new));
   }
@@ -157,13 +154,12 @@ final class FailoverRecovery {
     LockKeys keys = shard.keys.lock(request.resource());
     // A release alone cannot tell a holder from a waiter whose grant the server has lost.
     return LockScripts.move(runner, keys, caller, request.id(), oldIds)
-        .thenCompose(
-            stored -> {
-              if (valueOf(stored).heldUnits() > 0) {
-                pendingReleases.markIntact(request.id());
-              }
-              return LockScripts.release(runner, keys, caller, request.id());
-            })
+        .thenCompose(stored -> {
+          if (valueOf(stored).heldUnits() > 0) {
+            pendingReleases.markIntact(request.id());
+          }
+          return LockScripts.release(runner, keys, caller, request.id());
+        })
         .handle((released, failure) -> null);
   }
 
@@ -214,27 +210,24 @@ final class FailoverRecovery {
     }
     long sentNanos = shard.storeContext.time().nanos();
     return reclaim(caller, grant)
-        .thenApply(
-            stored -> {
-              if (stored) {
-                grant
-                    .request()
-                    .leaseTime()
-                    .ifPresent(
-                        time -> session.restoredLeaseTimes().add(request.id(), sentNanos, time));
-              }
-              return lost && stored ? new MovedRequest(true, grant.units()) : moved;
-            });
+        .thenApply(stored -> {
+          if (stored) {
+            grant
+                .request()
+                .leaseTime()
+                .ifPresent(time -> session.restoredLeaseTimes().add(request.id(), sentNanos, time));
+          }
+          return lost && stored ? new MovedRequest(true, grant.units()) : moved;
+        });
   }
 
   private CompletionStage<Boolean> reclaim(SessionIdentity caller, HeldGrant grant) {
     LockKeys keys = shard.keys.lock(grant.request().resource());
     return LockScripts.reclaim(runner, keys, caller, grant, shard.clientDescription())
-        .thenCompose(
-            result ->
-                result.mustRepeat()
-                    ? reclaim(caller, grant)
-                    : CompletableFuture.completedFuture(valueOf(result) == HoldAnswer.STORED));
+        .thenCompose(result ->
+            result.mustRepeat()
+                ? reclaim(caller, grant)
+                : CompletableFuture.completedFuture(valueOf(result) == HoldAnswer.STORED));
   }
 
   private CompletionStage<Void> reconcile(
@@ -260,16 +253,15 @@ final class FailoverRecovery {
   private CompletionStage<Void> releaseExcessUnits(SessionIdentity caller, Known request) {
     LockKeys keys = shard.keys.lock(request.resource());
     return LockScripts.shrink(runner, keys, caller, request.id(), request.units())
-        .thenCompose(
-            result -> {
-              if (result.mustRepeat()) {
-                return releaseExcessUnits(caller, request);
-              }
-              if (valueOf(result) == ShrinkAnswer.NOT_HOLDING) {
-                reportLost(request.id());
-              }
-              return CompletableFuture.completedFuture(null);
-            });
+        .thenCompose(result -> {
+          if (result.mustRepeat()) {
+            return releaseExcessUnits(caller, request);
+          }
+          if (valueOf(result) == ShrinkAnswer.NOT_HOLDING) {
+            reportLost(request.id());
+          }
+          return CompletableFuture.completedFuture(null);
+        });
   }
 
   /** At once, because the lock may have another holder long before the recovery ends. */
@@ -288,11 +280,10 @@ final class FailoverRecovery {
 
   private void cancelQueuedRequest(SessionIdentity caller, Known request) {
     LockScripts.release(runner, shard.keys.lock(request.resource()), caller, request.id())
-        .whenComplete(
-            (reply, failure) -> {
-              if (failure != null) {
-                LOGGER.log(Level.DEBUG, "Releasing request " + request.id() + " failed", failure);
-              }
-            });
+        .whenComplete((reply, failure) -> {
+          if (failure != null) {
+            LOGGER.log(Level.DEBUG, "Releasing request " + request.id() + " failed", failure);
+          }
+        });
   }
 }

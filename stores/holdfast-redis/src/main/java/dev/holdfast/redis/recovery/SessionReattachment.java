@@ -63,31 +63,29 @@ public final class SessionReattachment {
     session
         .subscription()
         .subscribe(connection, attaching.id())
-        .thenCompose(
-            subscribed ->
-                SessionScripts.renew(
-                    session.renewalRunner(connection), shard.keys, attaching.identity(), List.of()))
-        .whenComplete(
-            (reply, failure) -> {
-              if (failure != null) {
-                retryLater(attaching, failure);
-              } else if (reply.status() == ScriptResult.Status.DONE) {
-                SessionState attached = attaching.attachedAs(attaching.id());
-                completeAttach(
-                    () -> session.compareAndSetState(attaching, attached),
-                    () -> {},
-                    /* replacedIds= */ List.of(),
-                    sentNanos,
-                    /* serverChanged= */ false,
-                    /* lostGrants= */ Set.of());
-                session.messages().reportRevocations(reply.get().revocations());
-              } else if (reply.status() == ScriptResult.Status.GONE) {
-                session.markExpired(attaching);
-              } else {
-                connection.fail(
-                    new ConnectionDownException("a newer connection has taken over the session"));
-              }
-            });
+        .thenCompose(subscribed ->
+            SessionScripts.renew(
+                session.renewalRunner(connection), shard.keys, attaching.identity(), List.of()))
+        .whenComplete((reply, failure) -> {
+          if (failure != null) {
+            retryLater(attaching, failure);
+          } else if (reply.status() == ScriptResult.Status.DONE) {
+            SessionState attached = attaching.attachedAs(attaching.id());
+            completeAttach(
+                () -> session.compareAndSetState(attaching, attached),
+                () -> {},
+                /* replacedIds= */ List.of(),
+                sentNanos,
+                /* serverChanged= */ false,
+                /* lostGrants= */ Set.of());
+            session.messages().reportRevocations(reply.get().revocations());
+          } else if (reply.status() == ScriptResult.Status.GONE) {
+            session.markExpired(attaching);
+          } else {
+            connection.fail(
+                new ConnectionDownException("a newer connection has taken over the session"));
+          }
+        });
   }
 
   /**
@@ -108,29 +106,27 @@ public final class SessionReattachment {
         .subscription()
         .subscribe(attaching.connection(), newId)
         .thenCompose(subscribed -> recovery.moveToNewSession(attaching.allIds(), newId))
-        .whenComplete(
-            (lostGrants, failure) -> {
-              if (failure != null) {
+        .whenComplete((lostGrants, failure) -> {
+          if (failure != null) {
+            shard.sessionsByChannel.remove(newChannel);
+            attaching.connection().subscriptions().unsubscribe(newChannel);
+            // Unused ids would crowd out those that a grace period awaits.
+            boolean forgotten =
+                recovery.wasRefused(failure) && session.compareAndSetState(recovering, attaching);
+            retryLater(forgotten ? attaching : recovering, failure);
+            return;
+          }
+          completeAttach(
+              () -> switchToNewSession(recovering, newId),
+              () -> {
                 shard.sessionsByChannel.remove(newChannel);
-                attaching.connection().subscriptions().unsubscribe(newChannel);
-                // Unused ids would crowd out those that a grace period awaits.
-                boolean forgotten =
-                    recovery.wasRefused(failure)
-                        && session.compareAndSetState(recovering, attaching);
-                retryLater(forgotten ? attaching : recovering, failure);
-                return;
-              }
-              completeAttach(
-                  () -> switchToNewSession(recovering, newId),
-                  () -> {
-                    shard.sessionsByChannel.remove(newChannel);
-                    closeIfSessionEnded(attaching.connection(), newId);
-                  },
-                  attaching.allIds(),
-                  sentNanos,
-                  /* serverChanged= */ true,
-                  lostGrants);
-            });
+                closeIfSessionEnded(attaching.connection(), newId);
+              },
+              attaching.allIds(),
+              sentNanos,
+              /* serverChanged= */ true,
+              lostGrants);
+        });
   }
 
   /**
@@ -146,19 +142,17 @@ public final class SessionReattachment {
       Set<RequestId> lostGrants) {
     long renewedNanos = session.replicaConfirmation().validityStartNanos(sentNanos);
     var events = session.events();
-    events.execute(
-        () -> {
-          if (transition.getAsBoolean()) {
-            session.renewalSlack().onReattached(renewedNanos);
-            events.deliverNow(
-                listener -> listener.onAttached(renewedNanos, serverChanged, lostGrants));
-            reportReclaimed();
-            // Last, because the report can end the grace period: losses must be visible by then.
-            shard.grace.onSessionsEnded(replacedIds, /* closed= */ false);
-          } else {
-            ifSuperseded.run();
-          }
-        });
+    events.execute(() -> {
+      if (transition.getAsBoolean()) {
+        session.renewalSlack().onReattached(renewedNanos);
+        events.deliverNow(listener -> listener.onAttached(renewedNanos, serverChanged, lostGrants));
+        reportReclaimed();
+        // Last, because the report can end the grace period: losses must be visible by then.
+        shard.grace.onSessionsEnded(replacedIds, /* closed= */ false);
+      } else {
+        ifSuperseded.run();
+      }
+    });
   }
 
   private void reportReclaimed() {
@@ -187,12 +181,11 @@ public final class SessionReattachment {
       return;
     }
     SessionScripts.close(connection, shard.keys, connection.sessionIdentity(newId), "")
-        .whenComplete(
-            (reply, failure) -> {
-              if (failure != null) {
-                LOGGER.log(Level.DEBUG, "Closing an abandoned session failed", failure);
-              }
-            });
+        .whenComplete((reply, failure) -> {
+          if (failure != null) {
+            LOGGER.log(Level.DEBUG, "Closing an abandoned session failed", failure);
+          }
+        });
   }
 
   private void retryLater(SessionState attaching, Throwable failure) {

@@ -59,25 +59,23 @@ public final class HashCommands {
         name,
         connection ->
             HashScripts.acquire(connection, name, ownerField(id.value()), sequence, millis)
-                .thenCompose(
-                    reply -> {
-                      if (reply instanceof HashScripts.Busy busy) {
-                        return completedFuture(
-                            new Attempt(connection, Optional.of(busy.remaining())));
-                      }
-                      if (reply instanceof HashScripts.NotALock) {
-                        throw errors
-                            .forServer(connection.server())
-                            .refused(
-                                "layout=redisson uses the lock's name as a key, and the key '"
-                                    + name
-                                    + "' holds data that is not an RLock; choose another lock name",
-                                name,
-                                null);
-                      }
-                      return awaitReplication(
-                          connection, name, new Attempt(connection, Optional.empty()));
-                    }));
+                .thenCompose(reply -> {
+                  if (reply instanceof HashScripts.Busy busy) {
+                    return completedFuture(new Attempt(connection, Optional.of(busy.remaining())));
+                  }
+                  if (reply instanceof HashScripts.NotALock) {
+                    throw errors
+                        .forServer(connection.server())
+                        .refused(
+                            "layout=redisson uses the lock's name as a key, and the key '"
+                                + name
+                                + "' holds data that is not an RLock; choose another lock name",
+                            name,
+                            null);
+                  }
+                  return awaitReplication(
+                      connection, name, new Attempt(connection, Optional.empty()));
+                }));
   }
 
   /**
@@ -104,11 +102,10 @@ public final class HashCommands {
                     expiry,
                     channel(name),
                     connection.usesShardedPubSub())
-                .thenCompose(
-                    reply ->
-                        reply.wasHeld() && durable
-                            ? awaitReplication(connection, name, true)
-                            : completedFuture(reply.wasHeld())));
+                .thenCompose(reply ->
+                    reply.wasHeld() && durable
+                        ? awaitReplication(connection, name, true)
+                        : completedFuture(reply.wasHeld())));
   }
 
   /**
@@ -183,17 +180,14 @@ public final class HashCommands {
   private <T> CompletionStage<T> call(
       String name, Function<ShardConnection, CompletionStage<T>> call) {
     return translateErrors(connectionFor(name), errors, name)
-        .thenCompose(
-            connection ->
-                translateErrors(
-                    call.apply(connection), errors.forServer(connection.server()), name));
+        .thenCompose(connection ->
+            translateErrors(call.apply(connection), errors.forServer(connection.server()), name));
   }
 
   private static <T> CompletionStage<T> translateErrors(
       CompletionStage<T> call, RedisErrors errors, String name) {
-    return call.exceptionally(
-        failure -> {
-          throw errors.translate(failure, name);
-        });
+    return call.exceptionally(failure -> {
+      throw errors.translate(failure, name);
+    });
   }
 }

@@ -54,15 +54,14 @@ final class HashLease {
     long renewalCountAtSend = state.renewalCount;
     return state
         .onDispatcher(state.hashes.acquire(name, id, sequence, expiryMillis()))
-        .thenCompose(
-            attempt -> {
-              held = attempt.holderRemaining().isEmpty();
-              // A session renewal that began during the acquire may have skipped this hash, so
-              // renew it here.
-              return renewalCountAtSend == state.renewalCount
-                  ? completedFuture(attempt)
-                  : renew().thenApply(renewed -> attempt);
-            });
+        .thenCompose(attempt -> {
+          held = attempt.holderRemaining().isEmpty();
+          // A session renewal that began during the acquire may have skipped this hash, so
+          // renew it here.
+          return renewalCountAtSend == state.renewalCount
+              ? completedFuture(attempt)
+              : renew().thenApply(renewed -> attempt);
+        });
   }
 
   /** Extends the hash if it is held; returns whether it still is. */
@@ -101,20 +100,18 @@ final class HashLease {
     if (expiry.lease() >= 0 && expiry.lease() < millis(ttl)) {
       trackShortWrite(write, expiry.lease());
     }
-    return write.thenApply(
-        found -> {
-          held &= found;
-          return held;
-        });
+    return write.thenApply(found -> {
+      held &= found;
+      return held;
+    });
   }
 
   private void trackShortWrite(CompletionStage<Boolean> write, long millis) {
     CompletionStage<Boolean> ended =
-        write.exceptionally(
-            failure -> {
-              unconfirmedMillis = Math.min(unconfirmedMillis, millis);
-              return false;
-            });
+        write.exceptionally(failure -> {
+          unconfirmedMillis = Math.min(unconfirmedMillis, millis);
+          return false;
+        });
     shortWrites = CompletableFuture.allOf(shortWrites, ended.toCompletableFuture());
   }
 

@@ -31,22 +31,20 @@ final class NativeSessionListener extends ForwardingSessionListener {
    */
   @Override
   public void onGrant(RequestId id, ResourceId resource, Grant grant) {
-    state.events.execute(
-        () -> {
-          RedissonRequest request = state.requests.get(id);
-          if (request != null) {
-            request.retryOrVerify();
-          }
-        });
+    state.events.execute(() -> {
+      RedissonRequest request = state.requests.get(id);
+      if (request != null) {
+        request.retryOrVerify();
+      }
+    });
   }
 
   @Override
   public void onDetached() {
-    state.events.forward(
-        listener -> {
-          state.disconnectCount++;
-          listener.onDetached();
-        });
+    state.events.forward(listener -> {
+      state.disconnectCount++;
+      listener.onDetached();
+    });
   }
 
   /**
@@ -56,14 +54,13 @@ final class NativeSessionListener extends ForwardingSessionListener {
    */
   @Override
   public void onAttached(long sentNanos, boolean processChanged, Set<RequestId> missing) {
-    state.events.forward(
-        listener -> {
-          listener.onAttached(staleTimestampNanos, processChanged, missing);
-          // The engine drops missing requests without releasing them, so release their hashes here.
-          missing.stream()
-              .map(state.requests::remove)
-              .filter(Objects::nonNull)
-              .forEach(RedissonRequest::abandon);
-        });
+    state.events.forward(listener -> {
+      listener.onAttached(staleTimestampNanos, processChanged, missing);
+      // The engine drops missing requests without releasing them, so release their hashes here.
+      missing.stream()
+          .map(state.requests::remove)
+          .filter(Objects::nonNull)
+          .forEach(RedissonRequest::abandon);
+    });
   }
 }

@@ -81,20 +81,18 @@ final class RedissonRequest {
   }
 
   CompletionStage<RequestAnswer> request(Optional<Duration> leaseTime) {
-    return enqueue(
-        () ->
-            attempt()
-                .thenApply(
-                    result -> {
-                      if (result instanceof RequestAnswer.Granted) {
-                        // If this fails, the engine's own timer still ends the lease.
-                        leaseTime.ifPresent(this::startLeaseTime);
-                      } else if (!(result instanceof RequestAnswer.Queued)) {
-                        cancel();
-                        unregister();
-                      }
-                      return result;
-                    }));
+    return enqueue(() ->
+        attempt()
+            .thenApply(result -> {
+              if (result instanceof RequestAnswer.Granted) {
+                // If this fails, the engine's own timer still ends the lease.
+                leaseTime.ifPresent(this::startLeaseTime);
+              } else if (!(result instanceof RequestAnswer.Queued)) {
+                cancel();
+                unregister();
+              }
+              return result;
+            }));
   }
 
   /**
@@ -112,15 +110,14 @@ final class RedissonRequest {
       return completedFuture(true);
     }
     retryQueued = true;
-    return enqueue(
-        () -> {
-          retryQueued = false;
-          return granted || cancelled || state.events.hasEnded()
-              ? completedFuture(true)
-              : attempt()
-                  .whenComplete((result, failure) -> reportRetryResult(result))
-                  .thenApply(result -> true);
-        });
+    return enqueue(() -> {
+      retryQueued = false;
+      return granted || cancelled || state.events.hasEnded()
+          ? completedFuture(true)
+          : attempt()
+              .whenComplete((result, failure) -> reportRetryResult(result))
+              .thenApply(result -> true);
+    });
   }
 
   private void reportRetryResult(@Nullable RequestAnswer result) {
@@ -156,34 +153,30 @@ final class RedissonRequest {
   private CompletionStage<RequestAnswer> requestNative(long disconnectsAtStart) {
     return state
         .onDispatcher(nativeSession.request(request))
-        .thenCompose(
-            result -> {
-              if (!(result instanceof RequestAnswer.Granted nativeGrant)) {
-                dropHash();
-                return completedFuture(result);
-              }
-              if (hash != null && hash.sequence() == nativeGrant.grant().sequence()) {
-                return toRequestAnswer(hash, disconnectsAtStart);
-              }
-              dropHash();
-              HashLease newHash =
-                  new HashLease(
-                      state, request, nativeGrant.grant().sequence(), nativeSession.ttl());
-              hash = newHash;
-              return acquire(newHash)
-                  .thenCompose(done -> toRequestAnswer(newHash, disconnectsAtStart));
-            });
+        .thenCompose(result -> {
+          if (!(result instanceof RequestAnswer.Granted nativeGrant)) {
+            dropHash();
+            return completedFuture(result);
+          }
+          if (hash != null && hash.sequence() == nativeGrant.grant().sequence()) {
+            return toRequestAnswer(hash, disconnectsAtStart);
+          }
+          dropHash();
+          HashLease newHash =
+              new HashLease(state, request, nativeGrant.grant().sequence(), nativeSession.ttl());
+          hash = newHash;
+          return acquire(newHash).thenCompose(done -> toRequestAnswer(newHash, disconnectsAtStart));
+        });
   }
 
   private CompletionStage<Void> acquire(HashLease target) {
     return target
         .acquire()
-        .thenAccept(
-            attempt -> {
-              if (!target.isHeld() && request.mayWait() && !cancelled) {
-                watch.start(attempt.connection(), attempt.holderRemaining().orElse(Duration.ZERO));
-              }
-            });
+        .thenAccept(attempt -> {
+          if (!target.isHeld() && request.mayWait() && !cancelled) {
+            watch.start(attempt.connection(), attempt.holderRemaining().orElse(Duration.ZERO));
+          }
+        });
   }
 
   private CompletionStage<RequestAnswer> toRequestAnswer(
@@ -248,18 +241,17 @@ final class RedissonRequest {
     }
     return current
         .renew()
-        .thenAccept(
-            held -> {
-              if (!isHolding(current)) {
-                return;
-              }
-              if (held) {
-                // Subscribe again, because the connection may have been replaced.
-                watch.schedule(this::subscribeToForcedUnlock, WATCH_DELAY);
-              } else {
-                reportLoss();
-              }
-            });
+        .thenAccept(held -> {
+          if (!isHolding(current)) {
+            return;
+          }
+          if (held) {
+            // Subscribe again, because the connection may have been replaced.
+            watch.schedule(this::subscribeToForcedUnlock, WATCH_DELAY);
+          } else {
+            reportLoss();
+          }
+        });
   }
 
   private boolean isHolding(HashLease current) {
@@ -276,11 +268,8 @@ final class RedissonRequest {
         () ->
             state
                 .onDispatcher(state.hashes.connectionFor(request.resource().name()))
-                .thenCompose(
-                    connection ->
-                        granted && !cancelled
-                            ? watch.subscribe(connection)
-                            : completedFuture(null)));
+                .thenCompose(connection ->
+                    granted && !cancelled ? watch.subscribe(connection) : completedFuture(null)));
   }
 
   private CompletionStage<Boolean> verify() {
@@ -292,18 +281,16 @@ final class RedissonRequest {
         .verify()
         // Renew the native session first: if the cause is a revocation, it is then reported as a
         // revocation rather than a loss.
-        .thenCompose(
-            held ->
-                held
-                    ? completedFuture(true)
-                    : state.onDispatcher(nativeSession.renew()).thenApply(result -> false))
-        .thenApply(
-            held -> {
-              if (!held && isHolding(current)) {
-                reportLoss();
-              }
-              return held;
-            });
+        .thenCompose(held ->
+            held
+                ? completedFuture(true)
+                : state.onDispatcher(nativeSession.renew()).thenApply(result -> false))
+        .thenApply(held -> {
+          if (!held && isHolding(current)) {
+            reportLoss();
+          }
+          return held;
+        });
   }
 
   private void reportLoss() {
@@ -318,14 +305,13 @@ final class RedissonRequest {
     return state
         .onDispatcher(nativeSession.settle(request.resource(), request.id(), leaseTime))
         .thenCombine(extend(), (result, renewed) -> result)
-        .whenComplete(
-            (result, failure) -> {
-              if (result == SettleAnswer.NOT_HOLDING) {
-                // The engine sends no release after NOT_HOLDING. Reporting a loss makes it send
-                // one, which deletes the hash.
-                reportLoss();
-              }
-            });
+        .whenComplete((result, failure) -> {
+          if (result == SettleAnswer.NOT_HOLDING) {
+            // The engine sends no release after NOT_HOLDING. Reporting a loss makes it send
+            // one, which deletes the hash.
+            reportLoss();
+          }
+        });
   }
 
   CompletionStage<Boolean> holdHashAtLeast(Duration minimum) {
@@ -341,30 +327,26 @@ final class RedissonRequest {
   /** Releases the hash and then, even if that fails, the native lock. */
   CompletionStage<ReleaseAnswer> release() {
     cancel();
-    return enqueue(
-        () -> {
-          // If the request was never granted, ignore a failed release and let the hash expire.
-          CompletionStage<ExpireReply> hashRelease =
-              granted ? releaseHash() : releaseHash().exceptionally(failure -> ExpireReply.NONE);
-          return hashRelease
-              .handle(
-                  (result, failure) -> {
-                    hashMayBeReleased |=
-                        failure == null
-                            ? result.wasHeld()
-                            : !RedisErrors.isSlotMigrating(failure)
-                                && !RedisErrors.isReplicaError(failure);
-                    return result == ExpireReply.NOTIFIED;
-                  })
-              .thenCompose(notified -> notified ? yieldToRedisson() : completedFuture(true))
-              .thenCompose(ready -> releaseNative())
-              .thenApply(
-                  result -> {
-                    nativeReleased |= result.outcome() == ReleaseAnswer.Outcome.RELEASED;
-                    return result;
-                  })
-              .thenCombine(hashRelease, this::toReleaseAnswer);
-        });
+    return enqueue(() -> {
+      // If the request was never granted, ignore a failed release and let the hash expire.
+      CompletionStage<ExpireReply> hashRelease =
+          granted ? releaseHash() : releaseHash().exceptionally(failure -> ExpireReply.NONE);
+      return hashRelease
+          .handle((result, failure) -> {
+            hashMayBeReleased |=
+                failure == null
+                    ? result.wasHeld()
+                    : !RedisErrors.isSlotMigrating(failure) && !RedisErrors.isReplicaError(failure);
+            return result == ExpireReply.NOTIFIED;
+          })
+          .thenCompose(notified -> notified ? yieldToRedisson() : completedFuture(true))
+          .thenCompose(ready -> releaseNative())
+          .thenApply(result -> {
+            nativeReleased |= result.outcome() == ReleaseAnswer.Outcome.RELEASED;
+            return result;
+          })
+          .thenCombine(hashRelease, this::toReleaseAnswer);
+    });
   }
 
   private void unregister() {

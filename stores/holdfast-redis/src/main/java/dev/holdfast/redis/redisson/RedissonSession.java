@@ -76,19 +76,17 @@ public final class RedissonSession implements ExclusiveOnlySession, ExtendableSe
 
   @Override
   public CompletionStage<RenewAnswer> renew(List<Known> heldRequests) {
-    return state.callOnDispatcher(
-        () -> {
-          state.renewalCount++;
-          // Renew the native session first, so that an ended session extends no hash and a
-          // revocation is not reported as a loss.
-          return state
-              .onDispatcher(nativeSession.renew(heldRequests))
-              .thenCompose(
-                  result ->
-                      result == RenewAnswer.GONE
-                          ? completedFuture(result)
-                          : renewHashes().thenApply(renewed -> result));
-        });
+    return state.callOnDispatcher(() -> {
+      state.renewalCount++;
+      // Renew the native session first, so that an ended session extends no hash and a
+      // revocation is not reported as a loss.
+      return state
+          .onDispatcher(nativeSession.renew(heldRequests))
+          .thenCompose(result ->
+              result == RenewAnswer.GONE
+                  ? completedFuture(result)
+                  : renewHashes().thenApply(renewed -> result));
+    });
   }
 
   private CompletionStage<Void> renewHashes() {
@@ -106,43 +104,39 @@ public final class RedissonSession implements ExclusiveOnlySession, ExtendableSe
     if (!ExclusiveOnlySession.isExclusiveLock(request)) {
       return refuse("shared locks", request.resource());
     }
-    return state.callOnDispatcher(
-        () ->
-            state
-                .requests
-                .computeIfAbsent(
-                    request.id(),
-                    id -> new RedissonRequest(state, nativeSession, request, renewals))
-                .request(request.leaseTime()));
+    return state.callOnDispatcher(() ->
+        state
+            .requests
+            .computeIfAbsent(
+                request.id(), id -> new RedissonRequest(state, nativeSession, request, renewals))
+            .request(request.leaseTime()));
   }
 
   @Override
   public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
-    return state.callOnDispatcher(
-        () -> {
-          RedissonRequest trackedRequest = state.requests.get(id);
-          // A forced revocation releases another client's request, which this session does not
-          // track. Sequence 0 matches any grant.
-          return trackedRequest != null
-              ? trackedRequest.release()
-              : state
-                  .hashes
-                  .release(resource.name(), id, 0)
-                  .thenCompose(released -> nativeSession.release(resource, id));
-        });
+    return state.callOnDispatcher(() -> {
+      RedissonRequest trackedRequest = state.requests.get(id);
+      // A forced revocation releases another client's request, which this session does not
+      // track. Sequence 0 matches any grant.
+      return trackedRequest != null
+          ? trackedRequest.release()
+          : state
+              .hashes
+              .release(resource.name(), id, 0)
+              .thenCompose(released -> nativeSession.release(resource, id));
+    });
   }
 
   /** Starts the lease time of a request that was granted after a wait. */
   @Override
   public CompletionStage<SettleAnswer> settle(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return state.callOnDispatcher(
-        () -> {
-          RedissonRequest trackedRequest = state.requests.get(id);
-          return trackedRequest == null
-              ? completedFuture(SettleAnswer.NOT_HOLDING)
-              : trackedRequest.startLeaseTime(leaseTime);
-        });
+    return state.callOnDispatcher(() -> {
+      RedissonRequest trackedRequest = state.requests.get(id);
+      return trackedRequest == null
+          ? completedFuture(SettleAnswer.NOT_HOLDING)
+          : trackedRequest.startLeaseTime(leaseTime);
+    });
   }
 
   @Override
@@ -180,15 +174,14 @@ public final class RedissonSession implements ExclusiveOnlySession, ExtendableSe
     if (nativeResult != HoldAnswer.STORED) {
       return completedFuture(nativeResult);
     }
-    return state.callOnDispatcher(
-        () -> {
-          RedissonRequest trackedRequest = state.requests.get(id);
-          return trackedRequest == null
-              ? completedFuture(HoldAnswer.NOT_HOLDING)
-              : change
-                  .apply(trackedRequest)
-                  .thenApply(held -> held ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING);
-        });
+    return state.callOnDispatcher(() -> {
+      RedissonRequest trackedRequest = state.requests.get(id);
+      return trackedRequest == null
+          ? completedFuture(HoldAnswer.NOT_HOLDING)
+          : change
+              .apply(trackedRequest)
+              .thenApply(held -> held ? HoldAnswer.STORED : HoldAnswer.NOT_HOLDING);
+    });
   }
 
   /** Acknowledges the revocation of a request. */
@@ -204,17 +197,14 @@ public final class RedissonSession implements ExclusiveOnlySession, ExtendableSe
 
   @Override
   public CompletionStage<Void> close() {
-    return state.callOnDispatcher(
-        () -> {
-          state.events.close();
-          CompletionStage<Void> hashes =
-              Futures.forEach(state.requests.values(), RedissonRequest::close);
-          state.requests.clear();
-          // Releases in flight still need the session. A hash that cannot be released expires.
-          return hashes
-              .handle((released, failure) -> true)
-              .thenCompose(done -> nativeSession.close());
-        });
+    return state.callOnDispatcher(() -> {
+      state.events.close();
+      CompletionStage<Void> hashes =
+          Futures.forEach(state.requests.values(), RedissonRequest::close);
+      state.requests.clear();
+      // Releases in flight still need the session. A hash that cannot be released expires.
+      return hashes.handle((released, failure) -> true).thenCompose(done -> nativeSession.close());
+    });
   }
 
   @Override

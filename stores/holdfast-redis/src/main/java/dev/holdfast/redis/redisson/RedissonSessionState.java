@@ -69,16 +69,14 @@ final class RedissonSessionState {
    */
   <T> CompletionStage<T> onDispatcher(CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    stage.whenComplete(
-        (value, failure) ->
-            events.execute(
-                () -> {
-                  if (failure == null) {
-                    result.complete(value);
-                  } else {
-                    result.completeExceptionally(failure);
-                  }
-                }));
+    stage.whenComplete((value, failure) ->
+        events.execute(() -> {
+          if (failure == null) {
+            result.complete(value);
+          } else {
+            result.completeExceptionally(failure);
+          }
+        }));
     return result;
   }
 

@@ -79,9 +79,8 @@ public final class RedissonViews {
         new LockView.Party("Redisson " + owner.client(), "", 0, owner.thread(), "");
     Stream<LockView.Waiter> nativeHoldersAsWaiters =
         view.holders().stream()
-            .map(
-                next ->
-                    new LockView.Waiter(next.party(), Optional.of(next.since()), "", next.units()));
+            .map(next ->
+                new LockView.Waiter(next.party(), Optional.of(next.since()), "", next.units()));
     return new LockView(
         view.name(),
         List.of(new LockView.Holder(redissonClient, Instant.EPOCH, owner.remaining(), 0)),
@@ -119,22 +118,17 @@ public final class RedissonViews {
     return primaries
         .get(server)
         .scanHashes(position[1], RedisGlob.of(pattern))
-        .thenCompose(
-            found -> {
-              String nextServerCursor =
-                  server + 1 < primaries.size()
-                      ? topology + (server + 1) + " 0"
-                      : NATIVE_CURSOR_PREFIX;
-              String next =
-                  found.last() ? nextServerCursor : topology + server + " " + found.cursor();
-              List<CompletableFuture<Optional<LockSummary>>> summaries =
-                  found.keys().stream().filter(pattern::matches).map(this::summary).toList();
-              return CompletableFuture.allOf(summaries.toArray(CompletableFuture<?>[]::new))
-                  .thenApply(
-                      done ->
-                          summaries.stream().flatMap(it -> Futures.resultOf(it).stream()).toList())
-                  .thenApply(locks -> new ListPage(locks, Optional.of(next)));
-            });
+        .thenCompose(found -> {
+          String nextServerCursor =
+              server + 1 < primaries.size() ? topology + (server + 1) + " 0" : NATIVE_CURSOR_PREFIX;
+          String next = found.last() ? nextServerCursor : topology + server + " " + found.cursor();
+          List<CompletableFuture<Optional<LockSummary>>> summaries =
+              found.keys().stream().filter(pattern::matches).map(this::summary).toList();
+          return CompletableFuture.allOf(summaries.toArray(CompletableFuture<?>[]::new))
+              .thenApply(
+                  done -> summaries.stream().flatMap(it -> Futures.resultOf(it).stream()).toList())
+              .thenApply(locks -> new ListPage(locks, Optional.of(next)));
+        });
   }
 
   private CompletableFuture<Optional<LockSummary>> summary(String name) {
@@ -142,20 +136,16 @@ public final class RedissonViews {
         .inspect(name)
         .toCompletableFuture()
         // SCAN also returns the keys that the user's ACL excludes.
-        .exceptionallyCompose(
-            failure ->
-                RedisErrors.isForbiddenKey(failure)
-                    ? completedFuture(Optional.empty())
-                    : failedFuture(failure))
-        .thenCompose(
-            owner ->
-                owner.isEmpty()
-                    ? completedFuture(Optional.empty())
-                    : nativeView
-                        .apply(new ResourceId(ResourceKind.LOCK, name))
-                        .thenApply(
-                            view ->
-                                Optional.of(
-                                    LockSummary.of(withRedissonHolder(owner.get(), view)))));
+        .exceptionallyCompose(failure ->
+            RedisErrors.isForbiddenKey(failure)
+                ? completedFuture(Optional.empty())
+                : failedFuture(failure))
+        .thenCompose(owner ->
+            owner.isEmpty()
+                ? completedFuture(Optional.empty())
+                : nativeView
+                    .apply(new ResourceId(ResourceKind.LOCK, name))
+                    .thenApply(view ->
+                        Optional.of(LockSummary.of(withRedissonHolder(owner.get(), view)))));
   }
 }

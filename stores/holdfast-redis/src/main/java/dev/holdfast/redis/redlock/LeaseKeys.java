@@ -118,15 +118,14 @@ final class LeaseKeys {
       onResult.accept(new QuorumExtend.Result.Lost());
       return;
     }
-    extend(
-        result -> {
-          if (!released
-              && result instanceof QuorumExtend.Result.Extended
-              && proposed.minimumHoldVersion() > confirmedCommands.minimumHoldVersion()) {
-            confirmedCommands = proposed;
-          }
-          onResult.accept(released ? new QuorumExtend.Result.Lost() : result);
-        });
+    extend(result -> {
+      if (!released
+          && result instanceof QuorumExtend.Result.Extended
+          && proposed.minimumHoldVersion() > confirmedCommands.minimumHoldVersion()) {
+        confirmedCommands = proposed;
+      }
+      onResult.accept(released ? new QuorumExtend.Result.Lost() : result);
+    });
   }
 
   /** Makes the lease time last at least this long from now, and stores it as the keys' expiry. */

@@ -63,11 +63,10 @@ final class LockListingPage {
         .scan(
             current.equals(epoch) ? scanCursor : START,
             RedisGlob.literal(prefix) + RedisGlob.of(pattern))
-        .handle(
-            (found, failure) ->
-                failure == null
-                    ? inspect(found.keys(), next(found, current))
-                    : skipNode(redlock.nodeFailure(node, failure, "")))
+        .handle((found, failure) ->
+            failure == null
+                ? inspect(found.keys(), next(found, current))
+                : skipNode(redlock.nodeFailure(node, failure, "")))
         .thenCompose(page -> page);
   }
 
@@ -98,14 +97,13 @@ final class LockListingPage {
             .map(name -> new QuorumInspect(redlock, name).view())
             .toList();
     return CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            all ->
-                new ListPage(
-                    views.stream()
-                        .map(Futures::resultOf)
-                        .filter(view -> !view.holders().isEmpty())
-                        .map(LockSummary::of)
-                        .toList(),
-                    next));
+        .thenApply(all ->
+            new ListPage(
+                views.stream()
+                    .map(Futures::resultOf)
+                    .filter(view -> !view.holders().isEmpty())
+                    .map(LockSummary::of)
+                    .toList(),
+                next));
   }
 }

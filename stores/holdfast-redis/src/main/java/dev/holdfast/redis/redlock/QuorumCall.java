@@ -65,14 +65,12 @@ abstract sealed class QuorumCall permits QuorumAcquire, QuorumExtend, QuorumInsp
       CompletionStage<T> command,
       BiConsumer<@Nullable T, @Nullable Throwable> handler) {
     pending.set(node.index());
-    command.whenComplete(
-        (reply, failure) ->
-            serial.run(
-                () -> {
-                  pending.clear(node.index());
-                  handler.accept(reply, failure);
-                  unlessFinished(this::decide);
-                }));
+    command.whenComplete((reply, failure) ->
+        serial.run(() -> {
+          pending.clear(node.index());
+          handler.accept(reply, failure);
+          unlessFinished(this::decide);
+        }));
   }
 
   final void restartTimeout() {

@@ -75,14 +75,13 @@ final class QuorumExtend extends QuorumCall {
   /** Sends the extension to all nodes. */
   void start(KeyCommands commands, long millis) {
     stallDeadlineNanos = redlock.now() + TimeUnit.MILLISECONDS.toNanos(millis) / TIMEOUTS_PER_TTL;
-    fanOut(
-        node -> {
-          ShardConnection connection = node.connectionForExtension();
-          expectReply(
-              node,
-              node.track(commands.extend(connection, millis, /* restore= */ false)),
-              (reply, failure) -> onReply(node, connection, reply, failure));
-        });
+    fanOut(node -> {
+      ShardConnection connection = node.connectionForExtension();
+      expectReply(
+          node,
+          node.track(commands.extend(connection, millis, /* restore= */ false)),
+          (reply, failure) -> onReply(node, connection, reply, failure));
+    });
     decide();
   }
 
@@ -94,13 +93,12 @@ final class QuorumExtend extends QuorumCall {
     boolean missing = isMissing(node, reply);
     if (missing) {
       var unused =
-          succeeded.thenRun(
-              () -> {
-                // The key may have been verified in the meantime.
-                if (isMissing(node, reply)) {
-                  restore.accept(node, connection);
-                }
-              });
+          succeeded.thenRun(() -> {
+            // The key may have been verified in the meantime.
+            if (isMissing(node, reply)) {
+              restore.accept(node, connection);
+            }
+          });
     }
     if (isFinished()) {
       return;

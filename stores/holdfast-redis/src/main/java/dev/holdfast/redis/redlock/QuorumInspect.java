@@ -49,19 +49,17 @@ final class QuorumInspect extends QuorumCall {
   }
 
   CompletableFuture<Optional<HeldLock>> start() {
-    serial.run(
-        () -> {
-          fanOut(this::send);
-          decide();
-        });
+    serial.run(() -> {
+      fanOut(this::send);
+      decide();
+    });
     return done;
   }
 
   CompletableFuture<LockView> view() {
     return start()
-        .thenApply(
-            found ->
-                new LockView(lockName, found.map(HeldLock::holder).stream().toList(), List.of()));
+        .thenApply(found ->
+            new LockView(lockName, found.map(HeldLock::holder).stream().toList(), List.of()));
   }
 
   private void send(RedlockNode node) {
@@ -84,9 +82,8 @@ final class QuorumInspect extends QuorumCall {
 
   private void onReply(Optional<PlainLockScripts.Holder> found) {
     replies++;
-    found.ifPresent(
-        holder ->
-            holders.computeIfAbsent(holder.leaseValue(), value -> new ArrayList<>()).add(holder));
+    found.ifPresent(holder ->
+        holders.computeIfAbsent(holder.leaseValue(), value -> new ArrayList<>()).add(holder));
   }
 
   /**
@@ -123,9 +120,8 @@ final class QuorumInspect extends QuorumCall {
   private boolean isUnanimous(List<PlainLockScripts.Holder> matching) {
     PlainLockScripts.Holder first = matching.get(0);
     return matching.stream()
-        .allMatch(
-            entry ->
-                entry.value().equals(first.value()) && entry.leaseEnded() == first.leaseEnded());
+        .allMatch(entry ->
+            entry.value().equals(first.value()) && entry.leaseEnded() == first.leaseEnded());
   }
 
   private HeldLock describe(List<PlainLockScripts.Holder> matching) {

@@ -36,14 +36,12 @@ final class QuorumRelease extends QuorumCall {
   /** Sends the releases. The result fails if the release cannot be confirmed in time. */
   CompletableFuture<ReleaseAnswer> start(
       BitSet nodes, Function<RedlockNode, CompletionStage<ReleaseReply>> release) {
-    fanOut(
-        node -> {
-          if (nodes.get(node.index())) {
-            releasesSent++;
-            expectReply(
-                node, release.apply(node), (reply, failure) -> onReply(node, reply, failure));
-          }
-        });
+    fanOut(node -> {
+      if (nodes.get(node.index())) {
+        releasesSent++;
+        expectReply(node, release.apply(node), (reply, failure) -> onReply(node, reply, failure));
+      }
+    });
     decide();
     return done;
   }

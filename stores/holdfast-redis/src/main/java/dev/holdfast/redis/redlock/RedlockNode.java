@@ -140,13 +140,12 @@ final class RedlockNode implements ShardReconnector.Listener {
   /** Counts a sent command towards the backlog until its reply arrives. */
   <T> CompletionStage<T> track(CompletionStage<T> reply) {
     backlog.incrementAndGet();
-    return reply.whenComplete(
-        (value, failure) -> {
-          backlog.decrementAndGet();
-          if (failure == null) {
-            lastReplyNanos = redlock.now();
-          }
-        });
+    return reply.whenComplete((value, failure) -> {
+      backlog.decrementAndGet();
+      if (failure == null) {
+        lastReplyNanos = redlock.now();
+      }
+    });
   }
 
   /**
@@ -270,14 +269,13 @@ final class RedlockNode implements ShardReconnector.Listener {
       ShardConnection connection, ReleaseCommand release, String value) {
     CompletionStage<ReleaseReply> released =
         track(release.send(connection))
-            .whenComplete(
-                (reply, failure) -> {
-                  if (failure != null) {
-                    deferRelease(release, value, connection);
-                  } else {
-                    deferredReleases.remove(value);
-                  }
-                });
+            .whenComplete((reply, failure) -> {
+              if (failure != null) {
+                deferRelease(release, value, connection);
+              } else {
+                deferredReleases.remove(value);
+              }
+            });
     releasesInFlight.add(released);
     return released.whenComplete((reply, failure) -> releasesInFlight.remove(released));
   }

@@ -112,18 +112,17 @@ final class RedlockRequest {
 
   CompletableFuture<RequestAnswer> acquire() {
     CompletableFuture<RequestAnswer> response = new CompletableFuture<>();
-    serial.run(
-        () -> {
-          switch (phase) {
-            case HELD -> response.complete(grantedAnswer());
-            case RELEASING, ENDED -> response.complete(session.cancelledAnswer());
-            case ACQUIRING, EXTENDING -> pendingCalls.add(response);
-            case IDLE, WAITING -> {
-              pendingCalls.add(response);
-              startRound();
-            }
-          }
-        });
+    serial.run(() -> {
+      switch (phase) {
+        case HELD -> response.complete(grantedAnswer());
+        case RELEASING, ENDED -> response.complete(session.cancelledAnswer());
+        case ACQUIRING, EXTENDING -> pendingCalls.add(response);
+        case IDLE, WAITING -> {
+          pendingCalls.add(response);
+          startRound();
+        }
+      }
+    });
     return response;
   }
 
@@ -257,18 +256,17 @@ final class RedlockRequest {
     }
     phase = Phase.EXTENDING;
     keys()
-        .extend(
-            result -> {
-              if (phase != Phase.EXTENDING) {
-                return;
-              }
-              if (result instanceof QuorumExtend.Result.Extended) {
-                grantOnceExtended();
-              } else {
-                keys().releaseInBackground();
-                onContended(GRANT_EXPIRED);
-              }
-            });
+        .extend(result -> {
+          if (phase != Phase.EXTENDING) {
+            return;
+          }
+          if (result instanceof QuorumExtend.Result.Extended) {
+            grantOnceExtended();
+          } else {
+            keys().releaseInBackground();
+            onContended(GRANT_EXPIRED);
+          }
+        });
   }
 
   private void markHeld() {
@@ -318,11 +316,10 @@ final class RedlockRequest {
     }
     if (!request.mayWait()) {
       phase = Phase.ENDED;
-      deletions.whenDrained(
-          () -> {
-            session.unregister(this);
-            completeCalls(new RequestAnswer.Refused());
-          });
+      deletions.whenDrained(() -> {
+        session.unregister(this);
+        completeCalls(new RequestAnswer.Refused());
+      });
       return;
     }
     phase = Phase.WAITING;
@@ -337,17 +334,16 @@ final class RedlockRequest {
   /** Extends the lease, if there is one. */
   CompletableFuture<RenewResult> renew() {
     CompletableFuture<RenewResult> renewed = new CompletableFuture<>();
-    serial.run(
-        () -> {
-          if (phase != Phase.HELD) {
-            renewed.complete(RenewResult.NOT_LOST);
-          } else if (validity.isLeaseTimeOver() || !validity.isValid()) {
-            // The keys may have expired, and others may have held the lock since.
-            renewed.complete(RenewResult.LOST);
-          } else {
-            keys().extend(result -> onExtensionResult(result, renewed));
-          }
-        });
+    serial.run(() -> {
+      if (phase != Phase.HELD) {
+        renewed.complete(RenewResult.NOT_LOST);
+      } else if (validity.isLeaseTimeOver() || !validity.isValid()) {
+        // The keys may have expired, and others may have held the lock since.
+        renewed.complete(RenewResult.LOST);
+      } else {
+        keys().extend(result -> onExtensionResult(result, renewed));
+      }
+    });
     return renewed;
   }
 
@@ -366,23 +362,22 @@ final class RedlockRequest {
   /** Applies the lease time of a request that had to wait, and stores it as the keys' expiry. */
   CompletableFuture<SettleAnswer> startLeaseTime(Duration leaseTime) {
     CompletableFuture<RenewResult> stored = new CompletableFuture<>();
-    serial.run(
-        () -> {
-          if (phase != Phase.HELD) {
-            stored.complete(RenewResult.LOST);
-            return;
-          }
-          boolean first = !validity.hasLeaseTime();
-          if (first) {
-            validity.setLeaseTime(redlock.now(), leaseTime);
-          }
-          if (first && leaseTime.compareTo(session.ttl()) < 0) {
-            keys().extend(result -> onExtensionResult(result, stored));
-            var unused = stored.thenAccept(this::releaseIfLost);
-          } else {
-            stored.complete(RenewResult.NOT_LOST);
-          }
-        });
+    serial.run(() -> {
+      if (phase != Phase.HELD) {
+        stored.complete(RenewResult.LOST);
+        return;
+      }
+      boolean first = !validity.hasLeaseTime();
+      if (first) {
+        validity.setLeaseTime(redlock.now(), leaseTime);
+      }
+      if (first && leaseTime.compareTo(session.ttl()) < 0) {
+        keys().extend(result -> onExtensionResult(result, stored));
+        var unused = stored.thenAccept(this::releaseIfLost);
+      } else {
+        stored.complete(RenewResult.NOT_LOST);
+      }
+    });
     return stored.thenApply(
         result -> result == RenewResult.LOST ? SettleAnswer.NOT_HOLDING : SettleAnswer.SETTLED);
   }
@@ -410,56 +405,53 @@ final class RedlockRequest {
 
   private CompletableFuture<HoldAnswer> changeKeys(Consumer<Consumer<QuorumExtend.Result>> change) {
     CompletableFuture<QuorumExtend.Result> stored = new CompletableFuture<>();
-    serial.run(
-        () -> {
-          if (phase == Phase.HELD) {
-            change.accept(stored::complete);
-          } else {
-            stored.complete(new QuorumExtend.Result.Lost());
-          }
-        });
-    return stored.thenApply(
-        result -> {
-          if (result instanceof QuorumExtend.Result.Failed failed) {
-            throw failed.cause();
-          }
-          return result instanceof QuorumExtend.Result.Extended
-              ? HoldAnswer.STORED
-              : HoldAnswer.NOT_HOLDING;
-        });
+    serial.run(() -> {
+      if (phase == Phase.HELD) {
+        change.accept(stored::complete);
+      } else {
+        stored.complete(new QuorumExtend.Result.Lost());
+      }
+    });
+    return stored.thenApply(result -> {
+      if (result instanceof QuorumExtend.Result.Failed failed) {
+        throw failed.cause();
+      }
+      return result instanceof QuorumExtend.Result.Extended
+          ? HoldAnswer.STORED
+          : HoldAnswer.NOT_HOLDING;
+    });
   }
 
   // ---- releasing -------------------------------------------------------------------------------
 
   CompletableFuture<ReleaseAnswer> release() {
     CompletableFuture<ReleaseAnswer> released = new CompletableFuture<>();
-    serial.run(
-        () -> {
-          Phase previousPhase = phase;
-          cancelRetry();
-          retryScheduler.stop();
-          if (previousPhase == Phase.HELD) {
-            redlock.unregisterHolder(keys().value());
-          }
-          if (previousPhase == Phase.ACQUIRING) {
-            round().abandon();
-            trackKeys(round());
-          }
-          completeCalls(session.cancelledAnswer());
-          boolean hasNoKeys =
-              previousPhase == Phase.IDLE
-                  || previousPhase == Phase.WAITING
-                  || previousPhase == Phase.ENDED;
-          phase = hasNoKeys ? Phase.ENDED : Phase.RELEASING;
-          if (hasNoKeys) {
-            session.unregister(this);
-            Outcome outcome = previousPhase == Phase.ENDED ? Outcome.NOT_HOLDING : Outcome.RELEASED;
-            deletions.whenDrained(
-                () -> released.complete(new ReleaseAnswer(outcome, /* heldByOther= */ false)));
-          } else {
-            releaseKeys(previousPhase == Phase.HELD || previousPhase == Phase.RELEASING, released);
-          }
-        });
+    serial.run(() -> {
+      Phase previousPhase = phase;
+      cancelRetry();
+      retryScheduler.stop();
+      if (previousPhase == Phase.HELD) {
+        redlock.unregisterHolder(keys().value());
+      }
+      if (previousPhase == Phase.ACQUIRING) {
+        round().abandon();
+        trackKeys(round());
+      }
+      completeCalls(session.cancelledAnswer());
+      boolean hasNoKeys =
+          previousPhase == Phase.IDLE
+              || previousPhase == Phase.WAITING
+              || previousPhase == Phase.ENDED;
+      phase = hasNoKeys ? Phase.ENDED : Phase.RELEASING;
+      if (hasNoKeys) {
+        session.unregister(this);
+        Outcome outcome = previousPhase == Phase.ENDED ? Outcome.NOT_HOLDING : Outcome.RELEASED;
+        deletions.whenDrained(
+            () -> released.complete(new ReleaseAnswer(outcome, /* heldByOther= */ false)));
+      } else {
+        releaseKeys(previousPhase == Phase.HELD || previousPhase == Phase.RELEASING, released);
+      }
+    });
     return released;
   }
 
@@ -467,22 +459,20 @@ final class RedlockRequest {
     var unused =
         keys()
             .release()
-            .whenComplete(
-                (response, failure) -> {
-                  if (failure != null) {
-                    released.completeExceptionally(failure);
-                    return;
-                  }
-                  phase = Phase.ENDED;
-                  session.unregister(this);
-                  if (held) {
-                    released.complete(response);
-                  } else {
-                    deletions.whenDrained(
-                        () ->
-                            released.complete(
-                                new ReleaseAnswer(Outcome.RELEASED, /* heldByOther= */ false)));
-                  }
-                });
+            .whenComplete((response, failure) -> {
+              if (failure != null) {
+                released.completeExceptionally(failure);
+                return;
+              }
+              phase = Phase.ENDED;
+              session.unregister(this);
+              if (held) {
+                released.complete(response);
+              } else {
+                deletions.whenDrained(() ->
+                    released.complete(
+                        new ReleaseAnswer(Outcome.RELEASED, /* heldByOther= */ false)));
+              }
+            });
   }
 }

@@ -78,10 +78,9 @@ final class RedlockSession implements ExclusiveOnlySession, ExtendableSession {
   private boolean hasEnded() {
     if (redlock.now() - renewedNanos.get() > ttl.toNanos()) {
       // The result is ignored: a key whose release fails expires by itself.
-      events.expire(
-          () -> {
-            var unused = releaseAll();
-          });
+      events.expire(() -> {
+        var unused = releaseAll();
+      });
     }
     return events.hasEnded();
   }
@@ -108,12 +107,11 @@ final class RedlockSession implements ExclusiveOnlySession, ExtendableSession {
   private CompletionStage<Void> extend(RedlockRequest trackedRequest) {
     return trackedRequest
         .renew()
-        .thenAccept(
-            renewed -> {
-              if (renewed == RedlockRequest.RenewResult.LOST) {
-                events.onMissing(Set.of(trackedRequest.request().id()));
-              }
-            });
+        .thenAccept(renewed -> {
+          if (renewed == RedlockRequest.RenewResult.LOST) {
+            events.onMissing(Set.of(trackedRequest.request().id()));
+          }
+        });
   }
 
   void onHeld(RedlockRequest trackedRequest) {

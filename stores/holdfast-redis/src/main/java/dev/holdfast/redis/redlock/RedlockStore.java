@@ -291,19 +291,18 @@ final class RedlockStore implements LockStore, ReplacesConnections {
             node.connect()
                 .thenCompose(
                     connected -> node.connection().node().call(commands -> commands.time()))
-                .handle(
-                    (time, failure) -> {
-                      if (failure != null) {
-                        throw redlock.nodeFailure(node, failure, "");
-                      }
-                      long micros = Long.parseLong(time.get(0)) * 1_000_000;
-                      if (micros - micros % SEQUENCE_CLOCK_STEP <= floor) {
-                        throw refused(
-                            "cannot raise its tokens beyond the clock of " + node.name(),
-                            "wait until that clock has caught up, or use a redis:// address");
-                      }
-                      return time;
-                    })
+                .handle((time, failure) -> {
+                  if (failure != null) {
+                    throw redlock.nodeFailure(node, failure, "");
+                  }
+                  long micros = Long.parseLong(time.get(0)) * 1_000_000;
+                  if (micros - micros % SEQUENCE_CLOCK_STEP <= floor) {
+                    throw refused(
+                        "cannot raise its tokens beyond the clock of " + node.name(),
+                        "wait until that clock has caught up, or use a redis:// address");
+                  }
+                  return time;
+                })
                 .toCompletableFuture());
   }
 

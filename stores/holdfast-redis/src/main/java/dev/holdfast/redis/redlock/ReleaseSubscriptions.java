@@ -45,14 +45,13 @@ final class ReleaseSubscriptions {
         channel,
         () -> {
           Futures.forward(() -> syncSubscription(channel), done);
-          return done.thenAccept(
-              active -> {
-                if (active && redlock.now() - deadlineNanos >= 0) {
-                  // The subscription took longer than the node timeout, so the waiter has already
-                  // retried and may have missed a release since.
-                  redlock.onReleased(channel, node.index());
-                }
-              });
+          return done.thenAccept(active -> {
+            if (active && redlock.now() - deadlineNanos >= 0) {
+              // The subscription took longer than the node timeout, so the waiter has already
+              // retried and may have missed a release since.
+              redlock.onReleased(channel, node.index());
+            }
+          });
         });
     return done;
   }
@@ -77,12 +76,11 @@ final class ReleaseSubscriptions {
         channel,
         () ->
             syncSubscription(channel)
-                .thenAccept(
-                    active -> {
-                      if (active) {
-                        redlock.onReleased(channel, node.index());
-                      }
-                    }));
+                .thenAccept(active -> {
+                  if (active) {
+                    redlock.onReleased(channel, node.index());
+                  }
+                }));
   }
 
   /** Completes with whether the channel is subscribed to; throws if the node is disconnected. */

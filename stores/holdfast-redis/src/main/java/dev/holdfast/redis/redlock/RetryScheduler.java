@@ -82,16 +82,14 @@ final class RetryScheduler {
 
   /** The lock was released on a node. May be called by any thread. */
   void onReleased(int node) {
-    serial.run(
-        () -> {
-          boolean releasedOnQuorum = backoff.onReleased(node);
-          if (scheduled && releasedOnQuorum) {
-            retryNow();
-          } else if (scheduled
-              && scheduledNanos - redlock.now() > backoff.partialReleaseDelayNanos()) {
-            schedule(backoff.partialReleaseDelayNanos());
-          }
-        });
+    serial.run(() -> {
+      boolean releasedOnQuorum = backoff.onReleased(node);
+      if (scheduled && releasedOnQuorum) {
+        retryNow();
+      } else if (scheduled && scheduledNanos - redlock.now() > backoff.partialReleaseDelayNanos()) {
+        schedule(backoff.partialReleaseDelayNanos());
+      }
+    });
   }
 
   /** Cancels the next attempt and unsubscribes. */

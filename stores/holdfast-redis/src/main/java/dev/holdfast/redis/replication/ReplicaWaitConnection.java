@@ -77,15 +77,14 @@ public final class ReplicaWaitConnection {
   public CompletionStage<ReplicaWaitConnection> verifyIdentity(String serverIdentity) {
     return socket
         .send(() -> commands.info())
-        .thenApply(
-            info -> {
-              ServerInfo server = ServerInfo.parse(info);
-              if (!server.identity().equals(serverIdentity)) {
-                throw serverChanged();
-              }
-              replicationId = server.replicationId();
-              return this;
-            });
+        .thenApply(info -> {
+          ServerInfo server = ServerInfo.parse(info);
+          if (!server.identity().equals(serverIdentity)) {
+            throw serverChanged();
+          }
+          replicationId = server.replicationId();
+          return this;
+        });
   }
 
   private ConnectionDownException serverChanged() {
@@ -112,14 +111,13 @@ public final class ReplicaWaitConnection {
   CompletableFuture<ServerInfo> replicationInfo() {
     return socket
         .send(() -> commands.info("replication"))
-        .thenApply(
-            info -> {
-              ServerInfo server = ServerInfo.parse(info);
-              if (server.replica() || !server.replicationId().equals(replicationId)) {
-                throw serverChanged();
-              }
-              return server;
-            });
+        .thenApply(info -> {
+          ServerInfo server = ServerInfo.parse(info);
+          if (server.replica() || !server.replicationId().equals(replicationId)) {
+            throw serverChanged();
+          }
+          return server;
+        });
   }
 
   /** Sends {@code WAIT}; completes with the number of replicas that have the marker. */

@@ -163,26 +163,25 @@ public final class ReplicationWaiter {
   private void connectAndSend(List<PendingConfirmation> confirmations) {
     connector
         .get()
-        .whenComplete(
-            (created, failure) -> {
-              if (failure != null) {
-                finishRound(confirmations, Map.of(), null, failure);
-                return;
-              }
-              Throwable closeCause =
-                  state.updateAndGet(current -> current.withConnection(created)).closeCause();
-              if (closeCause != null) {
-                created.fail(closeCause);
-                finishRound(confirmations, Map.of(), null, closeCause);
-                return;
-              }
-              checkReplicasFirst = true;
-              // Connecting does not count against the replicas' timeout.
-              long nowNanos = time.nanos();
-              sendRound(
-                  created,
-                  confirmations.stream().map(pending -> pending.restartedAt(nowNanos)).toList());
-            });
+        .whenComplete((created, failure) -> {
+          if (failure != null) {
+            finishRound(confirmations, Map.of(), null, failure);
+            return;
+          }
+          Throwable closeCause =
+              state.updateAndGet(current -> current.withConnection(created)).closeCause();
+          if (closeCause != null) {
+            created.fail(closeCause);
+            finishRound(confirmations, Map.of(), null, closeCause);
+            return;
+          }
+          checkReplicasFirst = true;
+          // Connecting does not count against the replicas' timeout.
+          long nowNanos = time.nanos();
+          sendRound(
+              created,
+              confirmations.stream().map(pending -> pending.restartedAt(nowNanos)).toList());
+        });
   }
 
   private void sendRound(
@@ -197,23 +196,22 @@ public final class ReplicationWaiter {
       sendWait(connection, confirmations, replication, count);
     }
     var unused =
-        replication.whenComplete(
-            (info, failure) -> {
-              if (failure != null) {
-                count.completeExceptionally(failure);
-              } else if (info.replicas() < requiredReplicas) {
-                checkReplicasFirst = true;
-                if (pipelined) {
-                  state.updateAndGet(current -> current.withConnection(null));
-                }
-                count.complete(new ReplicaCount(info.replicas(), 0));
-                if (pipelined) {
-                  connection.fail(new ConnectionDownException("too few replicas are connected"));
-                }
-              } else if (!pipelined) {
-                sendWait(connection, confirmations, replication, count);
-              }
-            });
+        replication.whenComplete((info, failure) -> {
+          if (failure != null) {
+            count.completeExceptionally(failure);
+          } else if (info.replicas() < requiredReplicas) {
+            checkReplicasFirst = true;
+            if (pipelined) {
+              state.updateAndGet(current -> current.withConnection(null));
+            }
+            count.complete(new ReplicaCount(info.replicas(), 0));
+            if (pipelined) {
+              connection.fail(new ConnectionDownException("too few replicas are connected"));
+            }
+          } else if (!pipelined) {
+            sendWait(connection, confirmations, replication, count);
+          }
+        });
     var unusedFinish =
         count.whenComplete(
             (counted, failure) -> finishRound(confirmations, markerWrites, counted, failure));
@@ -233,14 +231,13 @@ public final class ReplicationWaiter {
                 requiredReplicas, Math.max(1, TimeUnit.NANOSECONDS.toMillis(remainingNanos)))
             .thenCombine(
                 replication, (confirmed, info) -> new ReplicaCount(info.replicas(), confirmed))
-            .whenComplete(
-                (counted, failure) -> {
-                  if (failure != null) {
-                    count.completeExceptionally(failure);
-                  } else {
-                    count.complete(counted);
-                  }
-                });
+            .whenComplete((counted, failure) -> {
+              if (failure != null) {
+                count.completeExceptionally(failure);
+              } else {
+                count.complete(counted);
+              }
+            });
   }
 
   private long remainingNanos(PendingConfirmation pending) {

@@ -84,12 +84,11 @@ public final class AdminScripts {
       ScriptRunner runner, ShardKeys keys) {
     return runner
         .runForList(Script.LIST_SESSIONS, keys.sessionsAndDescriptions())
-        .thenApply(
-            lines ->
-                lines.stream()
-                    .map(line -> line.split(" ", 2))
-                    .map(parts -> new LiveSession(parts[0], parts[1]))
-                    .toList());
+        .thenApply(lines ->
+            lines.stream()
+                .map(line -> line.split(" ", 2))
+                .map(parts -> new LiveSession(parts[0], parts[1]))
+                .toList());
   }
 
   /** Reads at most {@code limit} shared holders and at most {@code limit} waiters. */

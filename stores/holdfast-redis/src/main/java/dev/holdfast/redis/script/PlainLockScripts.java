@@ -201,25 +201,23 @@ public final class PlainLockScripts {
   public static CompletionStage<ReleaseReply> releaseWithMinimumHold(
       ScriptRunner runner, LeaseTarget target, MinimumHold minimumHold) {
     return extendWithMinimumHold(runner, target, minimumHold, /* millis= */ 0, /* restore= */ false)
-        .thenApply(
-            reply ->
-                switch (reply) {
-                  case EXTENDED, RESTORED -> ReleaseReply.FREED;
-                  case OTHER -> ReleaseReply.OTHER;
-                  case NONE -> ReleaseReply.NONE;
-                });
+        .thenApply(reply ->
+            switch (reply) {
+              case EXTENDED, RESTORED -> ReleaseReply.FREED;
+              case OTHER -> ReleaseReply.OTHER;
+              case NONE -> ReleaseReply.NONE;
+            });
   }
 
   /** Reads the holder. A lock with a minimum hold needs a second call, for its state key. */
   public static CompletionStage<Optional<Holder>> inspect(
       ScriptRunner runner, String key, String counter, String state) {
     return read(runner, key, counter)
-        .thenCompose(
-            first ->
-                hasMinimumHold(first)
-                    ? read(runner, key, state)
-                        .thenApply(second -> hasMinimumHold(second) ? second : first)
-                    : CompletableFuture.completedFuture(first));
+        .thenCompose(first ->
+            hasMinimumHold(first)
+                ? read(runner, key, state)
+                    .thenApply(second -> hasMinimumHold(second) ? second : first)
+                : CompletableFuture.completedFuture(first));
   }
 
   private static boolean hasMinimumHold(Optional<Holder> holder) {

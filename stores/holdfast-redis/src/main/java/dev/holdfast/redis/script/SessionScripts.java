@@ -222,9 +222,8 @@ public final class SessionScripts {
             expect("acknowledged"),
             keys.forSession(),
             id.value())
-        .thenApply(
-            result ->
-                result.status() == Status.GONE ? new ScriptResult<>(Status.DONE, false) : result);
+        .thenApply(result ->
+            result.status() == Status.GONE ? new ScriptResult<>(Status.DONE, false) : result);
   }
 
   /** Replaces the session's report of long holds and waits; an empty one removes it. */

@@ -70,11 +70,9 @@ public final class ServerCheck {
     List<String> warnings = new ArrayList<>();
     checkEviction(info).ifPresent(warnings::add);
     versionProblem(info)
-        .ifPresent(
-            it ->
-                warnings.add(
-                    "is version %s. %s %s"
-                        .formatted(info.version(), it.consequence(), it.remedy())));
+        .ifPresent(it ->
+            warnings.add(
+                "is version %s. %s %s".formatted(info.version(), it.consequence(), it.remedy())));
     if (options.isRedlock() && !info.reportsIdentity()) {
       warnings.add(
           "does not report run_id and master_replid, so a restart just before this client started"

@@ -44,13 +44,12 @@ public record ServerInfo(
     Map<String, String> fields = new HashMap<>();
     info.lines()
         .filter(line -> !line.startsWith("#"))
-        .forEach(
-            line -> {
-              int colon = line.indexOf(':');
-              if (colon > 0) {
-                fields.put(line.substring(0, colon), line.substring(colon + 1).strip());
-              }
-            });
+        .forEach(line -> {
+          int colon = line.indexOf(':');
+          if (colon > 0) {
+            fields.put(line.substring(0, colon), line.substring(colon + 1).strip());
+          }
+        });
     String runId = fields.getOrDefault("run_id", "");
     String replicationId = fields.getOrDefault("master_replid", "");
     return new ServerInfo(

@@ -70,14 +70,12 @@ public final class ClosedSessionCleanup {
     return SessionOpener.open(shard, connection, caller.session(), Duration.ofSeconds(30))
         .thenCompose(opened -> chunkedRelease.releaseInChunks(locks))
         .thenCompose(released -> SessionScripts.close(connection, shard.keys, caller, ""))
-        .handle(
-            (closed, failure) -> {
-              if (failure != null) {
-                LOGGER.log(
-                    Level.DEBUG, "Leaving the keys of a closed session to the sweep", failure);
-              }
-              return null;
-            });
+        .handle((closed, failure) -> {
+          if (failure != null) {
+            LOGGER.log(Level.DEBUG, "Leaving the keys of a closed session to the sweep", failure);
+          }
+          return null;
+        });
   }
 
   /** One chunk is in flight at a time, so only one thread uses the iterator. */
@@ -89,21 +87,19 @@ public final class ClosedSessionCleanup {
         chunk.add(locks.next());
       }
       return Futures.forEach(chunk, this::release)
-          .thenCompose(
-              released ->
-                  locks.hasNext() && hasTimeLeft()
-                      ? releaseInChunks(locks)
-                      : CompletableFuture.completedFuture(null));
+          .thenCompose(released ->
+              locks.hasNext() && hasTimeLeft()
+                  ? releaseInChunks(locks)
+                  : CompletableFuture.completedFuture(null));
     }
 
     private CompletionStage<Void> release(Known heldLock) {
       return LockScripts.release(
               connection, shard.keys.lock(heldLock.resource()), caller, heldLock.id())
-          .thenCompose(
-              result ->
-                  result.mustRepeat() && hasTimeLeft()
-                      ? release(heldLock)
-                      : CompletableFuture.completedFuture(null));
+          .thenCompose(result ->
+              result.mustRepeat() && hasTimeLeft()
+                  ? release(heldLock)
+                  : CompletableFuture.completedFuture(null));
     }
 
     private boolean hasTimeLeft() {

@@ -51,11 +51,10 @@ final class LockOperations {
         current ->
             LockScripts.request(
                     current.connection(), keys, current.identity(), request, leaseMillis)
-                .thenCompose(
-                    result ->
-                        result.mustRepeat()
-                            ? sendAcquire(request, leaseMillis)
-                            : onAcquireResult(current, request, keys, result)));
+                .thenCompose(result ->
+                    result.mustRepeat()
+                        ? sendAcquire(request, leaseMillis)
+                        : onAcquireResult(current, request, keys, result)));
   }
 
   private CompletionStage<RequestAnswer> onAcquireResult(
@@ -81,17 +80,16 @@ final class LockOperations {
     ShardConnection connection = session.state().connection();
     long migrationReplies = connection.migrationReplies();
     return release(resource, shard.keys.lock(resource), id, /* foundByEarlierCall= */ false)
-        .whenComplete(
-            (answer, failure) -> {
-              // The server still had the slot after the work ended, and a migration loses nothing.
-              // Unless it was rejected, the attempt may have been applied: the end of a migration
-              // discards replies.
-              if (failure != null
-                  && !RedisErrors.isSlotMigrating(failure)
-                  && connection.migrationReplies() != migrationReplies) {
-                session.pendingReleases().markIntact(id);
-              }
-            })
+        .whenComplete((answer, failure) -> {
+          // The server still had the slot after the work ended, and a migration loses nothing.
+          // Unless it was rejected, the attempt may have been applied: the end of a migration
+          // discards replies.
+          if (failure != null
+              && !RedisErrors.isSlotMigrating(failure)
+              && connection.migrationReplies() != migrationReplies) {
+            session.pendingReleases().markIntact(id);
+          }
+        })
         .thenApply(answer -> session.pendingReleases().complete(id, answer));
   }
 
@@ -106,20 +104,19 @@ final class LockOperations {
         sessionGone,
         current ->
             LockScripts.release(current.connection(), keys, current.identity(), id)
-                .thenCompose(
-                    result -> {
-                      ReleaseAnswer answer =
-                          session.unwrapResult(current, resource.name(), sessionGone, result);
-                      if (answer.outcome() == Outcome.GONE) {
-                        return releaseResultForEndedSession(resource);
-                      }
-                      boolean found = foundByEarlierCall || answer.outcome() == Outcome.RELEASED;
-                      Outcome outcome = found ? Outcome.RELEASED : Outcome.NOT_HOLDING;
-                      return result.mustRepeat()
-                          ? release(resource, keys, id, found)
-                          : CompletableFuture.completedFuture(
-                              new ReleaseAnswer(outcome, answer.heldByOther()));
-                    }));
+                .thenCompose(result -> {
+                  ReleaseAnswer answer =
+                      session.unwrapResult(current, resource.name(), sessionGone, result);
+                  if (answer.outcome() == Outcome.GONE) {
+                    return releaseResultForEndedSession(resource);
+                  }
+                  boolean found = foundByEarlierCall || answer.outcome() == Outcome.RELEASED;
+                  Outcome outcome = found ? Outcome.RELEASED : Outcome.NOT_HOLDING;
+                  return result.mustRepeat()
+                      ? release(resource, keys, id, found)
+                      : CompletableFuture.completedFuture(
+                          new ReleaseAnswer(outcome, answer.heldByOther()));
+                }));
   }
 
   /**
@@ -183,17 +180,14 @@ final class LockOperations {
         current ->
             script
                 .apply(current)
-                .thenApply(
-                    result ->
-                        session.unwrapResult(
-                            current, resource.name(), HoldAnswer.NOT_HOLDING, result))
-                .thenCompose(
-                    reply ->
-                        shard.requiresReplicas && durable && reply == HoldAnswer.STORED
-                            ? current
-                                .connection()
-                                .awaitReplication(shard.keys.replicationMarker())
-                                .thenApply(confirmed -> reply)
-                            : CompletableFuture.completedFuture(reply)));
+                .thenApply(result ->
+                    session.unwrapResult(current, resource.name(), HoldAnswer.NOT_HOLDING, result))
+                .thenCompose(reply ->
+                    shard.requiresReplicas && durable && reply == HoldAnswer.STORED
+                        ? current
+                            .connection()
+                            .awaitReplication(shard.keys.replicationMarker())
+                            .thenApply(confirmed -> reply)
+                        : CompletableFuture.completedFuture(reply)));
   }
 }

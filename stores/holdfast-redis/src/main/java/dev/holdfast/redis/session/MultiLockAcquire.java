@@ -63,13 +63,12 @@ final class MultiLockAcquire {
           state ->
               LockScripts.requestMany(
                       state.connection(), shard.keys, state.identity(), pending, allOrNone)
-                  .thenCompose(
-                      result ->
-                          session.unwrapResult(
-                              state,
-                              name,
-                              CompletableFuture.completedFuture(sessionGone),
-                              result.map(this::onReply))));
+                  .thenCompose(result ->
+                      session.unwrapResult(
+                          state,
+                          name,
+                          CompletableFuture.completedFuture(sessionGone),
+                          result.map(this::onReply))));
     }
 
     private CompletionStage<List<RequestAnswer>> onReply(LockScripts.MultiGrant reply) {
@@ -94,15 +93,14 @@ final class MultiLockAcquire {
     private CompletionStage<List<RequestAnswer>> acquireIndividually(int index) {
       return session
           .request(requests.get(index))
-          .thenCompose(
-              reply -> {
-                if (!(reply instanceof RequestAnswer.Granted)) {
-                  return stopAt(index);
-                }
-                results.set(index, reply);
-                pendingIndexes.remove(Integer.valueOf(index));
-                return acquireRemaining();
-              });
+          .thenCompose(reply -> {
+            if (!(reply instanceof RequestAnswer.Granted)) {
+              return stopAt(index);
+            }
+            results.set(index, reply);
+            pendingIndexes.remove(Integer.valueOf(index));
+            return acquireRemaining();
+          });
     }
 
     /**

@@ -60,16 +60,14 @@ public final class OutOfMemoryRetry {
   <T> CompletionStage<T> callWithRetry(RedisSession session, Supplier<CompletionStage<T>> call) {
     long finishedBefore = finishedSweeps.get();
     return call.get()
-        .exceptionallyCompose(
-            failure ->
-                RedisErrors.isOutOfMemory(failure)
-                    ? joinOrStartSweep(session.state().connection().serverName())
-                        .thenCompose(
-                            finished ->
-                                finished > finishedBefore
-                                    ? call.get()
-                                    : CompletableFuture.failedFuture(failure))
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            RedisErrors.isOutOfMemory(failure)
+                ? joinOrStartSweep(session.state().connection().serverName())
+                    .thenCompose(finished ->
+                        finished > finishedBefore
+                            ? call.get()
+                            : CompletableFuture.failedFuture(failure))
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Joins the server's latest sweep if it is recent, and starts a new sweep otherwise. */
@@ -89,11 +87,10 @@ public final class OutOfMemoryRetry {
       Scheduler.Timer timeoutTimer = context.scheduler().schedule(finish, maxWait.toNanos());
       sweepServer
           .apply(server)
-          .whenComplete(
-              (swept, failure) -> {
-                timeoutTimer.cancel();
-                finish.run();
-              });
+          .whenComplete((swept, failure) -> {
+            timeoutTimer.cancel();
+            finish.run();
+          });
     }
     return current.finished();
   }

@@ -47,13 +47,12 @@ final class PermitOperations {
         sessionGone,
         state ->
             LockScripts.changePermits(state.connection(), keys, state.identity(), change, ageMillis)
-                .thenCompose(
-                    result ->
-                        result.mustRepeat()
-                            ? changePermits(change, LockScripts.ALREADY_APPLIED)
-                                .thenApply(PermitOperations::resultOfRepeatedCall)
-                            : CompletableFuture.completedFuture(
-                                session.unwrapResult(state, name, sessionGone, result))));
+                .thenCompose(result ->
+                    result.mustRepeat()
+                        ? changePermits(change, LockScripts.ALREADY_APPLIED)
+                            .thenApply(PermitOperations::resultOfRepeatedCall)
+                        : CompletableFuture.completedFuture(
+                            session.unwrapResult(state, name, sessionGone, result))));
   }
 
   /**

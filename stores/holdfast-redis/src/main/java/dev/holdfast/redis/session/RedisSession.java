@@ -145,12 +145,11 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
         new ForwardingSessionListener(events) {
           @Override
           public void onGrant(RequestId id, ResourceId resource, Grant grant) {
-            events.forward(
-                listener -> {
-                  if (channel.endsWith(state().latestId())) {
-                    listener.onGrant(id, resource, grant);
-                  }
-                });
+            events.forward(listener -> {
+              if (channel.endsWith(state().latestId())) {
+                listener.onGrant(id, resource, grant);
+              }
+            });
           }
         };
     return new PushMessages(withoutLateGrants, shard.keys);
@@ -308,9 +307,8 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
             .whenComplete(
                 (closed, failure) -> shard.grace.onCloseReply(before.id(), failure == null))
             .thenCompose(closed -> connection.subscriptions().awaitPendingMessages())
-            .whenComplete(
-                (closed, failure) ->
-                    connection.subscriptions().unsubscribe(shard.keys.channel(before.id())))
+            .whenComplete((closed, failure) ->
+                connection.subscriptions().unsubscribe(shard.keys.channel(before.id())))
             .thenCompose(
                 closed -> shard.closedSessionCleanup.cleanUp(shard, connection, heldLocks)));
   }
@@ -337,12 +335,11 @@ public final class RedisSession implements ExtendableSession, SessionScriptRunne
         current ->
             script
                 .apply(current.connection(), current.identity())
-                .thenCompose(
-                    result ->
-                        result.mustRepeat()
-                            ? runScript(lockName, ifEnded, script)
-                            : CompletableFuture.completedFuture(
-                                unwrapResult(current, lockName, ifEnded, result))));
+                .thenCompose(result ->
+                    result.mustRepeat()
+                        ? runScript(lockName, ifEnded, script)
+                        : CompletableFuture.completedFuture(
+                            unwrapResult(current, lockName, ifEnded, result))));
   }
 
   /**

@@ -126,11 +126,10 @@ public final class ReplicaConfirmation {
     return state
         .connection()
         .awaitReplicationOfKey(shard.keys.replicationMarker())
-        .thenApply(
-            confirmed -> {
-              confirmedRenewalNanos.accumulateAndGet(sentNanos, (a, b) -> b - a > 0 ? b : a);
-              return answer;
-            });
+        .thenApply(confirmed -> {
+          confirmedRenewalNanos.accumulateAndGet(sentNanos, (a, b) -> b - a > 0 ? b : a);
+          return answer;
+        });
   }
 
   /**
@@ -171,15 +170,14 @@ public final class ReplicaConfirmation {
       return CompletableFuture.failedFuture(refusal);
     }
     return send.apply(leaseMillis)
-        .thenApply(
-            answer -> {
-              // Only the engine's own calls stop the tracking, so an untracked request has no
-              // owner.
-              if (!isGrantedOrQueued(answer)) {
-                untrack(request.id());
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          // Only the engine's own calls stop the tracking, so an untracked request has no
+          // owner.
+          if (!isGrantedOrQueued(answer)) {
+            untrack(request.id());
+          }
+          return answer;
+        });
   }
 
   /**
@@ -194,31 +192,27 @@ public final class ReplicaConfirmation {
       return CompletableFuture.completedFuture(true);
     }
     return send.get()
-        .whenComplete(
-            (answer, failure) -> {
-              if (requests.get(request.id()) != tracked) {
-                if (failure != null || isGrantedOrQueued(answer)) {
-                  orphans.put(
-                      request.id(), () -> session.release(request.resource(), request.id()));
-                  releaseOrphan(request.id());
-                }
-              } else if (answer instanceof RequestAnswer.Granted granted) {
-                session
-                    .events()
-                    .forward(
-                        listener -> {
-                          if (session.state().isAttachedToSameConnection(stateAtSend)) {
-                            listener.onGrant(request.id(), request.resource(), granted.grant());
-                          }
-                        });
-              } else if (failure != null
-                  && session.state().isAttachedToSameConnection(stateAtSend)) {
-                Throwable cause = Futures.cause(failure);
-                tracked.refusal = cause instanceof StoreRefusedException ? cause : null;
-                // Makes the engine resend the request, and so receive the refusal or retry.
-                session.events().onRefused(request.id());
-              }
-            });
+        .whenComplete((answer, failure) -> {
+          if (requests.get(request.id()) != tracked) {
+            if (failure != null || isGrantedOrQueued(answer)) {
+              orphans.put(request.id(), () -> session.release(request.resource(), request.id()));
+              releaseOrphan(request.id());
+            }
+          } else if (answer instanceof RequestAnswer.Granted granted) {
+            session
+                .events()
+                .forward(listener -> {
+                  if (session.state().isAttachedToSameConnection(stateAtSend)) {
+                    listener.onGrant(request.id(), request.resource(), granted.grant());
+                  }
+                });
+          } else if (failure != null && session.state().isAttachedToSameConnection(stateAtSend)) {
+            Throwable cause = Futures.cause(failure);
+            tracked.refusal = cause instanceof StoreRefusedException ? cause : null;
+            // Makes the engine resend the request, and so receive the refusal or retry.
+            session.events().onRefused(request.id());
+          }
+        });
   }
 
   private static boolean isGrantedOrQueued(@Nullable RequestAnswer answer) {
@@ -241,14 +235,13 @@ public final class ReplicaConfirmation {
           }
           return release
               .get()
-              .whenComplete(
-                  (released, failure) -> {
-                    if (failure == null) {
-                      orphans.remove(id, release);
-                    } else {
-                      LOGGER.log(Level.DEBUG, "Releasing request " + id + " failed", failure);
-                    }
-                  });
+              .whenComplete((released, failure) -> {
+                if (failure == null) {
+                  orphans.remove(id, release);
+                } else {
+                  LOGGER.log(Level.DEBUG, "Releasing request " + id + " failed", failure);
+                }
+              });
         });
   }
 
@@ -331,11 +324,10 @@ public final class ReplicaConfirmation {
     }
     return release
         .get()
-        .handle(
-            (released, releaseFailure) -> {
-              // If this release fails, the engine releases the request when it sees the refusal.
-              throw new CompletionException(cause);
-            });
+        .handle((released, releaseFailure) -> {
+          // If this release fails, the engine releases the request when it sees the refusal.
+          throw new CompletionException(cause);
+        });
   }
 
   private static boolean isTooFewReplicas(Throwable failure) {

@@ -41,42 +41,37 @@ public final class SessionOpener {
     return shard
         .crashDetector
         .checkFor(connection, ttl, predecessor)
-        .thenCompose(
-            check ->
-                SessionScripts.open(
-                    runner,
-                    shard.keys,
-                    connection.sessionIdentity(id),
-                    shard.highestSequence(),
-                    ttl.toMillis(),
-                    shard.clientDescription(),
-                    check))
-        .thenApply(
-            reply -> {
-              if (reply instanceof SessionScripts.Opened opened) {
-                shard.clockStepDetector.observe(
-                    connection,
-                    opened.serverMillis(),
-                    sentNanos,
-                    shard.storeContext.time().nanos());
-                if (opened.lacksOption()) {
-                  shard.shared.missingOption().onOthersSeen(ttl);
-                }
-                if (opened.state() == ShardState.SWEEP) {
-                  shard.sweeper.start(connection);
-                } else if (opened.state() != ShardState.OPENED) {
-                  shard.grace.awaitEnd(connection);
-                  if (!id.equals(NO_SESSION)) {
-                    shard.shared.beginPauses().run();
-                  }
-                }
-                return opened.state();
-              } else if (reply instanceof SessionScripts.OtherLayout other) {
-                throw shard.errors.layoutMismatch(
-                    shard.keys.layout(), other.version(), ShardKeys.LAYOUT_VERSION);
-              } else {
-                throw new IllegalStateException("The session id " + id + " is already in use");
+        .thenCompose(check ->
+            SessionScripts.open(
+                runner,
+                shard.keys,
+                connection.sessionIdentity(id),
+                shard.highestSequence(),
+                ttl.toMillis(),
+                shard.clientDescription(),
+                check))
+        .thenApply(reply -> {
+          if (reply instanceof SessionScripts.Opened opened) {
+            shard.clockStepDetector.observe(
+                connection, opened.serverMillis(), sentNanos, shard.storeContext.time().nanos());
+            if (opened.lacksOption()) {
+              shard.shared.missingOption().onOthersSeen(ttl);
+            }
+            if (opened.state() == ShardState.SWEEP) {
+              shard.sweeper.start(connection);
+            } else if (opened.state() != ShardState.OPENED) {
+              shard.grace.awaitEnd(connection);
+              if (!id.equals(NO_SESSION)) {
+                shard.shared.beginPauses().run();
               }
-            });
+            }
+            return opened.state();
+          } else if (reply instanceof SessionScripts.OtherLayout other) {
+            throw shard.errors.layoutMismatch(
+                shard.keys.layout(), other.version(), ShardKeys.LAYOUT_VERSION);
+          } else {
+            throw new IllegalStateException("The session id " + id + " is already in use");
+          }
+        });
   }
 }

@@ -49,16 +49,14 @@ final class SessionRenewal {
                   .toCompletableFuture();
           failConnectionIfSilent(connection, reply);
           return reply
-              .thenApply(
-                  result ->
-                      result.map(renewed -> onRenewed(state, renewed, sentNanos, heldRequests)))
+              .thenApply(result ->
+                  result.map(renewed -> onRenewed(state, renewed, sentNanos, heldRequests)))
               .thenApply(result -> session.unwrapResult(state, "", RenewAnswer.GONE, result))
               .thenCompose(result -> replicaConfirmation.confirmRenewal(state, sentNanos, result))
-              .thenApply(
-                  result -> {
-                    session.renewalSlack().onRenewed(sentNanos);
-                    return result;
-                  });
+              .thenApply(result -> {
+                session.renewalSlack().onRenewed(sentNanos);
+                return result;
+              });
         });
   }
 

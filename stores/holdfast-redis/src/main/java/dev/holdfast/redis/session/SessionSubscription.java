@@ -71,16 +71,14 @@ public final class SessionSubscription {
     long renewedNanos = session.replicaConfirmation().validityStartNanos(beforeAttachNanos);
     session
         .events()
-        .forward(
-            listener -> {
-              SessionState current = session.state();
-              if (current.phase() == SessionState.Phase.ATTACHED
-                  && current.connection() == connection
-                  && current.id().equals(id)) {
-                listener.onDetached();
-                listener.onAttached(
-                    renewedNanos, /* processChanged= */ false, /* missing= */ Set.of());
-              }
-            });
+        .forward(listener -> {
+          SessionState current = session.state();
+          if (current.phase() == SessionState.Phase.ATTACHED
+              && current.connection() == connection
+              && current.id().equals(id)) {
+            listener.onDetached();
+            listener.onAttached(renewedNanos, /* processChanged= */ false, /* missing= */ Set.of());
+          }
+        });
   }
 }

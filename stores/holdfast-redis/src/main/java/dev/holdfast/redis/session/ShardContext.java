@@ -123,11 +123,8 @@ public final class ShardContext {
             null);
     return currentConnection
         .get()
-        .handle(
-            (connection, failure) ->
-                failure == null
-                    ? notVerified
-                    : errors.notSent(lockName, errors.translate(failure, "")))
+        .handle((connection, failure) ->
+            failure == null ? notVerified : errors.notSent(lockName, errors.translate(failure, "")))
         .toCompletableFuture()
         .getNow(notVerified);
   }

@@ -127,11 +127,10 @@ public final class RedisShard {
   public CompletionStage<Void> raiseSequences(long floor) {
     // This client's next session then restores the floor if the server loses its data.
     shardContext.observeSequence(floor);
-    return call(
-        connection ->
-            AdminScripts.raiseSequence(connection, shardContext.keys, floor)
-                // Even if nothing changed: the counter's value may not be replicated yet.
-                .thenCompose(highest -> awaitReplicas(connection)));
+    return call(connection ->
+        AdminScripts.raiseSequence(connection, shardContext.keys, floor)
+            // Even if nothing changed: the counter's value may not be replicated yet.
+            .thenCompose(highest -> awaitReplicas(connection)));
   }
 
   private CompletionStage<Void> awaitReplicas(ShardConnection connection) {
@@ -142,12 +141,10 @@ public final class RedisShard {
 
   private <T> CompletionStage<T> call(Function<ShardConnection, CompletionStage<T>> commands) {
     return connection()
-        .thenCompose(
-            connection ->
-                Futures.mapFailure(
-                    commands.apply(connection),
-                    cause ->
-                        shardContext.errors.forServer(connection.server()).translate(cause, "")));
+        .thenCompose(connection ->
+            Futures.mapFailure(
+                commands.apply(connection),
+                cause -> shardContext.errors.forServer(connection.server()).translate(cause, "")));
   }
 
   public CompletionStage<StoreSession> openSession(Duration ttl, SessionListener listener) {
@@ -178,26 +175,25 @@ public final class RedisShard {
         .subscription()
         .subscribe(connection, id)
         .thenCompose(subscribed -> SessionOpener.open(shardContext, connection, id, ttl))
-        .handle(
-            (opened, failure) -> {
-              if (failure == null
-                  && session.compareAndSetState(opening, opening.withPhase(Phase.ATTACHED))) {
-                return session;
-              }
-              shardContext.sessionsByChannel.remove(channel);
-              connection.subscriptions().unsubscribe(channel);
-              if (failure == null || RedisErrors.serverError(failure).isEmpty()) {
-                // The session may exist.
-                shardContext.grace.onSessionsEnded(List.of(id), /* closed= */ false);
-              }
-              throw new CompletionException(
-                  failure == null
-                      ? shardContext
-                          .errors
-                          .forServer(connection.server())
-                          .unavailable("disconnected while a session was being opened", "", null)
-                      : shardContext.errors.forServer(connection.server()).translate(failure, ""));
-            });
+        .handle((opened, failure) -> {
+          if (failure == null
+              && session.compareAndSetState(opening, opening.withPhase(Phase.ATTACHED))) {
+            return session;
+          }
+          shardContext.sessionsByChannel.remove(channel);
+          connection.subscriptions().unsubscribe(channel);
+          if (failure == null || RedisErrors.serverError(failure).isEmpty()) {
+            // The session may exist.
+            shardContext.grace.onSessionsEnded(List.of(id), /* closed= */ false);
+          }
+          throw new CompletionException(
+              failure == null
+                  ? shardContext
+                      .errors
+                      .forServer(connection.server())
+                      .unavailable("disconnected while a session was being opened", "", null)
+                  : shardContext.errors.forServer(connection.server()).translate(failure, ""));
+        });
   }
 
   /** Drops all sessions after the store has closed. */

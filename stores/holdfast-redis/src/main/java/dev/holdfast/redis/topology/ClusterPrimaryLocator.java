@@ -70,15 +70,11 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
   public CompletionStage<Endpoint> recheck(int shard) {
     int slot = slotByShard.getOrDefault(shard, 0);
     return fetchSlotMap()
-        .thenApply(
-            map ->
-                map.primary(slot)
-                    .orElseThrow(
-                        () ->
-                            errors.unavailable(
-                                "has no server for slot " + slot + " of shard " + shard,
-                                "",
-                                null)));
+        .thenApply(map ->
+            map.primary(slot)
+                .orElseThrow(() ->
+                    errors.unavailable(
+                        "has no server for slot " + slot + " of shard " + shard, "", null)));
   }
 
   @Override
@@ -105,15 +101,14 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
               scheduler,
               NEXT_SERVER_DELAY)
           .start()
-          .whenComplete(
-              (map, failure) -> {
-                if (failure != null) {
-                  candidate.completeExceptionally(failure);
-                } else {
-                  knownServers = map.servers();
-                  candidate.complete(map);
-                }
-              });
+          .whenComplete((map, failure) -> {
+            if (failure != null) {
+              candidate.completeExceptionally(failure);
+            } else {
+              knownServers = map.servers();
+              candidate.complete(map);
+            }
+          });
       return candidate;
     }
     return current;

@@ -90,15 +90,14 @@ final class SentinelFailoverListener {
     }
     connector
         .get()
-        .whenComplete(
-            (connection, failure) -> {
-              if (failure != null) {
-                LOGGER.log(Level.DEBUG, "Subscribing to a sentinel failed", failure);
-                connectLater();
-              } else {
-                subscribe(connection);
-              }
-            });
+        .whenComplete((connection, failure) -> {
+          if (failure != null) {
+            LOGGER.log(Level.DEBUG, "Subscribing to a sentinel failed", failure);
+            connectLater();
+          } else {
+            subscribe(connection);
+          }
+        });
   }
 
   private void connectLater() {
@@ -140,14 +139,13 @@ final class SentinelFailoverListener {
         NettyThreadLocals.removeAfter(() -> connection.async().subscribe(SWITCH_CHANNEL))
             .toCompletableFuture()
             .thenCompose(subscribed -> subscribeToStarts(connection))
-            .whenComplete(
-                (subscribed, failure) -> {
-                  if (failure != null) {
-                    reconnect.run();
-                  } else {
-                    events.onPossibleFailover();
-                  }
-                });
+            .whenComplete((subscribed, failure) -> {
+              if (failure != null) {
+                reconnect.run();
+              } else {
+                events.onPossibleFailover();
+              }
+            });
   }
 
   /** This is a separate command, because an ACL may allow only the other channel. */
@@ -155,14 +153,13 @@ final class SentinelFailoverListener {
       StatefulRedisPubSubConnection<String, String> connection) {
     return NettyThreadLocals.removeAfter(() -> connection.async().subscribe(START_CHANNEL))
         .toCompletableFuture()
-        .exceptionallyCompose(
-            failure -> {
-              Optional<String> error = RedisErrors.serverError(failure);
-              error.ifPresent(events::onStartChannelRefused);
-              return error.isPresent()
-                  ? CompletableFuture.completedFuture(null)
-                  : CompletableFuture.failedFuture(failure);
-            });
+        .exceptionallyCompose(failure -> {
+          Optional<String> error = RedisErrors.serverError(failure);
+          error.ifPresent(events::onStartChannelRefused);
+          return error.isPresent()
+              ? CompletableFuture.completedFuture(null)
+              : CompletableFuture.failedFuture(failure);
+        });
   }
 
   private void onMessage(String channel, String message) {

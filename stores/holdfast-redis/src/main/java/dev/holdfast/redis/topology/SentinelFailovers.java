@@ -117,13 +117,12 @@ final class SentinelFailovers {
       }
       query
           .ask(key.sentinel())
-          .whenComplete(
-              (reply, failure) -> {
-                if (failure == null && !ended.get()) {
-                  reply.ifPresent(this::onPolled);
-                }
-                pollLater();
-              });
+          .whenComplete((reply, failure) -> {
+            if (failure == null && !ended.get()) {
+              reply.ifPresent(this::onPolled);
+            }
+            pollLater();
+          });
     }
 
     private void pollLater() {

@@ -66,13 +66,12 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
             sentinels.stream().map(events -> events.checked).toArray(CompletableFuture<?>[]::new));
     this.listeners =
         sentinels.stream()
-            .map(
-                events ->
-                    new SentinelFailoverListener(
-                        () -> connect(client, dialer, events.sentinel, options.connectTimeout()),
-                        options.master(),
-                        scheduler,
-                        events))
+            .map(events ->
+                new SentinelFailoverListener(
+                    () -> connect(client, dialer, events.sentinel, options.connectTimeout()),
+                    options.master(),
+                    scheduler,
+                    events))
             .toList();
   }
 
@@ -113,15 +112,14 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
   private void refreshPrimary(BiConsumer<Endpoint, SentinelReply> observer) {
     query
         .findPrimary(observer)
-        .whenComplete(
-            (primary, failure) -> {
-              if (failure != null) {
-                LOGGER.log(Level.DEBUG, "Querying the sentinels failed", failure);
-              } else {
-                Endpoint current = failovers.successorOrSelf(primary);
-                disconnectIf.accept(server -> !server.equals(current));
-              }
-            });
+        .whenComplete((primary, failure) -> {
+          if (failure != null) {
+            LOGGER.log(Level.DEBUG, "Querying the sentinels failed", failure);
+          } else {
+            Endpoint current = failovers.successorOrSelf(primary);
+            disconnectIf.accept(server -> !server.equals(current));
+          }
+        });
   }
 
   @Override
@@ -146,13 +144,12 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
 
     @Override
     public void onPossibleFailover() {
-      refreshPrimary(
-          (sender, reply) -> {
-            failovers.onReply(sender, reply);
-            if (sender.equals(sentinel)) {
-              checked.complete(null);
-            }
-          });
+      refreshPrimary((sender, reply) -> {
+        failovers.onReply(sender, reply);
+        if (sender.equals(sentinel)) {
+          checked.complete(null);
+        }
+      });
     }
 
     @Override

@@ -80,17 +80,15 @@ public final class SentinelQuorumQuery {
     AtomicReference<Replies> replies = new AtomicReference<>(new Replies(0, 0, null, null));
     for (Endpoint sentinel : sentinels) {
       ask(sentinel)
-          .whenComplete(
-              (reply, failure) -> {
-                if (failure == null) {
-                  reply.ifPresent(known -> observer.accept(sentinel, known));
-                }
-                Replies current =
-                    replies.updateAndGet(
-                        before ->
-                            failure == null ? before.plus(reply) : before.plusFailure(failure));
-                decide(current, result);
-              });
+          .whenComplete((reply, failure) -> {
+            if (failure == null) {
+              reply.ifPresent(known -> observer.accept(sentinel, known));
+            }
+            Replies current =
+                replies.updateAndGet(
+                    before -> failure == null ? before.plus(reply) : before.plusFailure(failure));
+            decide(current, result);
+          });
     }
     return result;
   }

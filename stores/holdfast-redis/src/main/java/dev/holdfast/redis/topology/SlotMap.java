@@ -40,9 +40,8 @@ public record SlotMap(List<Range> ranges, Set<Endpoint> servers) {
         endpoint((List<?>) server, source).ifPresent(servers::add);
       }
       endpoint((List<?>) fields.get(2), source)
-          .ifPresent(
-              primary ->
-                  ranges.add(new Range(number(fields.get(0)), number(fields.get(1)), primary)));
+          .ifPresent(primary ->
+              ranges.add(new Range(number(fields.get(0)), number(fields.get(1)), primary)));
     }
     return new SlotMap(List.copyOf(ranges), Set.copyOf(servers));
   }

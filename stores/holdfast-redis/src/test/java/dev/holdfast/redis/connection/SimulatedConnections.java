@@ -84,29 +84,27 @@ public final class SimulatedConnections
       long epoch, ShardConnection.Listener listener) {
     return route
         .connect()
-        .thenApply(
-            connection -> {
-              NodeConnection node =
-                  new NodeConnection(server, connection, connection, context, options.timeout());
-              node.markVerified(ServerInfo.parse(route.info()), List.of(), context.time().nanos());
-              if (options.minReplicas() > 0) {
-                node.setReplicationWaiter(
-                    new ReplicationWaiter(
-                        options, context.time(), () -> openReplicaWaitConnection(node)));
-              }
-              node.start();
-              return Objects.requireNonNull(ShardConnection.attach(node, epoch, listener, this));
-            });
+        .thenApply(connection -> {
+          NodeConnection node =
+              new NodeConnection(server, connection, connection, context, options.timeout());
+          node.markVerified(ServerInfo.parse(route.info()), List.of(), context.time().nanos());
+          if (options.minReplicas() > 0) {
+            node.setReplicationWaiter(
+                new ReplicationWaiter(
+                    options, context.time(), () -> openReplicaWaitConnection(node)));
+          }
+          node.start();
+          return Objects.requireNonNull(ShardConnection.attach(node, epoch, listener, this));
+        });
   }
 
   private CompletionStage<ReplicaWaitConnection> openReplicaWaitConnection(NodeConnection node) {
     var replyTimeout = options.timeout().plus(options.minReplicasTimeout());
     return route
         .connect()
-        .thenCompose(
-            connection ->
-                new ReplicaWaitConnection(connection, context, replyTimeout, false, node::fail)
-                    .verifyIdentity(node.serverIdentity()));
+        .thenCompose(connection ->
+            new ReplicaWaitConnection(connection, context, replyTimeout, false, node::fail)
+                .verifyIdentity(node.serverIdentity()));
   }
 
   @Override

@@ -19,11 +19,10 @@ final class ClusterDeployment implements Deployment {
   ClusterDeployment(Duration nodeTimeout, int replicasPerPrimary) {
     cluster =
         RedisCluster.builder()
-            .servers(
-                server ->
-                    server
-                        .version(ServerUnderTest.version())
-                        .config("cluster-require-full-coverage no"))
+            .servers(server ->
+                server
+                    .version(ServerUnderTest.version())
+                    .config("cluster-require-full-coverage no"))
             .nodeTimeout(nodeTimeout)
             .replicas(replicasPerPrimary)
             .proxied()

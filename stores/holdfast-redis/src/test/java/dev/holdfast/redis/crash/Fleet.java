@@ -101,12 +101,11 @@ final class Fleet implements AutoCloseable {
 
   static void assertAllRefused(LockClient client, List<String> names) {
     assertThat(requestAll(client, names))
-        .allSatisfy(
-            request ->
-                assertThat(request)
-                    .failsWithin(WAIT)
-                    .withThrowableOfType(ExecutionException.class)
-                    .withCauseInstanceOf(StoreRefusedException.class));
+        .allSatisfy(request ->
+            assertThat(request)
+                .failsWithin(WAIT)
+                .withThrowableOfType(ExecutionException.class)
+                .withCauseInstanceOf(StoreRefusedException.class));
   }
 
   static void releaseAll(List<Lease> leases) {

@@ -52,10 +52,9 @@ class IsolatedPrimaryTest {
   void sentinel_withOtherSettings_stopsWritesAfterTheLag(int downAfter, int lag) throws Exception {
     // Replicas acknowledge once a second, and the primary checks whole seconds once a second.
     assertThat(measureSentinel(downAfter, lag))
-        .allSatisfy(
-            run ->
-                assertThat(run.lastOldWrite())
-                    .isCloseTo(Duration.ofMillis(lag * 1000L + 500), Duration.ofSeconds(2)));
+        .allSatisfy(run ->
+            assertThat(run.lastOldWrite())
+                .isCloseTo(Duration.ofMillis(lag * 1000L + 500), Duration.ofSeconds(2)));
   }
 
   @ParameterizedTest(name = "node timeout {0} s")
@@ -65,21 +64,18 @@ class IsolatedPrimaryTest {
     // A ping can be due only after half of the timeout.
     Duration timeout = Duration.ofSeconds(nodeTimeout);
     assertThat(measureCluster(nodeTimeout))
-        .allSatisfy(
-            run ->
-                assertThat(run.lastOldWrite())
-                    .isBetween(
-                        timeout.minusSeconds(1),
-                        timeout.plus(timeout.dividedBy(2)).plusSeconds(1)));
+        .allSatisfy(run ->
+            assertThat(run.lastOldWrite())
+                .isBetween(
+                    timeout.minusSeconds(1), timeout.plus(timeout.dividedBy(2)).plusSeconds(1)));
   }
 
   private static void assertStopsInTime(List<WriteOverlap> runs) {
     assertThat(runs)
-        .allSatisfy(
-            run -> {
-              assertThat(run.lastOldWrite()).as("writes after the cut").isPositive();
-              assertThat(run.overlap()).as("%s", run).isLessThanOrEqualTo(OVERLAP_MAX);
-            });
+        .allSatisfy(run -> {
+          assertThat(run.lastOldWrite()).as("writes after the cut").isPositive();
+          assertThat(run.overlap()).as("%s", run).isLessThanOrEqualTo(OVERLAP_MAX);
+        });
   }
 
   private static List<WriteOverlap> measureSentinel(int downAfter, int lag) throws Exception {

@@ -162,14 +162,10 @@ class PlannedWorkTest {
         await()
             .atMost(WAIT)
             .pollDelay(Duration.ZERO)
-            .untilAsserted(
-                () -> {
-                  assertThat(raw.command("HGET", roster, "#"))
-                      .as(roster)
-                      .asString()
-                      .startsWith(runId);
-                  assertThat(raw.command("HGET", keys.sessions(), "@")).isNull();
-                });
+            .untilAsserted(() -> {
+              assertThat(raw.command("HGET", roster, "#")).as(roster).asString().startsWith(runId);
+              assertThat(raw.command("HGET", keys.sessions(), "@")).isNull();
+            });
       }
     }
   }

@@ -18,12 +18,11 @@ final class SentinelDeployment implements Deployment {
   SentinelDeployment(Duration downAfter, Duration maxLag) {
     group =
         RedisSentinel.builder()
-            .servers(
-                server ->
-                    server
-                        .version(ServerUnderTest.version())
-                        .config("min-replicas-to-write 1")
-                        .config("min-replicas-max-lag " + maxLag.toSeconds()))
+            .servers(server ->
+                server
+                    .version(ServerUnderTest.version())
+                    .config("min-replicas-to-write 1")
+                    .config("min-replicas-max-lag " + maxLag.toSeconds()))
             .downAfter(downAfter)
             .proxied()
             .start();
@@ -86,14 +85,11 @@ final class SentinelDeployment implements Deployment {
     Deployment.command(replica, "CONFIG", "SET", "replica-priority", "1");
     await()
         .atMost(WAIT)
-        .until(
-            () ->
-                group.sentinels().stream()
-                    .map(
-                        sentinel ->
-                            Deployment.command(
-                                sentinel, "SENTINEL", "REPLICAS", RedisSentinel.MASTER))
-                    .allMatch(replicaInfos -> replicaInfos.contains("-priority, 1,")));
+        .until(() ->
+            group.sentinels().stream()
+                .map(sentinel ->
+                    Deployment.command(sentinel, "SENTINEL", "REPLICAS", RedisSentinel.MASTER))
+                .allMatch(replicaInfos -> replicaInfos.contains("-priority, 1,")));
   }
 
   @Override

@@ -114,12 +114,11 @@ class PemFileTest {
             "named curve",
             openssl("pkcs12 -export -in client.crt -inkey client.key -passout pass:"),
             "PKCS #12")
-        .forEach(
-            (file, cause) ->
-                assertThatThrownBy(() -> PemFile.readKey("key", file))
-                    .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContainingAll("key=" + file, cause)
-                    .hasMessageNotContaining(secret)
-                    .hasNoCause());
+        .forEach((file, cause) ->
+            assertThatThrownBy(() -> PemFile.readKey("key", file))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll("key=" + file, cause)
+                .hasMessageNotContaining(secret)
+                .hasNoCause());
   }
 }

@@ -77,12 +77,11 @@ class ClockStepTest {
       stepClocksOfFirstNodes(2, Duration.ofMillis(millis));
       await()
           .pollInterval(Duration.ofMillis(50))
-          .until(
-              () -> {
-                assertThat(b.lock(name).tryAcquire(Duration.ZERO)).isEmpty();
-                assertThat(lease.isHeld()).isTrue();
-                return System.nanoTime() - startNanos > TTL.plusSeconds(1).toNanos();
-              });
+          .until(() -> {
+            assertThat(b.lock(name).tryAcquire(Duration.ZERO)).isEmpty();
+            assertThat(lease.isHeld()).isTrue();
+            return System.nanoTime() - startNanos > TTL.plusSeconds(1).toNanos();
+          });
       lease.close();
       try (Lease next = b.lock(name).acquire(Duration.ofSeconds(5))) {
         assertThat(next.fencingToken()).isGreaterThan(lease.fencingToken());

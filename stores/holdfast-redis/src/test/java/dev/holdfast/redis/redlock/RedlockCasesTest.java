@@ -182,13 +182,12 @@ class RedlockCasesTest {
                 .lock("short-lease")
                 .leaseTime(Duration.ofSeconds(4))
                 .acquireAsync(Duration.ofSeconds(15))
-                .thenAccept(
-                    lease -> {
-                      assertThat(owners.incrementAndGet()).isEqualTo(1);
-                      assertThat(lease.isHeld()).isTrue();
-                      owners.decrementAndGet();
-                      lease.close();
-                    }));
+                .thenAccept(lease -> {
+                  assertThat(owners.incrementAndGet()).isEqualTo(1);
+                  assertThat(lease.isHeld()).isTrue();
+                  owners.decrementAndGet();
+                  lease.close();
+                }));
       }
       for (CompletableFuture<Void> acquisition : acquisitions) {
         acquisition.get(20, TimeUnit.SECONDS);

@@ -82,11 +82,10 @@ class RedlockTest {
       CompletableFuture<Lease> waiting =
           b.lock("n").acquireAsync(Duration.ofSeconds(40)).toCompletableFuture();
       await()
-          .until(
-              () ->
-                  nodes
-                      .command(0, "PUBSUB", "NUMSUB", "holdfast:free:n")
-                      .equals("[holdfast:free:n, 1]"));
+          .until(() ->
+              nodes
+                  .command(0, "PUBSUB", "NUMSUB", "holdfast:free:n")
+                  .equals("[holdfast:free:n, 1]"));
       first.close();
       // Without a release notification, the waiter would poll only after a third of the TTL.
       try (Lease second = waiting.get(10, TimeUnit.SECONDS)) {

@@ -74,13 +74,11 @@ class StartWarningsTest {
         RedisServer other = RedisServer.start();
         LockClient client = LockClient.connect(uri(primary, replica, other))) {
       await()
-          .until(
-              () ->
-                  log.messages().stream()
-                      .anyMatch(
-                          text ->
-                              text.startsWith("127.0.0.1:" + replica.port() + " is unavailable")
-                                  && text.contains("is a replica")));
+          .until(() ->
+              log.messages().stream()
+                  .anyMatch(text ->
+                      text.startsWith("127.0.0.1:" + replica.port() + " is unavailable")
+                          && text.contains("is a replica")));
       assertThat(client.lock("n").tryLock()).isTrue();
       client.lock("n").unlock();
     }

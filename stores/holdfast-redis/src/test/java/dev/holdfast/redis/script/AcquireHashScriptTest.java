@@ -32,12 +32,11 @@ class AcquireHashScriptTest extends HashScriptTestBase {
             "6",
             "holdfast other r0",
             "4")
-        .forEach(
-            (field, value) -> {
-              writeHash(field, value);
-              assertThat(acquire()).startsWith("busy ");
-              assertThat(fixture.hashField("n", field)).isEqualTo(value);
-            });
+        .forEach((field, value) -> {
+          writeHash(field, value);
+          assertThat(acquire()).startsWith("busy ");
+          assertThat(fixture.hashField("n", field)).isEqualTo(value);
+        });
   }
 
   @Test

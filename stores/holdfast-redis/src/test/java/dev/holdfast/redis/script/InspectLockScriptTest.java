@@ -9,12 +9,11 @@ class InspectLockScriptTest extends ScriptTestBase {
 
   private List<String> inspect(int skipped) {
     Object reply =
-        callExpectingNoChange(
-            () ->
-                fixture.run(
-                    Script.INSPECT_LOCK,
-                    fixture.lockKeys().forInspection(),
-                    Integer.toString(skipped)));
+        callExpectingNoChange(() ->
+            fixture.run(
+                Script.INSPECT_LOCK,
+                fixture.lockKeys().forInspection(),
+                Integer.toString(skipped)));
     return ((List<?>) reply).stream().map(String::valueOf).toList();
   }
 

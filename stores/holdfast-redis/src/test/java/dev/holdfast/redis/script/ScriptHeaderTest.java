@@ -183,14 +183,13 @@ class ScriptHeaderTest {
 
   private static Stream<Script> scriptsWithAStringReply() {
     return scripts()
-        .filter(
-            script ->
-                script != Script.INSPECT_LOCK
-                    && script != Script.INSPECT_HEAD
-                    && script != Script.READ_ACTIVITY
-                    && script != Script.LIST_SESSIONS
-                    && script != Script.SAMPLE_SWEEP_CANDIDATES
-                    && script != Script.BATCH_LOCKS);
+        .filter(script ->
+            script != Script.INSPECT_LOCK
+                && script != Script.INSPECT_HEAD
+                && script != Script.READ_ACTIVITY
+                && script != Script.LIST_SESSIONS
+                && script != Script.SAMPLE_SWEEP_CANDIDATES
+                && script != Script.BATCH_LOCKS);
   }
 
   @ParameterizedTest

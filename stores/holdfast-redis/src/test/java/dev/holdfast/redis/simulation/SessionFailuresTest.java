@@ -134,10 +134,9 @@ class SessionFailuresTest extends NativeScenario {
     ResourceId semaphore = new ResourceId(ResourceKind.SEMAPHORE, "s");
     List<PermitsChange> changes =
         IntStream.range(0, PermitsChange.REMEMBERED + 2)
-            .mapToObj(
-                i ->
-                    new PermitsChange(
-                        new RequestId("c" + i), semaphore, i == 0 ? Action.SET : Action.ADD, 1))
+            .mapToObj(i ->
+                new PermitsChange(
+                    new RequestId("c" + i), semaphore, i == 0 ? Action.SET : Action.ADD, 1))
             .toList();
     changes.forEach(change -> holder.get(holder.session.changePermits(change)));
     var repeated = holder.session.changePermits(changes.get(1).again(ofSeconds(1)));

@@ -205,23 +205,21 @@ final class SimulatedConnection implements InvocationHandler {
     if (open && route.random.nextDouble() < route.disconnectRate) {
       route.cut(Duration.ZERO);
     }
-    receive(
-        () -> {
-          inFlight.remove(command);
-          if (reply instanceof RedisException error) {
-            command.completeExceptionally(error);
-          } else {
-            command.complete(reply);
-          }
-        });
+    receive(() -> {
+      inFlight.remove(command);
+      if (reply instanceof RedisException error) {
+        command.completeExceptionally(error);
+      } else {
+        command.complete(reply);
+      }
+    });
   }
 
   void push(String channel, String message) {
-    receive(
-        () -> {
-          messageListeners.forEach(listener -> listener.message(channel, message));
-          route.onMessage.accept(message);
-        });
+    receive(() -> {
+      messageListeners.forEach(listener -> listener.message(channel, message));
+      route.onMessage.accept(message);
+    });
   }
 
   private void receive(Runnable delivery) {

@@ -57,11 +57,10 @@ public final class Faults {
    * @return this
    */
   public Faults loseCalls(double requestLoss, double responseLoss) {
-    withMutex(
-        () -> {
-          requestLossRate = requestLoss;
-          responseLossRate = responseLoss;
-        });
+    withMutex(() -> {
+      requestLossRate = requestLoss;
+      responseLossRate = responseLoss;
+    });
     return this;
   }
 
@@ -73,11 +72,10 @@ public final class Faults {
    * @return this
    */
   public Faults loseOrDuplicateNotifications(double lossRate, double duplicationRate) {
-    withMutex(
-        () -> {
-          notificationLossRate = lossRate;
-          notificationDuplicationRate = duplicationRate;
-        });
+    withMutex(() -> {
+      notificationLossRate = lossRate;
+      notificationDuplicationRate = duplicationRate;
+    });
     return this;
   }
 
@@ -125,17 +123,16 @@ public final class Faults {
 
   /** Removes all scripted and random faults. */
   public void clear() {
-    withMutex(
-        () -> {
-          scriptedFaults.clear();
-          dropFilter = null;
-          requestLossRate = 0;
-          responseLossRate = 0;
-          notificationLossRate = 0;
-          notificationDuplicationRate = 0;
-          deliveryAfterDisconnectRate = 0;
-          maxDelay = Duration.ZERO;
-        });
+    withMutex(() -> {
+      scriptedFaults.clear();
+      dropFilter = null;
+      requestLossRate = 0;
+      responseLossRate = 0;
+      notificationLossRate = 0;
+      notificationDuplicationRate = 0;
+      deliveryAfterDisconnectRate = 0;
+      maxDelay = Duration.ZERO;
+    });
   }
 
   /**

@@ -238,13 +238,12 @@ final class FaultyConnection {
       return;
     }
     send.get()
-        .whenComplete(
-            (result, failure) -> {
-              if (fault.responseArrives()) {
-                callSocket.sendToClient(
-                    () -> complete(response, result, failure), fault.responseDelay());
-              }
-            });
+        .whenComplete((result, failure) -> {
+          if (fault.responseArrives()) {
+            callSocket.sendToClient(
+                () -> complete(response, result, failure), fault.responseDelay());
+          }
+        });
   }
 
   /** A call sent over a broken socket may still arrive until the next socket is connected. */

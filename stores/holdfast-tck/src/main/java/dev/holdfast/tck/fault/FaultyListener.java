@@ -47,12 +47,11 @@ final class FaultyListener extends ForwardingSessionListener {
 
   @Override
   public void onGrant(RequestId id, ResourceId resource, Grant grant) {
-    forward(
-        listener -> {
-          if (!session.wasDiscarded(id)) {
-            listener.onGrant(id, resource, grant);
-          }
-        });
+    forward(listener -> {
+      if (!session.wasDiscarded(id)) {
+        listener.onGrant(id, resource, grant);
+      }
+    });
   }
 
   @Override

@@ -138,24 +138,22 @@ final class FaultySession implements ExtendableSession {
   @Override
   public CompletionStage<RequestAnswer> request(Request request) {
     if (attached) {
-      withMutex(
-          () -> {
-            possiblyStoredRequests.put(request.id(), request.resource());
-            discardedRequests.remove(request.id());
-          });
+      withMutex(() -> {
+        possiblyStoredRequests.put(request.id(), request.resource());
+        discardedRequests.remove(request.id());
+      });
     }
     return callForRequest(
             request.id(),
             CallType.REQUEST,
             request.resource().name(),
             () -> delegate().request(request))
-        .thenApply(
-            answer -> {
-              if (answer instanceof RequestAnswer.Refused) {
-                withMutex(() -> possiblyStoredRequests.remove(request.id()));
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          if (answer instanceof RequestAnswer.Refused) {
+            withMutex(() -> possiblyStoredRequests.remove(request.id()));
+          }
+          return answer;
+        });
   }
 
   @Override
@@ -205,11 +203,10 @@ final class FaultySession implements ExtendableSession {
   public CompletionStage<ReleaseAnswer> release(ResourceId resource, RequestId id) {
     return callForRequest(
             id, CallType.RELEASE, resource.name(), () -> delegate().release(resource, id))
-        .thenApply(
-            answer -> {
-              withMutex(() -> possiblyStoredRequests.remove(id));
-              return answer;
-            });
+        .thenApply(answer -> {
+          withMutex(() -> possiblyStoredRequests.remove(id));
+          return answer;
+        });
   }
 
   @Override
@@ -287,12 +284,11 @@ final class FaultySession implements ExtendableSession {
   /** Sends a call that concerns one request. The SPI allows only one call in flight per request. */
   private <T> CompletableFuture<T> callForRequest(
       RequestId id, CallType type, String lockName, Supplier<CompletionStage<T>> send) {
-    withMutex(
-        () -> {
-          if (!inFlight.add(id)) {
-            store.recordViolation(type + " sent while another call for " + id + " is in flight");
-          }
-        });
+    withMutex(() -> {
+      if (!inFlight.add(id)) {
+        store.recordViolation(type + " sent while another call for " + id + " is in flight");
+      }
+    });
     return call(type, lockName, store.commandTimeout(), send)
         .whenComplete((result, failure) -> withMutex(() -> inFlight.remove(id)));
   }
@@ -304,10 +300,9 @@ final class FaultySession implements ExtendableSession {
       store
           .connection()
           .socket()
-          .sendConnectionEvent(
-              () ->
-                  answer.completeExceptionally(
-                      store.connection().unavailable(lockName, "not attached yet")));
+          .sendConnectionEvent(() ->
+              answer.completeExceptionally(
+                  store.connection().unavailable(lockName, "not attached yet")));
       return answer;
     }
     return store.call(type, lockName, timeout, send);
@@ -355,21 +350,19 @@ final class FaultySession implements ExtendableSession {
     long sentNanos = store.context().time().nanos();
     dataLossApplied
         .thenCompose(done -> delegate().renew())
-        .whenComplete(
-            (answer, failure) ->
-                socket.sendToClient(
-                    () -> onVerified(socket, sentNanos, serverRestarted, missing, answer),
-                    store.faults().chooseNotificationDelivery().delay()));
+        .whenComplete((answer, failure) ->
+            socket.sendToClient(
+                () -> onVerified(socket, sentNanos, serverRestarted, missing, answer),
+                store.faults().chooseNotificationDelivery().delay()));
   }
 
   private Set<RequestId> findLostRequests(List<Known> trackedRequests) {
     Set<RequestId> missing = new HashSet<>();
-    withMutex(
-        () ->
-            trackedRequests.stream()
-                .map(Known::id)
-                .filter(unreportedLosses::contains)
-                .forEach(missing::add));
+    withMutex(() ->
+        trackedRequests.stream()
+            .map(Known::id)
+            .filter(unreportedLosses::contains)
+            .forEach(missing::add));
     return missing;
   }
 
@@ -383,26 +376,25 @@ final class FaultySession implements ExtendableSession {
     }
     Set<RequestId> survivingIds = new HashSet<>();
     Map<RequestId, ResourceId> toRelease = new LinkedHashMap<>();
-    withMutex(
-        () -> {
-          for (Known request : trackedRequests) {
-            if (unreportedLosses.contains(request.id())) {
-              continue;
-            }
-            if (store.faults().randomChance(pendingLossFraction)) {
-              if (request.held()) {
-                unreportedLosses.add(request.id());
-              }
-              toRelease.put(request.id(), request.resource());
-            } else {
-              survivingIds.add(request.id());
-            }
+    withMutex(() -> {
+      for (Known request : trackedRequests) {
+        if (unreportedLosses.contains(request.id())) {
+          continue;
+        }
+        if (store.faults().randomChance(pendingLossFraction)) {
+          if (request.held()) {
+            unreportedLosses.add(request.id());
           }
-          toRelease.putAll(possiblyStoredRequests);
-          toRelease.keySet().removeAll(survivingIds);
-          possiblyStoredRequests.keySet().retainAll(survivingIds);
-          discardedRequests.addAll(toRelease.keySet());
-        });
+          toRelease.put(request.id(), request.resource());
+        } else {
+          survivingIds.add(request.id());
+        }
+      }
+      toRelease.putAll(possiblyStoredRequests);
+      toRelease.keySet().removeAll(survivingIds);
+      possiblyStoredRequests.keySet().retainAll(survivingIds);
+      discardedRequests.addAll(toRelease.keySet());
+    });
     return CompletableFuture.allOf(
         toRelease.entrySet().stream()
             .map(entry -> delegate().release(entry.getValue(), entry.getKey()))

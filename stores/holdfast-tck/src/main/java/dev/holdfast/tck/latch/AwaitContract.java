@@ -110,13 +110,11 @@ final class AwaitContract {
     TestThread thread = fixture.thread();
     for (int count = 1; count >= 0; count--) {
       for (Callable<Object> call : blockingAwaits()) {
-        assertThatThrownBy(
-                () ->
-                    thread.call(
-                        () -> {
-                          Thread.currentThread().interrupt();
-                          return call.call();
-                        }))
+        assertThatThrownBy(() ->
+                thread.call(() -> {
+                  Thread.currentThread().interrupt();
+                  return call.call();
+                }))
             .isInstanceOf(InterruptedException.class);
       }
       otherClientLatch.countDown();
@@ -142,14 +140,13 @@ final class AwaitContract {
   void nonWaitingMethods_ignoreAnInterrupt_andKeepItPending() throws Exception {
     TestThread thread = fixture.thread();
     boolean pending =
-        thread.call(
-            () -> {
-              Thread.currentThread().interrupt();
-              latch.countDown();
-              boolean set = latch.trySetCount(1);
-              latch.countDown();
-              return set && latch.getCount() == 0 && Thread.interrupted();
-            });
+        thread.call(() -> {
+          Thread.currentThread().interrupt();
+          latch.countDown();
+          boolean set = latch.trySetCount(1);
+          latch.countDown();
+          return set && latch.getCount() == 0 && Thread.interrupted();
+        });
     assertThat(pending).isTrue();
   }
 

@@ -138,13 +138,12 @@ final class CloseContract {
       loops.add(
           fixture
               .thread()
-              .start(
-                  () -> {
-                    while (true) {
-                      lock.lock();
-                      lock.unlock();
-                    }
-                  }));
+              .start(() -> {
+                while (true) {
+                  lock.lock();
+                  lock.unlock();
+                }
+              }));
     }
     Waits.await("a thread to hold the lock").until(lock::isLocked);
     client.close();

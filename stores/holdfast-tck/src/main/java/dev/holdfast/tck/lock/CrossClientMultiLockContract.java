@@ -97,16 +97,15 @@ final class CrossClientMultiLockContract {
       results.add(
           fixture
               .thread()
-              .start(
-                  () -> {
-                    for (int round = 0; round < 20; round++) {
-                      locks.lock();
-                      assertThat(holders.incrementAndGet()).isEqualTo(1);
-                      holders.decrementAndGet();
-                      locks.unlock();
-                      lockOneMember(random.nextBoolean());
-                    }
-                  }));
+              .start(() -> {
+                for (int round = 0; round < 20; round++) {
+                  locks.lock();
+                  assertThat(holders.incrementAndGet()).isEqualTo(1);
+                  holders.decrementAndGet();
+                  locks.unlock();
+                  lockOneMember(random.nextBoolean());
+                }
+              }));
     }
     for (CompletableFuture<Boolean> result : results) {
       assertThat(result.get(60, TimeUnit.SECONDS)).isTrue();

@@ -88,11 +88,10 @@ final class CurrentLeaseContract {
         .contains(lease.fencingToken(third.name()));
     AtomicReference<Duration> previous = new AtomicReference<>(lease.remaining());
     await("a renewal")
-        .until(
-            () -> {
-              Duration remaining = lease.remaining();
-              return remaining.compareTo(previous.getAndSet(remaining)) > 0;
-            });
+        .until(() -> {
+          Duration remaining = lease.remaining();
+          return remaining.compareTo(previous.getAndSet(remaining)) > 0;
+        });
     List.of(multiLock, second, lock).forEach(DistributedLock::unlock);
   }
 }

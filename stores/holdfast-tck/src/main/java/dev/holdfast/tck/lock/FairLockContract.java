@@ -51,12 +51,11 @@ final class FairLockContract {
       throws Exception {
     int before = fixture.queueSize();
     CompletableFuture<Boolean> done =
-        thread.start(
-            () -> {
-              lock.lock();
-              acquisitionOrder.add(label);
-              lock.unlock();
-            });
+        thread.start(() -> {
+          lock.lock();
+          acquisitionOrder.add(label);
+          lock.unlock();
+        });
     fixture.awaitQueue(before + 1);
     return done;
   }
@@ -134,12 +133,11 @@ final class FairLockContract {
       handle =
           fixture.track(
               fair.acquireAsync(LONG_WAIT)
-                  .thenApply(
-                      lease -> {
-                        acquisitionOrder.add("handle");
-                        lease.close();
-                        return true;
-                      }));
+                  .thenApply(lease -> {
+                    acquisitionOrder.add("handle");
+                    lease.close();
+                    return true;
+                  }));
       fixture.awaitQueue(1);
       thread = enqueue(fixture.thread(), otherClientLock, "thread");
       held.close();

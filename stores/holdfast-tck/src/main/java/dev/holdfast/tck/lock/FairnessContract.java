@@ -38,12 +38,11 @@ final class FairnessContract {
       DistributedLock lock, List<Integer> order, int position) {
     return fixture
         .thread()
-        .start(
-            () -> {
-              lock.lock();
-              order.add(position);
-              lock.unlock();
-            });
+        .start(() -> {
+          lock.lock();
+          order.add(position);
+          lock.unlock();
+        });
   }
 
   @Test
@@ -123,13 +122,12 @@ final class FairnessContract {
       loops.add(
           fixture
               .thread()
-              .start(
-                  () -> {
-                    while (!stop.get()) {
-                      busy.lock();
-                      busy.unlock();
-                    }
-                  }));
+              .start(() -> {
+                while (!stop.get()) {
+                  busy.lock();
+                  busy.unlock();
+                }
+              }));
     }
     try {
       for (int round = 0; round < rounds; round++) {

@@ -174,13 +174,12 @@ final class HandleContract {
     lock.run(LONG_WAIT, lease -> assertThat(lease.isHeld()).isTrue());
     assertThat(otherClientLock.tryLock()).isTrue();
     otherClientLock.unlock();
-    assertThatThrownBy(
-            () ->
-                lock.run(
-                    LONG_WAIT,
-                    lease -> {
-                      throw new IOException("from the action");
-                    }))
+    assertThatThrownBy(() ->
+            lock.run(
+                LONG_WAIT,
+                lease -> {
+                  throw new IOException("from the action");
+                }))
         .isInstanceOf(IOException.class)
         .hasMessage("from the action");
     assertThat(otherClientLock.<Integer, RuntimeException>call(LONG_WAIT, lease -> 42))

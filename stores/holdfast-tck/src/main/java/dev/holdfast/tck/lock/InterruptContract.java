@@ -54,13 +54,11 @@ final class InterruptContract {
   void interruptedBefore_throwsInterruptedException_andAcquiresNothing() throws Exception {
     TestThread thread = fixture.thread();
     for (Callable<Object> call : interruptibleCalls()) {
-      assertThatThrownBy(
-              () ->
-                  thread.call(
-                      () -> {
-                        Thread.currentThread().interrupt();
-                        return call.call();
-                      }))
+      assertThatThrownBy(() ->
+              thread.call(() -> {
+                Thread.currentThread().interrupt();
+                return call.call();
+              }))
           .isInstanceOf(InterruptedException.class);
       assertThat(thread.call(Thread::interrupted)).isFalse();
     }
@@ -93,11 +91,10 @@ final class InterruptContract {
     otherClientLock.lock();
     TestThread thread = fixture.thread();
     CompletableFuture<Boolean> interrupted =
-        thread.submit(
-            () -> {
-              lock.lock();
-              return Thread.interrupted();
-            });
+        thread.submit(() -> {
+          lock.lock();
+          return Thread.interrupted();
+        });
     thread.awaitBlocked();
     thread.interrupt();
     thread.awaitBlocked();
@@ -112,12 +109,11 @@ final class InterruptContract {
   void tryLockWithoutWait_ignoresTheInterrupt_andKeepsItPending() throws Exception {
     TestThread thread = fixture.thread();
     boolean lockedAndPending =
-        thread.call(
-            () -> {
-              Thread.currentThread().interrupt();
-              boolean locked = lock.tryLock();
-              return Thread.interrupted() && locked;
-            });
+        thread.call(() -> {
+          Thread.currentThread().interrupt();
+          boolean locked = lock.tryLock();
+          return Thread.interrupted() && locked;
+        });
     assertThat(lockedAndPending).isTrue();
     thread.run(lock::unlock);
   }
@@ -126,24 +122,22 @@ final class InterruptContract {
   void unlockAndClose_workForAnInterruptedThread() throws Exception {
     TestThread thread = fixture.thread();
     boolean pendingAfterUnlock =
-        thread.call(
-            () -> {
-              lock.lock();
-              Thread.currentThread().interrupt();
-              lock.unlock();
-              return Thread.interrupted();
-            });
+        thread.call(() -> {
+          lock.lock();
+          Thread.currentThread().interrupt();
+          lock.unlock();
+          return Thread.interrupted();
+        });
     assertThat(pendingAfterUnlock).isTrue();
     assertThat(otherClientLock.tryLock()).isTrue();
     otherClientLock.unlock();
     boolean pendingAfterClose =
-        thread.call(
-            () -> {
-              Lease lease = lock.acquire(LONG_WAIT);
-              Thread.currentThread().interrupt();
-              lease.close();
-              return Thread.interrupted();
-            });
+        thread.call(() -> {
+          Lease lease = lock.acquire(LONG_WAIT);
+          Thread.currentThread().interrupt();
+          lease.close();
+          return Thread.interrupted();
+        });
     assertThat(pendingAfterClose).isTrue();
     assertThat(otherClientLock.tryLock()).isTrue();
     otherClientLock.unlock();

@@ -141,14 +141,13 @@ final class LeaseTimeContract {
     long startNanos = System.nanoTime();
     assertThat(lock.tryLock(Duration.ofSeconds(5), Duration.ofMillis(millis))).isTrue();
     await("the end of the lease")
-        .until(
-            () -> {
-              boolean free = otherClientLock.tryLock();
-              if (free || !lock.isHeldByCurrentThread()) {
-                assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(minimum);
-              }
-              return free;
-            });
+        .until(() -> {
+          boolean free = otherClientLock.tryLock();
+          if (free || !lock.isHeldByCurrentThread()) {
+            assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(minimum);
+          }
+          return free;
+        });
     otherClientLock.unlock();
     assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
   }

@@ -106,11 +106,10 @@ final class LossContract {
     network.store().disconnect(ContractFixture.SHORT_TTL.dividedBy(4));
     long startNanos = System.nanoTime();
     await("a time to live to pass")
-        .until(
-            () -> {
-              assertThat(lease.isHeld()).isTrue();
-              return System.nanoTime() - startNanos > ContractFixture.SHORT_TTL.toNanos();
-            });
+        .until(() -> {
+          assertThat(lease.isHeld()).isTrue();
+          return System.nanoTime() - startNanos > ContractFixture.SHORT_TTL.toNanos();
+        });
     lease.close();
   }
 
@@ -162,14 +161,13 @@ final class LossContract {
   void run_whoseLeaseIsLost_throwsLockLostException() {
     FaultyNetwork network = fixture.network();
     DistributedLock lock = fixture.client(network).lock(fixture.name());
-    assertThatThrownBy(
-            () ->
-                lock.run(
-                    LONG_WAIT,
-                    lease -> {
-                      fixture.endSessions(network);
-                      await("the loss").until(() -> !lease.isHeld());
-                    }))
+    assertThatThrownBy(() ->
+            lock.run(
+                LONG_WAIT,
+                lease -> {
+                  fixture.endSessions(network);
+                  await("the loss").until(() -> !lease.isHeld());
+                }))
         .isInstanceOf(LockLostException.class);
   }
 

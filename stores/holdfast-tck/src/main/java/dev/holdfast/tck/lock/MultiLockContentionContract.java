@@ -102,12 +102,11 @@ final class MultiLockContentionContract {
     AtomicLong parks = new AtomicLong();
     await("the waiter to stay parked without waking")
         .during(Duration.ofSeconds(2))
-        .until(
-            () -> {
-              ThreadInfo info = threads.getThreadInfo(id);
-              return parks.getAndSet(info.getWaitedCount()) == info.getWaitedCount()
-                  && info.getThreadState() != Thread.State.RUNNABLE;
-            });
+        .until(() -> {
+          ThreadInfo info = threads.getThreadInfo(id);
+          return parks.getAndSet(info.getWaitedCount()) == info.getWaitedCount()
+              && info.getThreadState() != Thread.State.RUNNABLE;
+        });
     assertThat(waiting).isNotDone();
     held.unlock();
     assertThat(waiting.get(10, TimeUnit.SECONDS)).isTrue();

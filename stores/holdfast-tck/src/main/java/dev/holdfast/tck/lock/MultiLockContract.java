@@ -112,10 +112,9 @@ final class MultiLockContract {
     // party() describes the holder: its client, thread and note.
     assertThat(memberLock(otherClient, "a").inspect().holders())
         .singleElement()
-        .satisfies(
-            holder ->
-                assertThat(holder.party().note())
-                    .contains("together with", fixture.name() + "-b", fixture.name() + "-c"));
+        .satisfies(holder ->
+            assertThat(holder.party().note())
+                .contains("together with", fixture.name() + "-b", fixture.name() + "-c"));
     assertThat(memberLock(otherClient, "c").isLocked()).isFalse();
     assertThat(acquired).isNotDone();
     memberLock(otherClient, "b").unlock();
@@ -144,11 +143,10 @@ final class MultiLockContract {
     memberLock(otherClient, "b").lock();
     TestThread waiter = fixture.thread();
     CompletableFuture<Boolean> acquired =
-        waiter.submit(
-            () -> {
-              multiLockAbc.lock();
-              return Thread.interrupted();
-            });
+        waiter.submit(() -> {
+          multiLockAbc.lock();
+          return Thread.interrupted();
+        });
     awaitQueue("b", 1);
     waiter.awaitBlocked();
     waiter.interrupt();

@@ -110,12 +110,11 @@ final class ProgressContract {
             // A turn proves nothing if the request happened to find the queue empty.
             await("a turn after a wait in the queue")
                 .atMost(LONG_WAIT)
-                .until(
-                    () -> {
-                      link.delay(LATENCY);
-                      slowLock.run(LONG_WAIT, lease -> link.delay(Duration.ZERO));
-                      return grantsWhileQueued.get() > 0;
-                    });
+                .until(() -> {
+                  link.delay(LATENCY);
+                  slowLock.run(LONG_WAIT, lease -> link.delay(Duration.ZERO));
+                  return grantsWhileQueued.get() > 0;
+                });
           });
     }
     // Each near client can be ahead once. Its next request queues behind the slow one.

@@ -51,12 +51,11 @@ final class RenewalContract {
       long endNanos = System.nanoTime() + ttl.plusSeconds(2).toNanos();
       await("more than the TTL to pass")
           .atMost(LONG_WAIT)
-          .until(
-              () -> {
-                assertThat(lease.isHeld()).isTrue();
-                assertThat(otherClientLock.remaining()).isPositive();
-                return System.nanoTime() - endNanos > 0;
-              });
+          .until(() -> {
+            assertThat(lease.isHeld()).isTrue();
+            assertThat(otherClientLock.remaining()).isPositive();
+            return System.nanoTime() - endNanos > 0;
+          });
       assertThat(otherClientLock.tryLock()).isFalse();
     }
   }
@@ -81,12 +80,11 @@ final class RenewalContract {
     long endNanos = System.nanoTime() + MIN_TTL.multipliedBy(3).toNanos();
     AtomicLong deadlineNanos = new AtomicLong(System.nanoTime());
     await("three TTLs to pass, or the lease to be lost")
-        .until(
-            () -> {
-              long now = System.nanoTime();
-              deadlineNanos.accumulateAndGet(now + lease.remaining().toNanos(), Math::max);
-              return !lease.isHeld() || now - endNanos > 0;
-            });
+        .until(() -> {
+          long now = System.nanoTime();
+          deadlineNanos.accumulateAndGet(now + lease.remaining().toNanos(), Math::max);
+          return !lease.isHeld() || now - endNanos > 0;
+        });
     boolean acquired = otherClientLock.tryLock();
     if (lease.isHeld()) {
       assertThat(acquired).isFalse();

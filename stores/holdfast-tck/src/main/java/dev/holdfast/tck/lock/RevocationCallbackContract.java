@@ -56,11 +56,10 @@ final class RevocationCallbackContract {
 
   private Lease acquireWithBlockingLossCallback(LockClient client) throws InterruptedException {
     Lease lease = client.lock(fixture.name()).acquire(LONG_WAIT);
-    lease.onLost(
-        () -> {
-          callbackStarted.countDown();
-          blockCallback();
-        });
+    lease.onLost(() -> {
+      callbackStarted.countDown();
+      blockCallback();
+    });
     return lease;
   }
 

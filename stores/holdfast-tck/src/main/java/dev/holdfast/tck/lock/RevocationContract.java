@@ -163,13 +163,11 @@ final class RevocationContract {
   @Test
   void interruptedOperator_throwsInterruptedException() throws Exception {
     TestThread thread = fixture.thread();
-    assertThatThrownBy(
-            () ->
-                thread.run(
-                    () -> {
-                      Thread.currentThread().interrupt();
-                      revoke(1, RevokeMode.LEASE);
-                    }))
+    assertThatThrownBy(() ->
+            thread.run(() -> {
+              Thread.currentThread().interrupt();
+              revoke(1, RevokeMode.LEASE);
+            }))
         .isInstanceOf(InterruptedException.class);
   }
 

@@ -52,10 +52,9 @@ final class ShutdownContract {
     CompletableFuture<Boolean> shutdown =
         shutdownThread.start(() -> stoppingClient.shutdown(SHUTDOWN_TIMEOUT));
     await("the shutdown to wait")
-        .until(
-            () ->
-                shutdown.isDone()
-                    || shutdownThread.javaThread().getState() == Thread.State.TIMED_WAITING);
+        .until(() ->
+            shutdown.isDone()
+                || shutdownThread.javaThread().getState() == Thread.State.TIMED_WAITING);
     return shutdown;
   }
 

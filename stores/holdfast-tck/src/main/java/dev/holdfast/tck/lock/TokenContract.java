@@ -40,12 +40,11 @@ final class TokenContract {
         runs.add(
             fixture
                 .thread()
-                .start(
-                    () -> {
-                      for (int round = 0; round < 40; round++) {
-                        lock.run(LONG_WAIT, lease -> tokens.add(lease.fencingToken()));
-                      }
-                    }));
+                .start(() -> {
+                  for (int round = 0; round < 40; round++) {
+                    lock.run(LONG_WAIT, lease -> tokens.add(lease.fencingToken()));
+                  }
+                }));
       }
     }
     CompletableFuture.allOf(runs.toArray(CompletableFuture[]::new)).join();

@@ -57,14 +57,13 @@ final class ViewContract {
       assertThat(observedLock.isHeldByCurrentThread()).isFalse();
       assertThat(observedLock.inspect().holders())
           .singleElement()
-          .satisfies(
-              holder -> {
-                assertThat(holder.fencingToken()).isEqualTo(lease.fencingToken());
-                assertThat(holder.party().client()).isEqualTo("client-1");
-                assertThat(holder.party().note()).isEqualTo("a note");
-                assertThat(holder.party().pid()).isEqualTo(ProcessHandle.current().pid());
-                assertThat(holder.party().thread()).isEqualTo(Thread.currentThread().getName());
-              });
+          .satisfies(holder -> {
+            assertThat(holder.fencingToken()).isEqualTo(lease.fencingToken());
+            assertThat(holder.party().client()).isEqualTo("client-1");
+            assertThat(holder.party().note()).isEqualTo("a note");
+            assertThat(holder.party().pid()).isEqualTo(ProcessHandle.current().pid());
+            assertThat(holder.party().thread()).isEqualTo(Thread.currentThread().getName());
+          });
     }
     lease.close();
   }
@@ -78,12 +77,11 @@ final class ViewContract {
     fixture.awaitQueue(1);
     assertThat(lock.inspect().queue())
         .singleElement()
-        .satisfies(
-            waiting -> {
-              assertThat(waiting.party().client()).isEqualTo("client-2");
-              assertThat(waiting.party().note()).isEqualTo("in a hurry");
-              assertThat(waiting.party().thread()).isEqualTo(waiter.javaThread().getName());
-            });
+        .satisfies(waiting -> {
+          assertThat(waiting.party().client()).isEqualTo("client-2");
+          assertThat(waiting.party().note()).isEqualTo("in a hurry");
+          assertThat(waiting.party().thread()).isEqualTo(waiter.javaThread().getName());
+        });
     lock.unlock();
     acquired.get(5, TimeUnit.SECONDS);
     waiter.run(otherClientLock::unlock);

@@ -83,12 +83,11 @@ final class VirtualThreadsContract {
     AtomicInteger inherited = new AtomicInteger();
     for (int i = 0; i < 200; i++) {
       Thread next =
-          factory.newThread(
-              () -> {
-                if (lock.isHeldByCurrentThread() || lock.getHoldCount() > 0) {
-                  inherited.incrementAndGet();
-                }
-              });
+          factory.newThread(() -> {
+            if (lock.isHeldByCurrentThread() || lock.getHoldCount() > 0) {
+              inherited.incrementAndGet();
+            }
+          });
       next.start();
       next.join();
     }

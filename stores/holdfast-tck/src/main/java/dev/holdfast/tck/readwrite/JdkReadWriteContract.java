@@ -154,12 +154,11 @@ final class JdkReadWriteContract {
     for (Lock readOrWriteLock : bothLocks) {
       Lease writeLease = acquireRemoteWriter();
       CompletableFuture<Boolean> interruptStatus =
-          waiter.submit(
-              () -> {
-                readOrWriteLock.lock();
-                readOrWriteLock.unlock();
-                return Thread.interrupted();
-              });
+          waiter.submit(() -> {
+            readOrWriteLock.lock();
+            readOrWriteLock.unlock();
+            return Thread.interrupted();
+          });
       fixture.awaitQueue(1);
       waiter.interrupt();
       assertThat(interruptStatus.isDone()).isFalse();

@@ -80,11 +80,10 @@ final class OverlappingReadersContract {
     Lease second = readLock.acquire(LONG_WAIT);
     CompletableFuture<Boolean> notified = new CompletableFuture<>();
     CompletableFuture<Boolean> callbackMayFinish = new CompletableFuture<>();
-    second.onLost(
-        () -> {
-          notified.complete(true);
-          callbackMayFinish.join();
-        });
+    second.onLost(() -> {
+      notified.complete(true);
+      callbackMayFinish.join();
+    });
     LockClient operator = fixture.client();
 
     try {

@@ -97,9 +97,8 @@ final class PartitionsContract {
   private static void awaitShares(Partitions... members) {
     await("equal shares for " + members.length + " members")
         .atMost(RECOVERY)
-        .until(
-            () ->
-                Stream.of(members)
-                    .allMatch(it -> it.status().owned().size() == COUNT / members.length));
+        .until(() ->
+            Stream.of(members)
+                .allMatch(it -> it.status().owned().size() == COUNT / members.length));
   }
 }

@@ -143,10 +143,9 @@ final class ReadWriteLeaseContract {
     try (Lease unaffected = otherClientLock.readLock().acquire(LONG_WAIT)) {
       fixture.endSessions(network);
       await("the losses")
-          .until(
-              () ->
-                  handle.lossReason().isPresent()
-                      && !owner.call(failing.readLock()::isHeldByCurrentThread));
+          .until(() ->
+              handle.lossReason().isPresent()
+                  && !owner.call(failing.readLock()::isHeldByCurrentThread));
       assertThat(unaffected.isHeld()).isTrue();
       assertThatThrownBy(handle::close)
           .isInstanceOfSatisfying(

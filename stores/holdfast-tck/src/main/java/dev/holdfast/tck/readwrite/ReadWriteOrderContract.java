@@ -89,13 +89,12 @@ final class ReadWriteOrderContract {
       loops.add(
           fixture
               .thread()
-              .start(
-                  () -> {
-                    while (!stop.get()) {
-                      busy.lock();
-                      busy.unlock();
-                    }
-                  }));
+              .start(() -> {
+                while (!stop.get()) {
+                  busy.lock();
+                  busy.unlock();
+                }
+              }));
     }
     try {
       for (int round = 0; round < 5; round++) {
@@ -132,15 +131,14 @@ final class ReadWriteOrderContract {
         reading.add(
             fixture
                 .thread()
-                .start(
-                    () -> {
-                      reader.lock();
-                      try {
-                        allAcquired.await(10, TimeUnit.SECONDS);
-                      } finally {
-                        reader.unlock();
-                      }
-                    }));
+                .start(() -> {
+                  reader.lock();
+                  try {
+                    allAcquired.await(10, TimeUnit.SECONDS);
+                  } finally {
+                    reader.unlock();
+                  }
+                }));
       }
       fixture.awaitQueue(readers.size());
       assertThat(writer.isHeld()).isTrue();

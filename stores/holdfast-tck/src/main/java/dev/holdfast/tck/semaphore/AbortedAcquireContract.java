@@ -64,14 +64,13 @@ final class AbortedAcquireContract {
     AtomicInteger polls = new AtomicInteger();
     await("all rounds")
         .atMost(Duration.ofSeconds(60))
-        .until(
-            () -> {
-              threads.get(random.nextInt(threads.size())).interrupt();
-              if (polls.incrementAndGet() % 40 == 0) {
-                network.store().disconnect(Duration.ofMillis(20));
-              }
-              return runs.stream().allMatch(CompletableFuture::isDone);
-            });
+        .until(() -> {
+          threads.get(random.nextInt(threads.size())).interrupt();
+          if (polls.incrementAndGet() % 40 == 0) {
+            network.store().disconnect(Duration.ofMillis(20));
+          }
+          return runs.stream().allMatch(CompletableFuture::isDone);
+        });
     for (CompletableFuture<Boolean> run : runs) {
       run.get(1, TimeUnit.SECONDS);
     }

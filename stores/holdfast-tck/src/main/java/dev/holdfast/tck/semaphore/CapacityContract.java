@@ -65,12 +65,11 @@ final class CapacityContract {
             semaphore::availablePermits,
             () -> semaphore.addPermits(1));
     assertThat(calls)
-        .allSatisfy(
-            call ->
-                assertThatThrownBy(call)
-                    .isInstanceOf(PermitsNotSetException.class)
-                    .hasMessageContaining(fixture.name())
-                    .hasMessageContaining("trySetPermits"));
+        .allSatisfy(call ->
+            assertThatThrownBy(call)
+                .isInstanceOf(PermitsNotSetException.class)
+                .hasMessageContaining(fixture.name())
+                .hasMessageContaining("trySetPermits"));
     assertThatThrownBy(() -> semaphore.acquireAsync().get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(PermitsNotSetException.class);
     assertThat(semaphore.delete()).isFalse();
@@ -129,12 +128,11 @@ final class CapacityContract {
             () -> semaphore.tryAcquire(3),
             () -> semaphore.tryAcquire(Integer.MAX_VALUE, LONG_WAIT));
     assertThat(calls)
-        .allSatisfy(
-            call ->
-                assertThatThrownBy(call)
-                    .isInstanceOf(CapacityExceededException.class)
-                    .hasMessageContaining(fixture.name())
-                    .hasMessageContaining("number of permits is 2"));
+        .allSatisfy(call ->
+            assertThatThrownBy(call)
+                .isInstanceOf(CapacityExceededException.class)
+                .hasMessageContaining(fixture.name())
+                .hasMessageContaining("number of permits is 2"));
     assertThat(semaphore.availablePermits()).isEqualTo(2);
   }
 
@@ -175,26 +173,24 @@ final class CapacityContract {
     CompletableFuture<Boolean> changes =
         fixture
             .thread()
-            .start(
-                () -> {
-                  for (int i = 0; i < 25; i++) {
-                    unreliable.addPermits(1);
-                    applied.incrementAndGet();
-                  }
-                });
+            .start(() -> {
+              for (int i = 0; i < 25; i++) {
+                unreliable.addPermits(1);
+                applied.incrementAndGet();
+              }
+            });
     AtomicInteger nextDisconnect = new AtomicInteger();
     await("all changes")
         .pollInterval(Duration.ofMillis(40))
-        .until(
-            () -> {
-              // Disconnect at most once per change, so that the test makes progress even on a busy
-              // machine.
-              if (applied.get() >= nextDisconnect.get()) {
-                nextDisconnect.set(applied.get() + 1);
-                network.store().disconnect(Duration.ofMillis(5));
-              }
-              return changes.isDone();
-            });
+        .until(() -> {
+          // Disconnect at most once per change, so that the test makes progress even on a busy
+          // machine.
+          if (applied.get() >= nextDisconnect.get()) {
+            nextDisconnect.set(applied.get() + 1);
+            network.store().disconnect(Duration.ofMillis(5));
+          }
+          return changes.isDone();
+        });
     changes.get(1, TimeUnit.SECONDS);
     assertThat(semaphore.availablePermits()).isEqualTo(26);
   }

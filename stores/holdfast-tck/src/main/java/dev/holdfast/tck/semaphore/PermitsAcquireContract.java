@@ -185,12 +185,11 @@ final class PermitsAcquireContract {
       // party() describes the holder: its client, thread and note.
       assertThat(view.holders())
           .singleElement()
-          .satisfies(
-              holder -> {
-                assertThat(holder.units()).isEqualTo(2);
-                assertThat(holder.remaining()).isPositive();
-                assertThat(holder.party().note()).isEqualTo("a note");
-              });
+          .satisfies(holder -> {
+            assertThat(holder.units()).isEqualTo(2);
+            assertThat(holder.remaining()).isPositive();
+            assertThat(holder.party().note()).isEqualTo("a note");
+          });
       assertThat(view.queue())
           .singleElement()
           .satisfies(waiter -> assertThat(waiter.units()).isEqualTo(3));

@@ -163,18 +163,17 @@ final class PermitsReleaseContract {
       threads.add(
           fixture
               .thread()
-              .start(
-                  () -> {
-                    for (int round = 0; round < 20; round++) {
-                      Permits acquired = target.acquire(permits, LONG_WAIT);
-                      maxHeld.accumulateAndGet(held.addAndGet(permits), Math::max);
-                      held.addAndGet(-permits);
-                      if (permits > 1) {
-                        acquired.release(1);
-                      }
-                      acquired.close();
-                    }
-                  }));
+              .start(() -> {
+                for (int round = 0; round < 20; round++) {
+                  Permits acquired = target.acquire(permits, LONG_WAIT);
+                  maxHeld.accumulateAndGet(held.addAndGet(permits), Math::max);
+                  held.addAndGet(-permits);
+                  if (permits > 1) {
+                    acquired.release(1);
+                  }
+                  acquired.close();
+                }
+              }));
     }
     for (CompletableFuture<Boolean> thread : threads) {
       thread.get(30, TimeUnit.SECONDS);

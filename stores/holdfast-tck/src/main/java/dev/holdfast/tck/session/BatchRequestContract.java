@@ -186,15 +186,13 @@ final class BatchRequestContract {
     List<Request> requests = requests(session, Optional.of(Duration.ofMillis(100)));
     assertThat(requestBatch(session, requests, ALL_OR_NONE)).hasSize(3);
     await("the end of the leases")
-        .until(
-            () -> {
-              List<Request> laterRequests = requests(otherSession);
-              boolean answeredAll =
-                  requestBatch(otherSession, laterRequests, ALL_OR_NONE).size() == 3;
-              boolean granted = requestOne(otherSession, laterRequests.get(0)) instanceof Granted;
-              release(otherSession, laterRequests);
-              return answeredAll && granted;
-            });
+        .until(() -> {
+          List<Request> laterRequests = requests(otherSession);
+          boolean answeredAll = requestBatch(otherSession, laterRequests, ALL_OR_NONE).size() == 3;
+          boolean granted = requestOne(otherSession, laterRequests.get(0)) instanceof Granted;
+          release(otherSession, laterRequests);
+          return answeredAll && granted;
+        });
     release(session, requests);
   }
 

@@ -195,15 +195,14 @@ final class FloorContract {
             raised.accumulateAndGet(floor, Math::max);
           };
       steps.add(raise);
-      steps.add(
-          () -> {
-            long floor = raised.get();
-            try (Lease lease = client.lock(fixture.name()).acquire()) {
-              assertThat(lease.fencingToken()).isGreaterThan(floor);
-              tokens.add(lease.fencingToken());
-              raise.run();
-            }
-          });
+      steps.add(() -> {
+        long floor = raised.get();
+        try (Lease lease = client.lock(fixture.name()).acquire()) {
+          assertThat(lease.fencingToken()).isGreaterThan(floor);
+          tokens.add(lease.fencingToken());
+          raise.run();
+        }
+      });
     }
 
     List<CompletableFuture<?>> running = new ArrayList<>();

@@ -45,19 +45,18 @@ final class InspectContract {
     LockView view = fixture.session().inspect();
     assertThat(view.holders())
         .singleElement()
-        .satisfies(
-            holder -> {
-              assertThat(holder.party().client()).isEqualTo("session-1");
-              assertThat(holder.party().host()).isEqualTo("tck-host");
-              assertThat(holder.party().pid()).isEqualTo(4711);
-              assertThat(holder.party().thread()).isEqualTo(Thread.currentThread().getName());
-              assertThat(holder.party().note()).isEqualTo("a note");
-              assertThat(holder.fencingToken())
-                  .isEqualTo(Token.of(request.assertGranted().sequence(), 0));
-              assertThat(holder.remaining())
-                  .isPositive()
-                  .isLessThanOrEqualTo(session.storeSession().ttl());
-            });
+        .satisfies(holder -> {
+          assertThat(holder.party().client()).isEqualTo("session-1");
+          assertThat(holder.party().host()).isEqualTo("tck-host");
+          assertThat(holder.party().pid()).isEqualTo(4711);
+          assertThat(holder.party().thread()).isEqualTo(Thread.currentThread().getName());
+          assertThat(holder.party().note()).isEqualTo("a note");
+          assertThat(holder.fencingToken())
+              .isEqualTo(Token.of(request.assertGranted().sequence(), 0));
+          assertThat(holder.remaining())
+              .isPositive()
+              .isLessThanOrEqualTo(session.storeSession().ttl());
+        });
   }
 
   @Test

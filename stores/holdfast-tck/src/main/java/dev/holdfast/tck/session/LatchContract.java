@@ -243,10 +243,9 @@ final class LatchContract {
     latch.startAwait(id);
     assertThat(assertApplied(latch.delete(first))).isEqualTo(LatchState.NONE);
     await("the latch notification")
-        .untilAsserted(
-            () ->
-                assertThat(session.log().latchEnds())
-                    .containsExactly(new LatchEnded(id, first, LatchEnd.DELETED)));
+        .untilAsserted(() ->
+            assertThat(session.log().latchEnds())
+                .containsExactly(new LatchEnded(id, first, LatchEnd.DELETED)));
     assertThat(fixture.store().awaiting(fixture.latch())).isZero();
     awaitEmptyStore();
     long second = latch.startRound(1);

@@ -204,12 +204,11 @@ final class LatchModelContract {
       List<String> expected = model.latchEnds(sessionId(sessionIndex));
       TestSession session = sessions.get(sessionIndex);
       await("the latch notifications")
-          .untilAsserted(
-              () ->
-                  assertThat(session.log().latchEnds())
-                      .as(this::formatHistory)
-                      .extracting(event -> event.id() + " " + event.end())
-                      .containsExactlyInAnyOrderElementsOf(expected));
+          .untilAsserted(() ->
+              assertThat(session.log().latchEnds())
+                  .as(this::formatHistory)
+                  .extracting(event -> event.id() + " " + event.end())
+                  .containsExactlyInAnyOrderElementsOf(expected));
     }
   }
 

@@ -274,16 +274,15 @@ final class ModelRun {
       List<String> refusals = model.refusals(sessionId(sessionIndex));
       TestSession session = sessions.get(sessionIndex);
       await("the notifications")
-          .untilAsserted(
-              () -> {
-                assertThat(session.log().grants())
-                    .as(this::formatHistory)
-                    .extracting(event -> event.id().value())
-                    .containsExactlyElementsOf(grants);
-                assertThat(refusedRequestIds(session))
-                    .as(this::formatHistory)
-                    .containsExactlyInAnyOrderElementsOf(refusals);
-              });
+          .untilAsserted(() -> {
+            assertThat(session.log().grants())
+                .as(this::formatHistory)
+                .extracting(event -> event.id().value())
+                .containsExactlyElementsOf(grants);
+            assertThat(refusedRequestIds(session))
+                .as(this::formatHistory)
+                .containsExactlyInAnyOrderElementsOf(refusals);
+          });
       session
           .log()
           .grants()

@@ -165,10 +165,9 @@ final class SemaphoreContract {
     assertThat(view.holders()).extracting(LockView.Holder::units).containsExactly(3);
     assertThat(view.queue())
         .singleElement()
-        .satisfies(
-            queued -> {
-              assertThat(queued.requestId()).isEqualTo(waiter.id().value());
-              assertThat(queued.units()).isEqualTo(2);
-            });
+        .satisfies(queued -> {
+          assertThat(queued.requestId()).isEqualTo(waiter.id().value());
+          assertThat(queued.units()).isEqualTo(2);
+        });
   }
 }

@@ -54,11 +54,10 @@ final class SessionContract {
     long start = System.nanoTime();
     await("time to pass")
         .pollInterval(Duration.ofMillis(100))
-        .until(
-            () -> {
-              assertThat(session.renew()).isEqualTo(RenewAnswer.RENEWED);
-              return System.nanoTime() - start > Duration.ofSeconds(5).toNanos();
-            });
+        .until(() -> {
+          assertThat(session.renew()).isEqualTo(RenewAnswer.RENEWED);
+          return System.nanoTime() - start > Duration.ofSeconds(5).toNanos();
+        });
     request.assertGrantedOnResend();
   }
 

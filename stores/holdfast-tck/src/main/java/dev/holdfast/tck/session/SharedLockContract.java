@@ -154,11 +154,10 @@ final class SharedLockContract {
     TestRequest second = other.request(READ_UNITS);
     TestRequest writer = fixture.session().request();
     await("the notifications")
-        .untilAsserted(
-            () -> {
-              assertThat(one.log().events()).contains(new Event.OthersWait(first.id()));
-              assertThat(other.log().events()).contains(new Event.OthersWait(second.id()));
-            });
+        .untilAsserted(() -> {
+          assertThat(one.log().events()).contains(new Event.OthersWait(first.id()));
+          assertThat(other.log().events()).contains(new Event.OthersWait(second.id()));
+        });
     assertThat(first.assertGrantedOnResend().othersWait()).isTrue();
     long before = one.log().count(Event.OthersWait.class);
     writer.resend();

@@ -102,11 +102,10 @@ final class ShrinkContract {
     writer.shrink(READ_UNITS);
     assertThat(session.inspect().holders())
         .singleElement()
-        .satisfies(
-            holder ->
-                assertThat(holder.remaining())
-                    .isPositive()
-                    .isLessThanOrEqualTo(Duration.ofSeconds(20)));
+        .satisfies(holder ->
+            assertThat(holder.remaining())
+                .isPositive()
+                .isLessThanOrEqualTo(Duration.ofSeconds(20)));
   }
 
   @Test

@@ -28,26 +28,24 @@ abstract class LockStepsContract extends StepFixture {
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
   void racingRequests_haveOneWinner(int earlierUses) {
-    forEachStep(
-        step -> {
-          use(earlierUses);
-          assertThat(step.interleave(() -> client.send(tryLock()), () -> rival.send(tryLock())))
-              .filteredOn(RequestAnswer.Granted.class::isInstance)
-              .hasSize(1);
-        });
+    forEachStep(step -> {
+      use(earlierUses);
+      assertThat(step.interleave(() -> client.send(tryLock()), () -> rival.send(tryLock())))
+          .filteredOn(RequestAnswer.Granted.class::isInstance)
+          .hasSize(1);
+    });
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
   void failedRequest_isGrantedOnce(int earlierUses) {
-    forEachFailure(
-        step -> {
-          use(earlierUses);
-          Request request = step.disturb(() -> client.hold(tryLock()));
-          assertLockIsHeld();
-          client.release(request);
-          assertLockIsFree();
-        });
+    forEachFailure(step -> {
+      use(earlierUses);
+      Request request = step.disturb(() -> client.hold(tryLock()));
+      assertLockIsHeld();
+      client.release(request);
+      assertLockIsFree();
+    });
   }
 
   private void use(int times) {
@@ -58,110 +56,100 @@ abstract class LockStepsContract extends StepFixture {
 
   @Test
   void failedRequestForAHeldLock_isRefused_andLeavesNothing() {
-    forEachFailure(
-        step -> {
-          Request held = rival.hold(tryLock());
-          assertThat(step.disturb(() -> client.send(tryLock())))
-              .isEqualTo(new RequestAnswer.Refused());
-          rival.release(held);
-          assertLockIsFree();
-        });
+    forEachFailure(step -> {
+      Request held = rival.hold(tryLock());
+      assertThat(step.disturb(() -> client.send(tryLock()))).isEqualTo(new RequestAnswer.Refused());
+      rival.release(held);
+      assertLockIsFree();
+    });
   }
 
   @Test
   void failedWaiter_isNotGranted_andItsFailedCancellationLeavesNothing() {
-    forEachFailure(
-        step -> {
-          Request held = rival.hold(tryLock());
-          Request waiter = waitForLock();
-          step.disturb(
-              () -> {
-                client.enqueue(waiter);
-                // A waiter polls by resending its request.
-                return client.release(client.enqueue(waiter));
-              });
-          assertThat(client.log.grants()).noneMatch(grant -> grant.id().equals(waiter.id()));
-          rival.release(held);
-          assertLockIsFree();
-        });
+    forEachFailure(step -> {
+      Request held = rival.hold(tryLock());
+      Request waiter = waitForLock();
+      step.disturb(() -> {
+        client.enqueue(waiter);
+        // A waiter polls by resending its request.
+        return client.release(client.enqueue(waiter));
+      });
+      assertThat(client.log.grants()).noneMatch(grant -> grant.id().equals(waiter.id()));
+      rival.release(held);
+      assertLockIsFree();
+    });
   }
 
   @Test
   void requestWithAnUnknownOutcome_canBeReleased() {
-    forEachFailure(
-        step -> {
-          Request request = waitForLock();
-          step.disturb(() -> StepClient.attempt(client.session.request(request)));
-          client.release(request);
-          assertLockIsFree();
-        });
+    forEachFailure(step -> {
+      Request request = waitForLock();
+      step.disturb(() -> StepClient.attempt(client.session.request(request)));
+      client.release(request);
+      assertLockIsFree();
+    });
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void release_isConfirmedOnlyOnceTheLockIsFree(boolean hadToWait) {
-    forEachFailure(
-        step -> {
-          Request request = waitForLock();
-          if (hadToWait) {
-            Request held = rival.hold(tryLock());
-            client.enqueue(request);
-            rival.release(held);
-          }
-          client.acquire(request);
-          step.disturb(() -> client.release(request));
-          assertLockIsFree();
-        });
+    forEachFailure(step -> {
+      Request request = waitForLock();
+      if (hadToWait) {
+        Request held = rival.hold(tryLock());
+        client.enqueue(request);
+        rival.release(held);
+      }
+      client.acquire(request);
+      step.disturb(() -> client.release(request));
+      assertLockIsFree();
+    });
   }
 
   @Test
   void waiterOfTheHoldersSession_isGrantedOnlyAfterTheRelease() {
-    forEachFailure(
-        step -> {
-          Request first = tryLock();
-          long sequence = client.acquire(first);
-          assertThat(client.send(tryLock())).isEqualTo(new RequestAnswer.Refused());
-          Request second = client.enqueue(waitForLock());
-          step.disturb(() -> client.release(first));
-          assertThat(client.acquire(second)).isGreaterThan(sequence);
-          client.release(first);
-          assertLockIsHeld();
-          client.release(second);
-        });
+    forEachFailure(step -> {
+      Request first = tryLock();
+      long sequence = client.acquire(first);
+      assertThat(client.send(tryLock())).isEqualTo(new RequestAnswer.Refused());
+      Request second = client.enqueue(waitForLock());
+      step.disturb(() -> client.release(first));
+      assertThat(client.acquire(second)).isGreaterThan(sequence);
+      client.release(first);
+      assertLockIsHeld();
+      client.release(second);
+    });
   }
 
   /** A test for the layouts that have minimum holds. */
   final void checkMinimumHold() {
-    forEachFailure(
-        step -> {
-          Request held = client.hold(tryLock());
-          Supplier<CompletionStage<HoldAnswer>> write =
-              () -> client.session.holdAtLeast(held.resource(), held.id(), Duration.ofMinutes(10));
-          step.disturb(
-              () -> {
-                assertThat(StepClient.answerOf(write)).isEqualTo(HoldAnswer.STORED);
-                return client.release(held);
-              });
-          assertLockIsHeld();
-        });
+    forEachFailure(step -> {
+      Request held = client.hold(tryLock());
+      Supplier<CompletionStage<HoldAnswer>> write =
+          () -> client.session.holdAtLeast(held.resource(), held.id(), Duration.ofMinutes(10));
+      step.disturb(() -> {
+        assertThat(StepClient.answerOf(write)).isEqualTo(HoldAnswer.STORED);
+        return client.release(held);
+      });
+      assertLockIsHeld();
+    });
   }
 
   @Test
   void extension_isConfirmedOnlyOnceItIsStored() {
-    forEachFailure(
-        step -> {
-          Request held = client.hold(tryLock());
-          ResourceId lock = held.resource();
-          StepClient.answerOf(() -> client.session.settle(lock, held.id(), Duration.ofMinutes(5)));
-          Supplier<CompletionStage<HoldAnswer>> extend =
-              () -> client.session.extendLeaseTime(lock, held.id(), Duration.ofMinutes(15));
+    forEachFailure(step -> {
+      Request held = client.hold(tryLock());
+      ResourceId lock = held.resource();
+      StepClient.answerOf(() -> client.session.settle(lock, held.id(), Duration.ofMinutes(5)));
+      Supplier<CompletionStage<HoldAnswer>> extend =
+          () -> client.session.extendLeaseTime(lock, held.id(), Duration.ofMinutes(15));
 
-          assertThat(step.disturb(() -> StepClient.answerOf(extend))).isEqualTo(HoldAnswer.STORED);
+      assertThat(step.disturb(() -> StepClient.answerOf(extend))).isEqualTo(HoldAnswer.STORED);
 
-          assertThat(TestSession.await(rival.store.inspect(lock)).holders().get(0).remaining())
-              .isGreaterThan(Duration.ofMinutes(10));
-          client.release(held);
-        });
+      assertThat(TestSession.await(rival.store.inspect(lock)).holders().get(0).remaining())
+          .isGreaterThan(Duration.ofMinutes(10));
+      client.release(held);
+    });
   }
 
   @ParameterizedTest
@@ -174,13 +162,12 @@ abstract class LockStepsContract extends StepFixture {
 
   @Test
   void failedRenewal_losesNoLease() {
-    forEachFailure(
-        step -> {
-          Request held = client.hold(tryLock());
-          List<Known> known = List.of(new Known(held.id(), held.resource(), true));
-          assertThat(step.disturb(() -> client.renew(known))).isEqualTo(RenewAnswer.RENEWED);
-          assertThat(client.log.events()).doesNotContain(new Event.Missing(Set.of(held.id())));
-          assertThat(client.release(held).outcome()).isEqualTo(ReleaseAnswer.Outcome.RELEASED);
-        });
+    forEachFailure(step -> {
+      Request held = client.hold(tryLock());
+      List<Known> known = List.of(new Known(held.id(), held.resource(), true));
+      assertThat(step.disturb(() -> client.renew(known))).isEqualTo(RenewAnswer.RENEWED);
+      assertThat(client.log.events()).doesNotContain(new Event.Missing(Set.of(held.id())));
+      assertThat(client.release(held).outcome()).isEqualTo(ReleaseAnswer.Outcome.RELEASED);
+    });
   }
 }

@@ -37,11 +37,10 @@ public final class VirtualTime implements TimeSource, Scheduler, Executor {
 
   // Guarded by the mutex.
   private final PriorityQueue<Task> tasks =
-      new PriorityQueue<>(
-          (one, other) ->
-              one.dueNanos != other.dueNanos
-                  ? Long.compare(one.dueNanos, other.dueNanos)
-                  : Long.compare(one.tieBreaker, other.tieBreaker));
+      new PriorityQueue<>((one, other) ->
+          one.dueNanos != other.dueNanos
+              ? Long.compare(one.dueNanos, other.dueNanos)
+              : Long.compare(one.tieBreaker, other.tieBreaker));
 
   private final List<Throwable> failures = new ArrayList<>();
 

@@ -59,10 +59,9 @@ public final class Inspector {
     long deadlineNanos = calls.deadline();
     return new QueueHeadReader(calls, resource, deadlineNanos)
         .read(QueuePrefix.HEAD_ENTRIES_MAX)
-        .thenCompose(
-            prefix ->
-                readSessionsAndBuildView(resource, prefix.withTruncatedHolders(), deadlineNanos)
-                    .thenApply(prefix::toQueueHead));
+        .thenCompose(prefix ->
+            readSessionsAndBuildView(resource, prefix.withTruncatedHolders(), deadlineNanos)
+                .thenApply(prefix::toQueueHead));
   }
 
   /** Reads a semaphore's permits, computing the available number from its holders. */

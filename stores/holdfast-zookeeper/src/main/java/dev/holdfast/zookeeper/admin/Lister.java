@@ -52,16 +52,13 @@ public final class Lister {
   /** Reads the page. */
   public CompletableFuture<ListPage> page() {
     return walk(List.of())
-        .thenCompose(
-            done -> {
-              List<CompletableFuture<LockView>> views =
-                  found.stream().map(new Inspector(calls)::inspect).toList();
-              return Futures.forEach(views, view -> view)
-                  .thenApply(
-                      all ->
-                          LockViews.page(
-                              views.stream().map(Futures::resultOf).toList(), nextCursor));
-            });
+        .thenCompose(done -> {
+          List<CompletableFuture<LockView>> views =
+              found.stream().map(new Inspector(calls)::inspect).toList();
+          return Futures.forEach(views, view -> view)
+              .thenApply(all ->
+                  LockViews.page(views.stream().map(Futures::resultOf).toList(), nextCursor));
+        });
   }
 
   private CompletableFuture<Void> walk(List<String> segments) {
@@ -73,37 +70,33 @@ public final class Lister {
       return completedFuture(null);
     }
     return children(segments)
-        .thenCompose(
-            names -> {
-              boolean visitedByEarlierPage =
-                  segments.size() <= cursor.size()
-                      && cursor.subList(0, segments.size()).equals(segments);
-              if (!visitedByEarlierPage) {
-                visit(segments, curatorLock(segments, names));
-              }
-              String firstChildName =
-                  visitedByEarlierPage && segments.size() < cursor.size()
-                      ? cursor.get(segments.size())
-                      : "";
-              CompletableFuture<Void> done = completedFuture(null);
-              for (String name :
-                  names.stream()
-                      .filter(
-                          child ->
-                              child.compareTo(firstChildName) >= 0
-                                  && mayContainResources(segments, child))
-                      .sorted()
-                      .limit(NODES_PER_PAGE + 1)
-                      .toList()) {
-                done =
-                    done.thenCompose(
-                        previous ->
-                            nextCursor.isPresent()
-                                ? completedFuture(null)
-                                : walk(Stream.concat(segments.stream(), Stream.of(name)).toList()));
-              }
-              return done;
-            });
+        .thenCompose(names -> {
+          boolean visitedByEarlierPage =
+              segments.size() <= cursor.size()
+                  && cursor.subList(0, segments.size()).equals(segments);
+          if (!visitedByEarlierPage) {
+            visit(segments, curatorLock(segments, names));
+          }
+          String firstChildName =
+              visitedByEarlierPage && segments.size() < cursor.size()
+                  ? cursor.get(segments.size())
+                  : "";
+          CompletableFuture<Void> done = completedFuture(null);
+          for (String name :
+              names.stream()
+                  .filter(child ->
+                      child.compareTo(firstChildName) >= 0 && mayContainResources(segments, child))
+                  .sorted()
+                  .limit(NODES_PER_PAGE + 1)
+                  .toList()) {
+            done =
+                done.thenCompose(previous ->
+                    nextCursor.isPresent()
+                        ? completedFuture(null)
+                        : walk(Stream.concat(segments.stream(), Stream.of(name)).toList()));
+          }
+          return done;
+        });
   }
 
   private CompletableFuture<List<String>> children(List<String> segments) {
@@ -114,11 +107,10 @@ public final class Lister {
     // Curator's locks share the tree with other applications, whose nodes may be unreadable.
     return calls
         .children(path, calls.deadline())
-        .exceptionallyCompose(
-            failure ->
-                paths.curatorLayout() && !segments.isEmpty() && CallException.isDenied(failure)
-                    ? completedFuture(List.of())
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            paths.curatorLayout() && !segments.isEmpty() && CallException.isDenied(failure)
+                ? completedFuture(List.of())
+                : failedFuture(failure));
   }
 
   private boolean mayContainResources(List<String> parent, String child) {

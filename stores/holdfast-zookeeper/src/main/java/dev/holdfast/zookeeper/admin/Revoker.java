@@ -40,24 +40,22 @@ public final class Revoker {
   public CompletableFuture<RevokeAnswer> run() {
     return new QueueReader(calls, revocation.resource(), deadlineNanos)
         .readAll()
-        .thenCompose(
-            queue ->
-                queue.holders().stream()
-                    .filter(holder -> holder.grantSequence() == sequence)
-                    .findFirst()
-                    .map(this::revoke)
-                    .orElseGet(() -> completedFuture(new RevokeAnswer.NotHeld())));
+        .thenCompose(queue ->
+            queue.holders().stream()
+                .filter(holder -> holder.grantSequence() == sequence)
+                .findFirst()
+                .map(this::revoke)
+                .orElseGet(() -> completedFuture(new RevokeAnswer.NotHeld())));
   }
 
   private CompletableFuture<RevokeAnswer> revoke(QueueEntry holder) {
     if (holder.value().minimumHold().isEmpty()) {
       return calls
           .get(calls.paths().session(holder.session()), deadlineNanos)
-          .thenCompose(
-              session ->
-                  session.isPresent()
-                      ? addNotice(holder, session.get())
-                      : revokeWithoutSessionNode(holder));
+          .thenCompose(session ->
+              session.isPresent()
+                  ? addNotice(holder, session.get())
+                  : revokeWithoutSessionNode(holder));
     }
     // Without an owner, the holder is gone and only its minimum hold is left to delete.
     return holder.owner() == 0
@@ -97,11 +95,8 @@ public final class Revoker {
   private CompletableFuture<RevokeAnswer> revokeWithoutSessionNode(QueueEntry holder) {
     return calls
         .get(holder.key(), deadlineNanos)
-        .thenCompose(
-            node ->
-                node.isEmpty()
-                    ? run()
-                    : forceOrRefuse(holder, "is another program, such as Curator"));
+        .thenCompose(node ->
+            node.isEmpty() ? run() : forceOrRefuse(holder, "is another program, such as Curator"));
   }
 
   /**

@@ -68,27 +68,24 @@ public final class Sweeper {
         kind ->
             calls
                 .children(calls.paths().of(kind) + "/" + bucket, calls.deadline())
-                .thenCompose(
-                    names -> {
-                      CompletableFuture<Void> done = completedFuture(null);
-                      for (String name : names) {
-                        done =
-                            done.thenCompose(
-                                previous ->
-                                    sweep(calls, new ResourceId(kind, KeyValueCodec.decode(name)))
-                                        .exceptionally(failure -> null));
-                      }
-                      return done;
-                    }));
+                .thenCompose(names -> {
+                  CompletableFuture<Void> done = completedFuture(null);
+                  for (String name : names) {
+                    done =
+                        done.thenCompose(previous ->
+                            sweep(calls, new ResourceId(kind, KeyValueCodec.decode(name)))
+                                .exceptionally(failure -> null));
+                  }
+                  return done;
+                }));
   }
 
   private static CompletableFuture<Void> sweep(SessionCalls calls, ResourceId resource) {
     return resource.kind() == ResourceKind.LOCK
         ? new QueueReader(calls, resource, calls.deadline()).deleteExpiredMinimumHolds()
         : LatchRound.read(calls, resource, calls.deadline())
-            .thenCompose(
-                round ->
-                    round.isPresent() ? round.get().deleteIfExpired(calls) : completedFuture(null));
+            .thenCompose(round ->
+                round.isPresent() ? round.get().deleteIfExpired(calls) : completedFuture(null));
   }
 
   /** Stops sweeping. */

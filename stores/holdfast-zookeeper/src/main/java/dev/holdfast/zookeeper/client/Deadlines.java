@@ -89,24 +89,22 @@ final class Deadlines {
     if (now - nextLateReportNanos >= 0
         && now - lastActivityNanos >= lateNanos
         && pending.values().stream()
-            .anyMatch(
-                call ->
-                    call.needsTest()
-                        && now - call.sentNanos() >= lateNanos
-                        && call.deadlineNanos() - now <= lateNanos)) {
+            .anyMatch(call ->
+                call.needsTest()
+                    && now - call.sentNanos() >= lateNanos
+                    && call.deadlineNanos() - now <= lateNanos)) {
       // Each report causes a write, and a slow server is late all the time.
       nextLateReportNanos = now + handle.sessionTimeout().toNanos();
       handle.onLate();
     }
     if (now - lastActivityNanos >= idleTimeoutNanos) {
-      pending.forEach(
-          (reply, call) -> {
-            if (isOverdue(call.deadlineNanos())) {
-              remove(reply);
-              handle.onUnanswered(call.sentNanos(), call.needsTest());
-              reply.completeExceptionally(new CallException(Code.OPERATIONTIMEOUT, call.path()));
-            }
-          });
+      pending.forEach((reply, call) -> {
+        if (isOverdue(call.deadlineNanos())) {
+          remove(reply);
+          handle.onUnanswered(call.sentNanos(), call.needsTest());
+          reply.completeExceptionally(new CallException(Code.OPERATIONTIMEOUT, call.path()));
+        }
+      });
     }
     if (!pending.isEmpty()) {
       schedule();

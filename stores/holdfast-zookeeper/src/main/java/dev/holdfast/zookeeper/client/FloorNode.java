@@ -63,15 +63,13 @@ public final class FloorNode extends SequenceFloor {
   private CompletableFuture<FloorValue> load(long deadlineNanos) {
     return calls
         .get(path, watcher, deadlineNanos)
-        .thenCompose(
-            node ->
-                node.isPresent()
-                    ? completedFuture(parse(node.get().text(), node.get().stat()))
-                    : calls
-                        .exists(path, watcher, deadlineNanos)
-                        .thenCompose(
-                            created ->
-                                created ? load(deadlineNanos) : completedFuture(FloorValue.NONE)));
+        .thenCompose(node ->
+            node.isPresent()
+                ? completedFuture(parse(node.get().text(), node.get().stat()))
+                : calls
+                    .exists(path, watcher, deadlineNanos)
+                    .thenCompose(created ->
+                        created ? load(deadlineNanos) : completedFuture(FloorValue.NONE)));
   }
 
   /** Adds 1 to the node's version, because 0 stands for a missing node. */
@@ -136,9 +134,8 @@ public final class FloorNode extends SequenceFloor {
         .thenApply(names -> names.stream().filter(name -> !name.contains("~")))
         .thenCompose(
             names -> calls.getAll(names.map(name -> parent + "/" + name).toList(), deadlineNanos))
-        .thenApply(
-            nodes ->
-                nodes.values().stream().map(n -> SessionData.parse(n.text()).header()).toList());
+        .thenApply(nodes ->
+            nodes.values().stream().map(n -> SessionData.parse(n.text()).header()).toList());
   }
 
   @Override

@@ -36,37 +36,34 @@ final class ListingGuard {
     }
     return calls
         .countChildren(path, deadlineNanos)
-        .thenCompose(
-            children -> {
-              boolean failsRepeatedly =
-                  earlierLosses.count() >= CONNECTION_LOSSES_MAX
-                      && calls.context().time().nanos() - earlierLosses.lastNanos()
-                          < LOSS_RETENTION_NANOS;
-              // After repeated connection losses, assume that the names are long.
-              long bytes =
-                  (long) children * (failsRepeatedly ? LONGEST_NAME_BYTES : TYPICAL_NAME_BYTES);
-              if (bytes > calls.options().maxBuffer()) {
-                throw calls.tooManyChildren(path, children);
-              }
-              return send(path, earlierLosses.count(), request);
-            });
+        .thenCompose(children -> {
+          boolean failsRepeatedly =
+              earlierLosses.count() >= CONNECTION_LOSSES_MAX
+                  && calls.context().time().nanos() - earlierLosses.lastNanos()
+                      < LOSS_RETENTION_NANOS;
+          // After repeated connection losses, assume that the names are long.
+          long bytes =
+              (long) children * (failsRepeatedly ? LONGEST_NAME_BYTES : TYPICAL_NAME_BYTES);
+          if (bytes > calls.options().maxBuffer()) {
+            throw calls.tooManyChildren(path, children);
+          }
+          return send(path, earlierLosses.count(), request);
+        });
   }
 
   private <T> CompletableFuture<T> send(
       String path, int lossCount, Supplier<CompletableFuture<T>> request) {
     return request
         .get()
-        .whenComplete(
-            (reply, failure) -> {
-              if (failure == null) {
-                losses.remove(path);
-              } else if (CallException.isConnectionLoss(failure)) {
-                if (losses.size() >= PATHS_MAX) {
-                  losses.clear();
-                }
-                losses.put(
-                    path, new ConnectionLosses(lossCount + 1, calls.context().time().nanos()));
-              }
-            });
+        .whenComplete((reply, failure) -> {
+          if (failure == null) {
+            losses.remove(path);
+          } else if (CallException.isConnectionLoss(failure)) {
+            if (losses.size() >= PATHS_MAX) {
+              losses.clear();
+            }
+            losses.put(path, new ConnectionLosses(lossCount + 1, calls.context().time().nanos()));
+          }
+        });
   }
 }

@@ -233,11 +233,10 @@ public final class SessionCalls {
             path ->
                 get(path, deadlineNanos)
                     .thenAccept(read -> read.ifPresent(node -> found.put(path, node))))
-        .thenCompose(
-            done ->
-                count == remaining.size()
-                    ? completedFuture(found)
-                    : getAll(remaining.subList(count, remaining.size()), found, deadline()));
+        .thenCompose(done ->
+            count == remaining.size()
+                ? completedFuture(found)
+                : getAll(remaining.subList(count, remaining.size()), found, deadline()));
   }
 
   /**
@@ -251,18 +250,17 @@ public final class SessionCalls {
     List<Op> ops = new ArrayList<>(leaves.stream().map(Op::getChildren).toList());
     dataPath.ifPresent(path -> ops.add(Op.getData(path)));
     return multi(ops, deadlineNanos)
-        .thenApply(
-            read -> {
-              List<String> found = new ArrayList<>();
-              for (int i = 0; i < leaves.size(); i++) {
-                if (!(read.results().get(i) instanceof OpResult.ErrorResult error
-                    && error.getErr() == Code.NONODE.intValue())) {
-                  found.add(leaves.get(i));
-                }
-              }
-              return new NodeList(
-                  found, dataPath.flatMap(path -> nodeOf(path, read.results().get(leaves.size()))));
-            });
+        .thenApply(read -> {
+          List<String> found = new ArrayList<>();
+          for (int i = 0; i < leaves.size(); i++) {
+            if (!(read.results().get(i) instanceof OpResult.ErrorResult error
+                && error.getErr() == Code.NONODE.intValue())) {
+              found.add(leaves.get(i));
+            }
+          }
+          return new NodeList(
+              found, dataPath.flatMap(path -> nodeOf(path, read.results().get(leaves.size()))));
+        });
   }
 
   private static Optional<Node> nodeOf(String path, OpResult result) {
@@ -428,25 +426,24 @@ public final class SessionCalls {
   private CompletableFuture<MultiResult> multiWithParents(
       List<Op> ops, int addedParents, long deadlineNanos) {
     return multi(ops, deadlineNanos)
-        .thenCompose(
-            result -> {
-              if (result.failedOpIndex() == 0 && result.code() == Code.NONODE) {
-                String parent = NodePaths.parent(ops.get(0).getPath());
-                if (parent.isEmpty()) {
-                  throw CallException.refused(
-                      "the chroot " + options.chroot() + " no longer exists; create it again");
-                }
-                List<Op> extended = new ArrayList<>(ops);
-                extended.add(0, create(parent, "", CreateMode.CONTAINER));
-                return multiWithParents(extended, addedParents + 1, deadlineNanos);
-              }
-              // If an added parent could not be created, it exists by now, so retry without it.
-              return result.failedOpIndex() == 0 && addedParents > 0
-                  ? multiWithParents(ops.subList(1, ops.size()), addedParents - 1, deadlineNanos)
-                  : completedFuture(
-                      new MultiResult(
-                          result.code(), result.results().subList(addedParents, ops.size())));
-            });
+        .thenCompose(result -> {
+          if (result.failedOpIndex() == 0 && result.code() == Code.NONODE) {
+            String parent = NodePaths.parent(ops.get(0).getPath());
+            if (parent.isEmpty()) {
+              throw CallException.refused(
+                  "the chroot " + options.chroot() + " no longer exists; create it again");
+            }
+            List<Op> extended = new ArrayList<>(ops);
+            extended.add(0, create(parent, "", CreateMode.CONTAINER));
+            return multiWithParents(extended, addedParents + 1, deadlineNanos);
+          }
+          // If an added parent could not be created, it exists by now, so retry without it.
+          return result.failedOpIndex() == 0 && addedParents > 0
+              ? multiWithParents(ops.subList(1, ops.size()), addedParents - 1, deadlineNanos)
+              : completedFuture(
+                  new MultiResult(
+                      result.code(), result.results().subList(addedParents, ops.size())));
+        });
   }
 
   /** The operation that creates a node with the configured ACL. */

@@ -81,13 +81,12 @@ final class ConnectionCheck {
       startTest(ttl);
     }
     var unused =
-        test.whenComplete(
-            (session, failure) -> {
-              if (state.get() == State.TIMED_OUT
-                  && (failure == null || failure instanceof StoreRefusedException)) {
-                reconnect.run();
-              }
-            });
+        test.whenComplete((session, failure) -> {
+          if (state.get() == State.TIMED_OUT
+              && (failure == null || failure instanceof StoreRefusedException)) {
+            reconnect.run();
+          }
+        });
   }
 
   /** Opening a session is a write, so it does not overtake requests that wait for a slow disk. */

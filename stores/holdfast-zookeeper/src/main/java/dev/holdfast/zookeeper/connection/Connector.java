@@ -135,26 +135,24 @@ public final class Connector {
                 () -> result.completeExceptionally(search.timeoutFailure(connectTimeout)),
                 connectTimeout.toNanos());
     var unused =
-        result.whenComplete(
-            (value, failure) -> {
-              timer.cancel();
-              probe.close();
-              pendingOpenAborters.remove(abort);
-            });
+        result.whenComplete((value, failure) -> {
+          timer.cancel();
+          probe.close();
+          pendingOpenAborters.remove(abort);
+        });
     unused =
         search
             .start(servers)
             .thenComposeAsync(
                 reply -> next.apply(reply, result), blockingExecutor(context.scheduler()))
-            .whenComplete(
-                (value, failure) -> {
-                  if (failure == null) {
-                    result.complete(value);
-                  } else if (!result.isDone()) {
-                    replacement.fail();
-                    result.completeExceptionally(errors.of(failure, ""));
-                  }
-                });
+            .whenComplete((value, failure) -> {
+              if (failure == null) {
+                result.complete(value);
+              } else if (!result.isDone()) {
+                replacement.fail();
+                result.completeExceptionally(errors.of(failure, ""));
+              }
+            });
     return result;
   }
 

@@ -40,9 +40,8 @@ final class ServerRotation implements HostProvider {
     allServers =
         new StaticHostProvider(
             endpoints.stream()
-                .map(
-                    endpoint ->
-                        InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()))
+                .map(endpoint ->
+                    InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port()))
                 .toList());
     current = first;
     attemptTimeoutMillis = attemptTimeout.toMillis();

@@ -78,17 +78,16 @@ final class ServerSearch {
 
   private void run(BlockingTask task) {
     Connector.blockingExecutor(scheduler)
-        .execute(
-            () -> {
-              try {
-                task.run();
-                onTaskFinished(null);
-              } catch (IOException e) {
-                onTaskFinished(probe.translate(e, errors));
-              } catch (RuntimeException | LinkageError e) {
-                onTaskFinished(errors.of(e, ""));
-              }
-            });
+        .execute(() -> {
+          try {
+            task.run();
+            onTaskFinished(null);
+          } catch (IOException e) {
+            onTaskFinished(probe.translate(e, errors));
+          } catch (RuntimeException | LinkageError e) {
+            onTaskFinished(errors.of(e, ""));
+          }
+        });
   }
 
   private void onTaskFinished(@Nullable HoldfastException error) {

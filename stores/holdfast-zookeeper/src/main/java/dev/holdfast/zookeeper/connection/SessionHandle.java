@@ -186,39 +186,37 @@ public final class SessionHandle {
   CompletableFuture<SessionHandle> establish(Watcher stateWatcher) {
     return connected
         .thenCompose(done -> checkAccess())
-        .thenApply(
-            done -> {
-              watcher = stateWatcher;
-              // The timeout is cached, because the Apache client resets its own value when the
-              // session expires.
-              sessionTimeout = Duration.ofMillis(client.getSessionTimeout());
-              if (sessionTimeout.isZero() || !client.getState().isAlive()) {
-                throw failure(Code.SESSIONEXPIRED, "/", "");
-              }
-              scheduleRefresh();
-              return this;
-            });
+        .thenApply(done -> {
+          watcher = stateWatcher;
+          // The timeout is cached, because the Apache client resets its own value when the
+          // session expires.
+          sessionTimeout = Duration.ofMillis(client.getSessionTimeout());
+          if (sessionTimeout.isZero() || !client.getState().isAlive()) {
+            throw failure(Code.SESSIONEXPIRED, "/", "");
+          }
+          scheduleRefresh();
+          return this;
+        });
   }
 
   private CompletionStage<Void> checkAccess() {
     return access
         .refresh()
-        .exceptionallyCompose(
-            failure -> {
-              boolean connectionLost =
-                  Futures.cause(failure) instanceof KeeperException.ConnectionLossException;
-              if (connectionLost && options.sasl().isPresent()) {
-                throw errors.unavailable(
-                    "closed the connection during SASL authentication; check the JAAS section '"
-                        + options.sasl().get()
-                        + "'",
-                    "");
-              }
-              // The Apache client queues the retry until it has reconnected.
-              return connectionLost && !stopping.get()
-                  ? checkAccess()
-                  : CompletableFuture.failedFuture(failure);
-            });
+        .exceptionallyCompose(failure -> {
+          boolean connectionLost =
+              Futures.cause(failure) instanceof KeeperException.ConnectionLossException;
+          if (connectionLost && options.sasl().isPresent()) {
+            throw errors.unavailable(
+                "closed the connection during SASL authentication; check the JAAS section '"
+                    + options.sasl().get()
+                    + "'",
+                "");
+          }
+          // The Apache client queues the retry until it has reconnected.
+          return connectionLost && !stopping.get()
+              ? checkAccess()
+              : CompletableFuture.failedFuture(failure);
+        });
   }
 
   private void scheduleRefresh() {
@@ -233,18 +231,17 @@ public final class SessionHandle {
     }
     access
         .refresh()
-        .whenComplete(
-            (done, failure) -> {
-              if (failure == null) {
-                silence.onActivity();
-                refreshRefusalLogged = false;
-              } else if (!refreshRefusalLogged
-                  && errors.of(failure, "") instanceof StoreRefusedException refused) {
-                refreshRefusalLogged = true;
-                LOG.log(System.Logger.Level.WARNING, refused.getMessage());
-              }
-              scheduleRefresh();
-            });
+        .whenComplete((done, failure) -> {
+          if (failure == null) {
+            silence.onActivity();
+            refreshRefusalLogged = false;
+          } else if (!refreshRefusalLogged
+              && errors.of(failure, "") instanceof StoreRefusedException refused) {
+            refreshRefusalLogged = true;
+            LOG.log(System.Logger.Level.WARNING, refused.getMessage());
+          }
+          scheduleRefresh();
+        });
   }
 
   /** The Apache client; its paths are relative to the chroot. */
@@ -291,16 +288,15 @@ public final class SessionHandle {
     if (disconnectedAtNanos == null && client.getState().isConnected()) {
       onConnectionLoss();
       Connector.blockingExecutor(scheduler)
-          .execute(
-              () -> {
-                try {
-                  client.getTestable().closeSocket();
-                } catch (IOException alreadyBroken) {
-                  // The client reconnects in either case.
-                }
-                // The send thread notices a closed socket only when it has something to send.
-                client.exists("/", false, (code, path, unused, stat) -> {}, null);
-              });
+          .execute(() -> {
+            try {
+              client.getTestable().closeSocket();
+            } catch (IOException alreadyBroken) {
+              // The client reconnects in either case.
+            }
+            // The send thread notices a closed socket only when it has something to send.
+            client.exists("/", false, (code, path, unused, stat) -> {}, null);
+          });
     }
   }
 
@@ -327,22 +323,21 @@ public final class SessionHandle {
         timer.cancel();
       }
       Connector.blockingExecutor(scheduler)
-          .execute(
-              () -> {
-                try {
-                  if (!abandon) {
-                    client.close();
-                  }
-                  client.disconnect();
-                  stopped.complete(null);
-                  // A closing lock client waits for this thread.
-                  client.awaitThreads();
-                } catch (InterruptedException e) {
-                  Thread.currentThread().interrupt();
-                } finally {
-                  stopped.complete(null);
-                }
-              });
+          .execute(() -> {
+            try {
+              if (!abandon) {
+                client.close();
+              }
+              client.disconnect();
+              stopped.complete(null);
+              // A closing lock client waits for this thread.
+              client.awaitThreads();
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+            } finally {
+              stopped.complete(null);
+            }
+          });
     }
     return stopped.copy();
   }

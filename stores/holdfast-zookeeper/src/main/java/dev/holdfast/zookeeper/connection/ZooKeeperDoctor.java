@@ -53,13 +53,10 @@ final class ZooKeeperDoctor {
                     : Stream.concat(found.stream(), Stream.of(checkReplication(), checkAcl()))
                         .toList(),
             Connector.blockingExecutor(context.scheduler()))
-        .thenCompose(
-            found ->
-                CompletableFuture.allOf(
-                        opened.stream()
-                            .map(SessionHandle::close)
-                            .toArray(CompletableFuture<?>[]::new))
-                    .thenApply(closed -> found));
+        .thenCompose(found ->
+            CompletableFuture.allOf(
+                    opened.stream().map(SessionHandle::close).toArray(CompletableFuture<?>[]::new))
+                .thenApply(closed -> found));
   }
 
   private CompletionStage<List<StoreFinding>> checkServer(Endpoint endpoint) {
@@ -68,28 +65,24 @@ final class ZooKeeperDoctor {
     CompletableFuture<ServerProbe.Reply> reply = new CompletableFuture<>();
     return connector
         .open(List.of(endpoint), errors, ttl, event -> {}, reply::complete)
-        .thenCompose(
-            handle -> {
-              opened.add(handle);
-              return Probes.latency(
-                      server,
-                      () -> sync(handle),
-                      context.time(),
-                      handle.sessionTimeout(),
-                      options.timeout())
-                  .thenCombine(
-                      reply,
-                      (latency, status) -> {
-                        healthy.add(handle);
-                        return List.of(
-                            checkVersion(server, status),
-                            checkSessionTimeout(server, handle),
-                            latency);
-                      });
-            })
-        .exceptionally(
-            failure ->
-                List.of(new StoreCheck("connection", server).unusable(errors.of(failure, ""))));
+        .thenCompose(handle -> {
+          opened.add(handle);
+          return Probes.latency(
+                  server,
+                  () -> sync(handle),
+                  context.time(),
+                  handle.sessionTimeout(),
+                  options.timeout())
+              .thenCombine(
+                  reply,
+                  (latency, status) -> {
+                    healthy.add(handle);
+                    return List.of(
+                        checkVersion(server, status), checkSessionTimeout(server, handle), latency);
+                  });
+        })
+        .exceptionally(failure ->
+            List.of(new StoreCheck("connection", server).unusable(errors.of(failure, ""))));
   }
 
   /** Sends a {@code sync}, which makes a round trip through the leader. */
@@ -204,10 +197,9 @@ final class ZooKeeperDoctor {
     StoreCheck check = new StoreCheck("acl", "");
     boolean open =
         healthy.get(0).acl().stream()
-            .anyMatch(
-                entry ->
-                    entry.getId().equals(ZooDefs.Ids.ANYONE_ID_UNSAFE)
-                        && (entry.getPerms() & ~ZooDefs.Perms.READ) != 0);
+            .anyMatch(entry ->
+                entry.getId().equals(ZooDefs.Ids.ANYONE_ID_UNSAFE)
+                    && (entry.getPerms() & ~ZooDefs.Perms.READ) != 0);
     String detail = open ? "any client can modify new nodes" : "new nodes are protected";
     return open && options.authenticated()
         ? check.problem(

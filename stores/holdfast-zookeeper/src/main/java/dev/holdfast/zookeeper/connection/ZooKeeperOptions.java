@@ -82,11 +82,10 @@ public final class ZooKeeperOptions extends StoreOptions {
         options
             .text("maxBuffer")
             .map(ZooKeeperOptions::parseBufferSize)
-            .orElseGet(
-                () ->
-                    Integer.getInteger(
-                        ZKClientConfig.JUTE_MAXBUFFER,
-                        ZKClientConfig.CLIENT_MAX_PACKET_LENGTH_DEFAULT));
+            .orElseGet(() ->
+                Integer.getInteger(
+                    ZKClientConfig.JUTE_MAXBUFFER,
+                    ZKClientConfig.CLIENT_MAX_PACKET_LENGTH_DEFAULT));
   }
 
   /**

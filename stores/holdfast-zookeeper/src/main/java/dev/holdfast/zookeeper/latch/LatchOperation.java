@@ -83,16 +83,15 @@ public final class LatchOperation {
     return (latestRound.isPresent()
             ? calls.multi(ops, deadlineNanos)
             : calls.multiWithParents(ops, deadlineNanos))
-        .thenCompose(
-            result -> {
-              if (!result.ok()) {
-                return run();
-              }
-              long round = result.lastStat().getMzxid();
-              return applied(
-                  new LatchState(
-                      round, latestRound.isPresent() ? earliestKnownRound : round, set.count()));
-            });
+        .thenCompose(result -> {
+          if (!result.ok()) {
+            return run();
+          }
+          long round = result.lastStat().getMzxid();
+          return applied(
+              new LatchState(
+                  round, latestRound.isPresent() ? earliestKnownRound : round, set.count()));
+        });
   }
 
   private CompletableFuture<LatchAnswer> countDown(LatchRound round) {
@@ -108,14 +107,13 @@ public final class LatchOperation {
             SessionCalls.set(node.path(), node.text(), SessionCalls.ANY_VERSION));
     return calls
         .multiWithParents(ops, deadlineNanos)
-        .thenCompose(
-            result -> {
-              if (result.ok()) {
-                return afterCountDown(
-                    new LatchRound(new Node(node.path(), node.text(), result.lastStat())));
-              }
-              return result.code() == Code.NODEEXISTS ? afterCountDown(round) : run();
-            });
+        .thenCompose(result -> {
+          if (result.ok()) {
+            return afterCountDown(
+                new LatchRound(new Node(node.path(), node.text(), result.lastStat())));
+          }
+          return result.code() == Code.NODEEXISTS ? afterCountDown(round) : run();
+        });
   }
 
   private CompletableFuture<LatchAnswer> afterCountDown(LatchRound round) {

@@ -139,32 +139,26 @@ public record LatchRound(Node node) {
   CompletableFuture<Void> deleteCountDowns(SessionCalls calls) {
     return calls
         .children(sibling("tally"), calls.deadline())
-        .thenCompose(
-            buckets -> {
-              CompletableFuture<Void> done = completedFuture(null);
-              for (String bucket : buckets) {
-                done =
-                    done.thenCompose(
-                        previous -> deleteCountDowns(calls, sibling("tally/" + bucket)));
-              }
-              return done;
-            });
+        .thenCompose(buckets -> {
+          CompletableFuture<Void> done = completedFuture(null);
+          for (String bucket : buckets) {
+            done =
+                done.thenCompose(previous -> deleteCountDowns(calls, sibling("tally/" + bucket)));
+          }
+          return done;
+        });
   }
 
   private CompletableFuture<Void> deleteCountDowns(SessionCalls calls, String bucket) {
     return calls
         .children(bucket, calls.deadline())
-        .thenCompose(
-            names ->
-                Futures.forEach(
-                    names.stream().filter(this::isObsolete).toList(),
-                    name ->
-                        calls.runInBackground(
-                            deadlineNanos ->
-                                calls.delete(
-                                    bucket + "/" + name,
-                                    SessionCalls.ANY_VERSION,
-                                    deadlineNanos))));
+        .thenCompose(names ->
+            Futures.forEach(
+                names.stream().filter(this::isObsolete).toList(),
+                name ->
+                    calls.runInBackground(deadlineNanos ->
+                        calls.delete(
+                            bucket + "/" + name, SessionCalls.ANY_VERSION, deadlineNanos))));
   }
 
   private boolean isObsolete(String nodeName) {

@@ -56,13 +56,9 @@ public final class LatchWaiters implements Watcher {
       RequestId id, Optional<LatchRound> openRound, long deadlineNanos) {
     Registration registration =
         openRound
-            .map(
-                round ->
-                    new Registration(
-                        round.number(),
-                        round.node().path(),
-                        round.markerPath(),
-                        round.waiterPath(id)))
+            .map(round ->
+                new Registration(
+                    round.number(), round.node().path(), round.markerPath(), round.waiterPath(id)))
             .orElse(null);
     Registration before = registrations.get(id);
     if (before != null && !before.equals(registration)) {
@@ -87,15 +83,13 @@ public final class LatchWaiters implements Watcher {
     // the end of the round.
     return calls
         .get(registration.markerPath(), this, deadlineNanos)
-        .thenCompose(
-            marker ->
-                // Version 0 means that the marker was never written, so the round is still open.
-                marker.filter(node -> node.version() == 0).isPresent()
-                    ? calls
-                        .get(registration.waiterPath(), deadlineNanos)
-                        .thenCompose(
-                            node -> createOrTakeOverNode(registration, node, deadlineNanos))
-                    : completedFuture(false));
+        .thenCompose(marker ->
+            // Version 0 means that the marker was never written, so the round is still open.
+            marker.filter(node -> node.version() == 0).isPresent()
+                ? calls
+                    .get(registration.waiterPath(), deadlineNanos)
+                    .thenCompose(node -> createOrTakeOverNode(registration, node, deadlineNanos))
+                : completedFuture(false));
   }
 
   /**
@@ -130,37 +124,33 @@ public final class LatchWaiters implements Watcher {
     long deadlineNanos = calls.deadline();
     Registration registration = registrations.get(id);
     return (registration == null ? completedFuture(false) : remove(id, registration, deadlineNanos))
-        .thenCompose(
-            removed ->
-                removed
-                    ? completedFuture(true)
-                    : calls
-                        .syncThenRead(
-                            deadlineNanos, () -> LatchRound.read(calls, latch, deadlineNanos))
-                        .thenCompose(
-                            round ->
-                                round.isEmpty()
-                                    ? completedFuture(false)
-                                    : calls.delete(
-                                        round.get().waiterPath(id),
-                                        SessionCalls.ANY_VERSION,
-                                        deadlineNanos)));
+        .thenCompose(removed ->
+            removed
+                ? completedFuture(true)
+                : calls
+                    .syncThenRead(deadlineNanos, () -> LatchRound.read(calls, latch, deadlineNanos))
+                    .thenCompose(round ->
+                        round.isEmpty()
+                            ? completedFuture(false)
+                            : calls.delete(
+                                round.get().waiterPath(id),
+                                SessionCalls.ANY_VERSION,
+                                deadlineNanos)));
   }
 
   private CompletableFuture<Boolean> remove(
       RequestId id, Registration registration, long deadlineNanos) {
     return calls
         .delete(registration.waiterPath(), SessionCalls.ANY_VERSION, deadlineNanos)
-        .thenApply(
-            deleted -> {
-              if (registrations.remove(id, registration)) {
-                budget.unreserve(id);
-                byMarker.computeIfPresent(
-                    registration.markerPath(),
-                    (marker, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
-              }
-              return deleted;
-            });
+        .thenApply(deleted -> {
+          if (registrations.remove(id, registration)) {
+            budget.unreserve(id);
+            byMarker.computeIfPresent(
+                registration.markerPath(),
+                (marker, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
+          }
+          return deleted;
+        });
   }
 
   @Override
@@ -173,10 +163,9 @@ public final class LatchWaiters implements Watcher {
       Registration registration = registrations.get(id);
       if (registration != null && registration.markerPath().equals(event.getPath())) {
         var unused =
-            calls.runInBackground(
-                deadlineNanos ->
-                    determineOutcome(registration, event, deadlineNanos)
-                        .thenCompose(end -> deliver(id, registration, end)));
+            calls.runInBackground(deadlineNanos ->
+                determineOutcome(registration, event, deadlineNanos)
+                    .thenCompose(end -> deliver(id, registration, end)));
       }
     }
   }
@@ -192,22 +181,20 @@ public final class LatchWaiters implements Watcher {
         ? completedFuture(LatchEnd.COUNTED_DOWN)
         : calls
             .get(registration.statePath(), deadlineNanos)
-            .thenApply(
-                node ->
-                    LatchRound.stateOf(node.map(LatchRound::new)).standingOf(registration.round())
-                            == LatchState.Standing.ENDED
-                        ? LatchEnd.COUNTED_DOWN
-                        : LatchEnd.DELETED);
+            .thenApply(node ->
+                LatchRound.stateOf(node.map(LatchRound::new)).standingOf(registration.round())
+                        == LatchState.Standing.ENDED
+                    ? LatchEnd.COUNTED_DOWN
+                    : LatchEnd.DELETED);
   }
 
   private CompletableFuture<Void> deliver(RequestId id, Registration registration, LatchEnd end) {
     return calls
         .get(registration.waiterPath(), calls.deadline())
-        .thenCompose(
-            node ->
-                isOwn(node)
-                    ? remove(id, registration, calls.deadline())
-                        .thenRun(() -> events.onLatchEnded(id, registration.round(), end))
-                    : completedFuture(null));
+        .thenCompose(node ->
+            isOwn(node)
+                ? remove(id, registration, calls.deadline())
+                    .thenRun(() -> events.onLatchEnded(id, registration.round(), end))
+                : completedFuture(null));
   }
 }

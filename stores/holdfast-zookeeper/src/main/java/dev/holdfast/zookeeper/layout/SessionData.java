@@ -43,9 +43,8 @@ public record SessionData(String header, List<Notice> notices) {
             .skip(1)
             .map(line -> line.split(" ", 3))
             .filter(fields -> fields.length == 3 && fields[1].matches("\\d{1,9}"))
-            .map(
-                fields ->
-                    new Notice(new RequestId(fields[0]), Integer.parseInt(fields[1]), fields[2]))
+            .map(fields ->
+                new Notice(new RequestId(fields[0]), Integer.parseInt(fields[1]), fields[2]))
             .toList();
     return new SessionData(text.lines().findFirst().orElse(""), notices);
   }

@@ -182,12 +182,11 @@ final class CachedListing {
   private Iterable<QueueEntry> entries(Map<String, Node> loadedNodes) {
     return () ->
         paths.entrySet().stream()
-            .map(
-                indexed ->
-                    QueueListing.entry(
-                        listing.names().get(indexed.getKey()),
-                        indexed.getValue(),
-                        loadedNodes.get(indexed.getValue())))
+            .map(indexed ->
+                QueueListing.entry(
+                    listing.names().get(indexed.getKey()),
+                    indexed.getValue(),
+                    loadedNodes.get(indexed.getValue())))
             .iterator();
   }
 }

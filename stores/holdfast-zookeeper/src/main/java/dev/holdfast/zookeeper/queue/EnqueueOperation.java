@@ -140,21 +140,19 @@ final class EnqueueOperation {
   private CompletableFuture<Position> createAndCount(@Nullable OnlyChild previousNode) {
     return calls
         .multiWithParents(List.of(createOp(), SessionCalls.touch(parent)), deadlineNanos)
-        .thenCompose(
-            result -> {
-              Node node = createdNode(result);
-              int children = result.lastStat().getNumChildren();
-              checkLimits(node, children);
-              if (children == 1) {
-                return grantAsOnlyChild(
-                    node, previousNode != null && previousNode.isFollowedBy(node));
-              }
-              return needsListing
-                  ? findPosition(node)
-                  : reader()
-                      .readCapacity()
-                      .thenApply(queue -> positionWithoutListing(node, children, queue));
-            });
+        .thenCompose(result -> {
+          Node node = createdNode(result);
+          int children = result.lastStat().getNumChildren();
+          checkLimits(node, children);
+          if (children == 1) {
+            return grantAsOnlyChild(node, previousNode != null && previousNode.isFollowedBy(node));
+          }
+          return needsListing
+              ? findPosition(node)
+              : reader()
+                  .readCapacity()
+                  .thenApply(queue -> positionWithoutListing(node, children, queue));
+        });
   }
 
   /**
@@ -165,17 +163,16 @@ final class EnqueueOperation {
   private CompletableFuture<Position> createWithoutTransaction(OnlyChild previousNode) {
     return calls
         .createSequential(prefix, data, deadlineNanos)
-        .thenCompose(
-            created -> {
-              if (created.isEmpty()) {
-                return createAndCount(null);
-              }
-              Node node = created.get();
-              checkLimits(node, 1);
-              return previousNode.isFollowedBy(node)
-                  ? grantAsOnlyChild(node, true)
-                  : findPosition(node);
-            });
+        .thenCompose(created -> {
+          if (created.isEmpty()) {
+            return createAndCount(null);
+          }
+          Node node = created.get();
+          checkLimits(node, 1);
+          return previousNode.isFollowedBy(node)
+              ? grantAsOnlyChild(node, true)
+              : findPosition(node);
+        });
   }
 
   private CompletableFuture<Position> grantAsOnlyChild(Node node, boolean followsOnlyChild) {
@@ -190,13 +187,12 @@ final class EnqueueOperation {
   private CompletableFuture<Position> createAndList() {
     CompletableFuture<Optional<Node>> created = calls.createSequential(prefix, data, deadlineNanos);
     CompletableFuture<QueueListing> listing = reader().list();
-    return created.thenCompose(
-        node ->
-            node.isPresent()
-                ? findPosition(node.get(), listing)
-                : calls
-                    .multiWithParents(List.of(createOp()), deadlineNanos)
-                    .thenCompose(result -> resume(createdPath(result))));
+    return created.thenCompose(node ->
+        node.isPresent()
+            ? findPosition(node.get(), listing)
+            : calls
+                .multiWithParents(List.of(createOp()), deadlineNanos)
+                .thenCompose(result -> resume(createdPath(result))));
   }
 
   /**
@@ -216,34 +212,30 @@ final class EnqueueOperation {
       CompletableFuture<QueueSnapshot> capacity = reader().readCapacity();
       position =
           result ->
-              capacity.thenApply(
-                  queue ->
-                      positionWithoutListing(
-                          createdNode(result), result.lastStat().getNumChildren(), queue));
+              capacity.thenApply(queue ->
+                  positionWithoutListing(
+                      createdNode(result), result.lastStat().getNumChildren(), queue));
     }
-    return written.thenCompose(
-        result ->
-            result.ok()
-                ? position.apply(result)
-                : completedFuture(
-                    new Position(
-                        Optional.empty(), QueueSnapshot.unread(resource, Optional.empty()))));
+    return written.thenCompose(result ->
+        result.ok()
+            ? position.apply(result)
+            : completedFuture(
+                new Position(Optional.empty(), QueueSnapshot.unread(resource, Optional.empty()))));
   }
 
   private CompletableFuture<Position> findPosition(
       Node ownNode, CompletableFuture<QueueListing> listed) {
     return listed
-        .thenCompose(
-            listing -> {
-              checkLimits(ownNode, listing.names().size());
-              if (calls.paths().curatorLayout() && listing.overflowed()) {
-                throw CallException.refused(
-                    "the sequence counter of "
-                        + parent
-                        + " has overflowed, so Curator cannot order its children; delete that node while the lock is free");
-              }
-              return reader().loadSnapshot(listing, Map.of(ownNode.path(), ownNode), id);
-            })
+        .thenCompose(listing -> {
+          checkLimits(ownNode, listing.names().size());
+          if (calls.paths().curatorLayout() && listing.overflowed()) {
+            throw CallException.refused(
+                "the sequence counter of "
+                    + parent
+                    + " has overflowed, so Curator cannot order its children; delete that node while the lock is free");
+          }
+          return reader().loadSnapshot(listing, Map.of(ownNode.path(), ownNode), id);
+        })
         .thenApply(queue -> new Position(queue.find(id), queue));
   }
 

@@ -49,46 +49,42 @@ public final class MinimumHolds {
     return calls
         // This empty write reads the leader's clock: its result has the modification time.
         .multi(List.of(SessionCalls.touch(NodePaths.parent(entry.key()))), deadlineNanos)
-        .thenCompose(
-            touchResult -> {
-              if (!touchResult.ok()) {
-                return completedFuture(HoldAnswer.NOT_HOLDING);
-              }
-              long end = touchResult.lastStat().getMtime() + minimum.toMillis() + 1;
-              endMillisByRequest.put(entry.id(), end);
-              return store(
-                  entry,
-                  Optional.of(
-                      new EntryValue.StoredMinimumHold(entry.sequence(), entry.session(), end)),
-                  deadlineNanos);
-            });
+        .thenCompose(touchResult -> {
+          if (!touchResult.ok()) {
+            return completedFuture(HoldAnswer.NOT_HOLDING);
+          }
+          long end = touchResult.lastStat().getMtime() + minimum.toMillis() + 1;
+          endMillisByRequest.put(entry.id(), end);
+          return store(
+              entry,
+              Optional.of(new EntryValue.StoredMinimumHold(entry.sequence(), entry.session(), end)),
+              deadlineNanos);
+        });
   }
 
   private CompletableFuture<HoldAnswer> store(
       QueueEntry entry, Optional<EntryValue.StoredMinimumHold> minimum, long deadlineNanos) {
     return calls
         .get(entry.key(), deadlineNanos)
-        .thenCompose(
-            node -> {
-              if (node.isEmpty()) {
-                return completedFuture(HoldAnswer.NOT_HOLDING);
-              }
-              EntryValue value = EntryValue.parse(node.get().text());
-              QueueEntry current =
-                  new QueueEntry(
-                      entry.id(),
-                      entry.key(),
-                      entry.session(),
-                      entry.sequence(),
-                      node.get().version(),
-                      value);
-              return rewrite(calls, current, value.withMinimumHold(minimum), deadlineNanos)
-                  .thenCompose(
-                      written ->
-                          written
-                              ? completedFuture(HoldAnswer.STORED)
-                              : store(entry, minimum, deadlineNanos));
-            });
+        .thenCompose(node -> {
+          if (node.isEmpty()) {
+            return completedFuture(HoldAnswer.NOT_HOLDING);
+          }
+          EntryValue value = EntryValue.parse(node.get().text());
+          QueueEntry current =
+              new QueueEntry(
+                  entry.id(),
+                  entry.key(),
+                  entry.session(),
+                  entry.sequence(),
+                  node.get().version(),
+                  value);
+          return rewrite(calls, current, value.withMinimumHold(minimum), deadlineNanos)
+              .thenCompose(written ->
+                  written
+                      ? completedFuture(HoldAnswer.STORED)
+                      : store(entry, minimum, deadlineNanos));
+        });
   }
 
   /**
@@ -101,22 +97,18 @@ public final class MinimumHolds {
     ops.add(SessionCalls.set(entry.key(), value.format(), (int) entry.version()));
     return calls
         .get(holdPath, deadlineNanos)
-        .thenCompose(
-            existing -> {
-              existing.ifPresent(node -> ops.add(Op.delete(holdPath, SessionCalls.ANY_VERSION)));
-              value
-                  .minimumHold()
-                  .ifPresent(
-                      hold ->
-                          ops.add(
-                              calls.create(
-                                  holdPath,
-                                  value
-                                      .minimumHoldOnly(hold.sequence(), hold.endsMillis())
-                                      .format(),
-                                  CreateMode.PERSISTENT)));
-              return calls.multi(ops, deadlineNanos);
-            })
+        .thenCompose(existing -> {
+          existing.ifPresent(node -> ops.add(Op.delete(holdPath, SessionCalls.ANY_VERSION)));
+          value
+              .minimumHold()
+              .ifPresent(hold ->
+                  ops.add(
+                      calls.create(
+                          holdPath,
+                          value.minimumHoldOnly(hold.sequence(), hold.endsMillis()).format(),
+                          CreateMode.PERSISTENT)));
+          return calls.multi(ops, deadlineNanos);
+        })
         .thenApply(MultiResult::ok);
   }
 
@@ -151,10 +143,9 @@ public final class MinimumHolds {
                       cleanups.remove(id);
                       if (calls.clock().hasPassed(end)) {
                         var unused =
-                            calls.runInBackground(
-                                deadlineNanos ->
-                                    new QueueReader(calls, resource, deadlineNanos)
-                                        .deleteExpiredMinimumHolds());
+                            calls.runInBackground(deadlineNanos ->
+                                new QueueReader(calls, resource, deadlineNanos)
+                                    .deleteExpiredMinimumHolds());
                       } else {
                         cleanUpAt(resource, id, end);
                       }

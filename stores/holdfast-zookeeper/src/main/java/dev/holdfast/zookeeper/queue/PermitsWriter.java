@@ -53,21 +53,14 @@ public final class PermitsWriter {
     QueueReader reader = new QueueReader(calls, change.semaphore(), deadlineNanos);
     return calls
         .get(NodePaths.parent(path), deadlineNanos)
-        .thenCompose(
-            parent ->
-                reader
-                    .list()
-                    .thenCompose(
-                        listing ->
-                            reader
-                                .loadAll(listing)
-                                .thenCompose(
-                                    queue ->
-                                        write(
-                                            new PermitsUpdate(change, queue),
-                                            parent,
-                                            listing,
-                                            conflicts))));
+        .thenCompose(parent ->
+            reader
+                .list()
+                .thenCompose(listing ->
+                    reader
+                        .loadAll(listing)
+                        .thenCompose(queue ->
+                            write(new PermitsUpdate(change, queue), parent, listing, conflicts))));
   }
 
   private CompletableFuture<PermitsAnswer> write(
@@ -101,12 +94,10 @@ public final class PermitsWriter {
               .orElseGet(() -> permitsOnlyOps(update, version)));
       written = calls.multi(ops, deadlineNanos);
     }
-    return written.thenCompose(
-        result ->
-            result.ok()
-                ? completedFuture(
-                    new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, update.permits()))
-                : attempt(conflicts + 1));
+    return written.thenCompose(result ->
+        result.ok()
+            ? completedFuture(new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, update.permits()))
+            : attempt(conflicts + 1));
   }
 
   /**

@@ -31,21 +31,19 @@ public final class QueueHeadReader {
   private CompletableFuture<QueuePrefix> read(int nodesMax, int attempts) {
     return reader
         .list()
-        .thenCompose(
-            listing ->
-                QueuePrefix.read(nodes -> load(listing, nodes), nodesMax)
-                    .thenCompose(
-                        head -> {
-                          // If all listed nodes were deleted before they were loaded, newer ones
-                          // may exist, so the queue is listed again.
-                          boolean outdated =
-                              head.queue().holders().isEmpty()
-                                  && head.queue().waiters().isEmpty()
-                                  && !listing.names().isEmpty();
-                          return outdated && attempts > 1
-                              ? read(nodesMax, attempts - 1)
-                              : completedFuture(head);
-                        }));
+        .thenCompose(listing ->
+            QueuePrefix.read(nodes -> load(listing, nodes), nodesMax)
+                .thenCompose(head -> {
+                  // If all listed nodes were deleted before they were loaded, newer ones
+                  // may exist, so the queue is listed again.
+                  boolean outdated =
+                      head.queue().holders().isEmpty()
+                          && head.queue().waiters().isEmpty()
+                          && !listing.names().isEmpty();
+                  return outdated && attempts > 1
+                      ? read(nodesMax, attempts - 1)
+                      : completedFuture(head);
+                }));
   }
 
   private CompletableFuture<QueuePrefix> load(QueueListing listing, int nodes) {

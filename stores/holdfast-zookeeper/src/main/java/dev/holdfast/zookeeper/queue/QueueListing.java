@@ -79,11 +79,10 @@ record QueueListing(
   boolean isOrphanedMinimumHold(EntryName name) {
     return name.isMinimumHold()
         && names.stream()
-            .noneMatch(
-                other ->
-                    !other.isMinimumHold()
-                        && other.counter() == name.counter()
-                        && other.id().equals(name.id()));
+            .noneMatch(other ->
+                !other.isMinimumHold()
+                    && other.counter() == name.counter()
+                    && other.id().equals(name.id()));
   }
 
   /**
@@ -145,9 +144,8 @@ record QueueListing(
     Optional<EntryValue.StoredMinimumHold> minimum =
         value
             .minimumHold()
-            .map(
-                hold ->
-                    new EntryValue.StoredMinimumHold(hold.sequence(), owner, hold.endsMillis()));
+            .map(hold ->
+                new EntryValue.StoredMinimumHold(hold.sequence(), owner, hold.endsMillis()));
     return new QueueEntry(
         name.id(), path, owner, czxid, node.version(), value.withMinimumHold(minimum));
   }

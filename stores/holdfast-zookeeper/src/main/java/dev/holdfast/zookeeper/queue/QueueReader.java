@@ -82,33 +82,28 @@ public final class QueueReader {
 
   private CompletableFuture<QueueSnapshot> readAll(int attempts) {
     return list()
-        .thenCompose(
-            listing ->
-                loadAll(listing)
-                    .thenCompose(
-                        queue -> {
-                          // If all listed nodes were deleted before they were loaded, newer ones
-                          // may exist, so the queue is listed again.
-                          boolean outdated =
-                              queue.holders().isEmpty()
-                                  && queue.waiters().isEmpty()
-                                  && !listing.names().isEmpty();
-                          return outdated && attempts > 1
-                              ? readAll(attempts - 1)
-                              : completedFuture(queue);
-                        }));
+        .thenCompose(listing ->
+            loadAll(listing)
+                .thenCompose(queue -> {
+                  // If all listed nodes were deleted before they were loaded, newer ones
+                  // may exist, so the queue is listed again.
+                  boolean outdated =
+                      queue.holders().isEmpty()
+                          && queue.waiters().isEmpty()
+                          && !listing.names().isEmpty();
+                  return outdated && attempts > 1 ? readAll(attempts - 1) : completedFuture(queue);
+                }));
   }
 
   CompletableFuture<QueueSnapshot> loadAll(QueueListing listing) {
     return calls
         .getAll(listing.names().stream().map(listing::path).toList(), deadlineNanos)
-        .thenCompose(
-            nodes -> {
-              List<Node> expired = expiredMinimumHolds(listing, nodes);
-              expired.forEach(hold -> nodes.remove(hold.path()));
-              return delete(expired)
-                  .thenApply(done -> listing.retain(nodes::containsKey).snapshot(nodes));
-            });
+        .thenCompose(nodes -> {
+          List<Node> expired = expiredMinimumHolds(listing, nodes);
+          expired.forEach(hold -> nodes.remove(hold.path()));
+          return delete(expired)
+              .thenApply(done -> listing.retain(nodes::containsKey).snapshot(nodes));
+        });
   }
 
   /**

@@ -187,11 +187,10 @@ final class QueueWatch {
     blockers(queue, index).forEach(entry -> watchNode(entry.key(), node -> matches(entry, node)));
     queue
         .permits()
-        .ifPresent(
-            permits ->
-                watchNode(
-                    calls.paths().permits(resource),
-                    node -> QueueListing.permitsOf(node).equals(permits)));
+        .ifPresent(permits ->
+            watchNode(
+                calls.paths().permits(resource),
+                node -> QueueListing.permitsOf(node).equals(permits)));
     scheduleMinimumHoldExpiry(queue);
   }
 
@@ -270,28 +269,25 @@ final class QueueWatch {
     CompletableFuture<Optional<Node>> read =
         pending != null
             ? pending
-            : calls.runInBackground(
-                deadlineNanos ->
-                    ended
-                        ? completedFuture(Optional.empty())
-                        : calls.get(path, watcher, deadlineNanos));
+            : calls.runInBackground(deadlineNanos ->
+                ended
+                    ? completedFuture(Optional.empty())
+                    : calls.get(path, watcher, deadlineNanos));
     watchedReads.put(path, read);
     var unused =
-        read.whenComplete(
-            (node, failure) ->
-                serial.run(
-                    () -> {
-                      if (failure != null) {
-                        watchedReads.remove(path, read);
-                        retry();
-                      } else if (node.isEmpty()) {
-                        watchedReads.remove(path, read);
-                        markPossiblyDeleted(path);
-                        update();
-                      } else if (!expected.test(node.get())) {
-                        update();
-                      }
-                    }));
+        read.whenComplete((node, failure) ->
+            serial.run(() -> {
+              if (failure != null) {
+                watchedReads.remove(path, read);
+                retry();
+              } else if (node.isEmpty()) {
+                watchedReads.remove(path, read);
+                markPossiblyDeleted(path);
+                update();
+              } else if (!expected.test(node.get())) {
+                update();
+              }
+            }));
   }
 
   private void relist() {
@@ -307,11 +303,10 @@ final class QueueWatch {
     }
     readInFlight = true;
     Map<String, Node> loadedNodes = new HashMap<>();
-    watchedReads.forEach(
-        (path, read) ->
-            read.exceptionally(failure -> Optional.empty())
-                .getNow(Optional.empty())
-                .ifPresent(node -> loadedNodes.put(path, node)));
+    watchedReads.forEach((path, read) ->
+        read.exceptionally(failure -> Optional.empty())
+            .getNow(Optional.empty())
+            .ifPresent(node -> loadedNodes.put(path, node)));
     // If a lock has only one waiter in this session, a single listing is faster than repeated
     // probes.
     boolean readsRepeatedly = waiters.size() > 1 || resource.kind() == ResourceKind.SEMAPHORE;
@@ -388,11 +383,10 @@ final class QueueWatch {
     QueueReader reader = new QueueReader(calls, resource, deadlineNanos);
     return reader
         .list()
-        .thenCompose(
-            names ->
-                reader
-                    .loadSnapshot(names, loadedNodes, null)
-                    .thenApply(queue -> Optional.of(new ListingResult(names, queue))));
+        .thenCompose(names ->
+            reader
+                .loadSnapshot(names, loadedNodes, null)
+                .thenApply(queue -> Optional.of(new ListingResult(names, queue))));
   }
 
   private void onListed(Optional<ListingResult> result, List<QueueEntry> expected) {

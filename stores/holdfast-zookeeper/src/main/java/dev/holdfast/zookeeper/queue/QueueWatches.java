@@ -34,29 +34,27 @@ final class QueueWatches implements Watcher {
   }
 
   void add(ResourceId resource, QueueEntry waiter, QueueSnapshot snapshot, Observer observer) {
-    serial.run(
-        () ->
-            byPath
-                .computeIfAbsent(NodePaths.parent(waiter.key()), path -> new ConcurrentHashMap<>())
-                .computeIfAbsent(
-                    resource,
-                    same -> new QueueWatch(calls, serial, longListings, this, resource, observer))
-                .add(waiter, snapshot));
+    serial.run(() ->
+        byPath
+            .computeIfAbsent(NodePaths.parent(waiter.key()), path -> new ConcurrentHashMap<>())
+            .computeIfAbsent(
+                resource,
+                same -> new QueueWatch(calls, serial, longListings, this, resource, observer))
+            .add(waiter, snapshot));
   }
 
   void remove(ResourceId resource, QueueEntry waiter) {
-    serial.run(
-        () -> {
-          String parent = NodePaths.parent(waiter.key());
-          Map<ResourceId, QueueWatch> watches = byPath.getOrDefault(parent, Map.of());
-          QueueWatch watch = watches.get(resource);
-          if (watch != null && watch.remove(waiter)) {
-            watches.remove(resource);
-            if (watches.isEmpty()) {
-              byPath.remove(parent);
-            }
-          }
-        });
+    serial.run(() -> {
+      String parent = NodePaths.parent(waiter.key());
+      Map<ResourceId, QueueWatch> watches = byPath.getOrDefault(parent, Map.of());
+      QueueWatch watch = watches.get(resource);
+      if (watch != null && watch.remove(waiter)) {
+        watches.remove(resource);
+        if (watches.isEmpty()) {
+          byPath.remove(parent);
+        }
+      }
+    });
   }
 
   /** Whether the session waits in a queue that is too long to list for each of its waiters. */
@@ -73,12 +71,11 @@ final class QueueWatches implements Watcher {
     if (event.getType() != EventType.None) {
       calls.recordWatchEvent();
       String path = event.getPath();
-      serial.run(
-          () ->
-              byPath
-                  .getOrDefault(NodePaths.parent(path), Map.of())
-                  .values()
-                  .forEach(watch -> watch.onNodeEvent(path, event.getType())));
+      serial.run(() ->
+          byPath
+              .getOrDefault(NodePaths.parent(path), Map.of())
+              .values()
+              .forEach(watch -> watch.onNodeEvent(path, event.getType())));
     }
   }
 }

@@ -45,9 +45,8 @@ record ReleaseSignal(String predecessor, QueueEntry waiter) {
     return calls
         .multi(ops, deadlineNanos)
         .thenApply(MultiResult::ok)
-        .exceptionallyCompose(
-            failure ->
-                CallException.isDenied(failure) ? completedFuture(false) : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            CallException.isDenied(failure) ? completedFuture(false) : failedFuture(failure));
   }
 
   String markerPath() {

@@ -89,11 +89,10 @@ public final class ZooKeeperEntryStore implements EntryStore {
     // A refused request must leave no node in the store.
     return position
         .thenApply(found -> recordContention(resource, id, found))
-        .exceptionallyCompose(
-            failure ->
-                calls.translate(failure, "") instanceof StoreRefusedException
-                    ? discard(id).thenCompose(deleted -> failedFuture(failure))
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            calls.translate(failure, "") instanceof StoreRefusedException
+                ? discard(id).thenCompose(deleted -> failedFuture(failure))
+                : failedFuture(failure));
   }
 
   private Position recordContention(ResourceId resource, RequestId id, Position position) {
@@ -124,29 +123,24 @@ public final class ZooKeeperEntryStore implements EntryStore {
       return EntryStore.super.findAndDelete(resource, id, deadlineNanos);
     }
     return discard(id)
-        .thenCompose(
-            deleted ->
-                isHeld(calls, resource, deadlineNanos)
-                    .thenApply(
-                        held ->
-                            new ReleaseAnswer(
-                                deleted ? Outcome.RELEASED : Outcome.NOT_HOLDING, held)));
+        .thenCompose(deleted ->
+            isHeld(calls, resource, deadlineNanos)
+                .thenApply(held ->
+                    new ReleaseAnswer(deleted ? Outcome.RELEASED : Outcome.NOT_HOLDING, held)));
   }
 
   /** Deletes the node of a request that failed permanently; false if it has none. */
   public CompletableFuture<Boolean> discard(RequestId id) {
     long deadlineNanos = deadline();
     return findOwnNode(id, deadlineNanos)
-        .thenCompose(
-            path ->
-                path.isPresent()
-                    ? calls.delete(path.get(), SessionCalls.ANY_VERSION, deadlineNanos)
-                    : completedFuture(false))
-        .thenApply(
-            deleted -> {
-              discardLocalState(id);
-              return deleted;
-            });
+        .thenCompose(path ->
+            path.isPresent()
+                ? calls.delete(path.get(), SessionCalls.ANY_VERSION, deadlineNanos)
+                : completedFuture(false))
+        .thenApply(deleted -> {
+          discardLocalState(id);
+          return deleted;
+        });
   }
 
   @Override
@@ -233,12 +227,11 @@ public final class ZooKeeperEntryStore implements EntryStore {
     // every release.
     return calls
         .delete(entry.key(), SessionCalls.ANY_VERSION, deadlineNanos)
-        .thenCompose(
-            deleted ->
-                deleted
-                    ? onReleased(resource, entry)
-                    : isHeld(calls, resource, deadlineNanos)
-                        .thenApply(held -> new ReleaseAnswer(Outcome.NOT_HOLDING, held)));
+        .thenCompose(deleted ->
+            deleted
+                ? onReleased(resource, entry)
+                : isHeld(calls, resource, deadlineNanos)
+                    .thenApply(held -> new ReleaseAnswer(Outcome.NOT_HOLDING, held)));
   }
 
   /** Whether a resource may have a holder. */
@@ -280,11 +273,10 @@ public final class ZooKeeperEntryStore implements EntryStore {
               SessionCalls.ANY_VERSION);
       // If the notification fails, the waiter's next poll sends it again.
       var unused =
-          calls.runInBackground(
-              deadlineNanos -> {
-                pendingNotifications.remove(holder.id());
-                return calls.multi(List.of(write), deadlineNanos);
-              });
+          calls.runInBackground(deadlineNanos -> {
+            pendingNotifications.remove(holder.id());
+            return calls.multi(List.of(write), deadlineNanos);
+          });
     }
   }
 

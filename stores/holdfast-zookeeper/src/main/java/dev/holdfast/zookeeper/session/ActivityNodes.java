@@ -21,18 +21,15 @@ public final class ActivityNodes {
     }
     return calls
         .multi(List.of(SessionCalls.set(path, report, SessionCalls.ANY_VERSION)), deadline)
-        .thenCompose(
-            replaced ->
-                replaced.ok()
-                    ? CompletableFuture.completedFuture(replaced)
-                    : calls.multi(
-                        List.of(calls.create(path, report, CreateMode.EPHEMERAL)), deadline))
-        .thenAccept(
-            written -> {
-              if (!written.ok()) {
-                throw CallException.refused(path + " was not written: " + written.code());
-              }
-            });
+        .thenCompose(replaced ->
+            replaced.ok()
+                ? CompletableFuture.completedFuture(replaced)
+                : calls.multi(List.of(calls.create(path, report, CreateMode.EPHEMERAL)), deadline))
+        .thenAccept(written -> {
+          if (!written.ok()) {
+            throw CallException.refused(path + " was not written: " + written.code());
+          }
+        });
   }
 
   /** Reads at most {@code limit} reports. */

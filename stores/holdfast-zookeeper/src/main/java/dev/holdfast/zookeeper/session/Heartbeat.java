@@ -91,25 +91,23 @@ final class Heartbeat {
                     SessionCalls.touch(paths.sessions())),
                 deadlineNanos);
     return (standalone ? write.get() : calls.syncThenRead(deadlineNanos, write))
-        .whenComplete(
-            (result, failure) -> {
-              if (CallException.isConnectionLoss(failure)) {
-                proof.recordConnectionLoss(sentNanos);
-              } else if (failure != null
-                  && !CallException.isRefusal(failure)
-                  && sentNanos - connectedNanos > 0) {
-                // On its own, the Apache client would wait two thirds of the session timeout for an
-                // unresponsive server.
-                calls.handle().failover();
-              }
-            })
-        .thenAccept(
-            result -> {
-              if (!result.ok()) {
-                throw new SessionGoneException();
-              }
-              roundTripNanos = time.nanos() - sentNanos;
-              proof.recordCommit(sentNanos, connectedAfterNanos, result.lastStat().getMzxid());
-            });
+        .whenComplete((result, failure) -> {
+          if (CallException.isConnectionLoss(failure)) {
+            proof.recordConnectionLoss(sentNanos);
+          } else if (failure != null
+              && !CallException.isRefusal(failure)
+              && sentNanos - connectedNanos > 0) {
+            // On its own, the Apache client would wait two thirds of the session timeout for an
+            // unresponsive server.
+            calls.handle().failover();
+          }
+        })
+        .thenAccept(result -> {
+          if (!result.ok()) {
+            throw new SessionGoneException();
+          }
+          roundTripNanos = time.nanos() - sentNanos;
+          proof.recordCommit(sentNanos, connectedAfterNanos, result.lastStat().getMzxid());
+        });
   }
 }

@@ -61,18 +61,17 @@ final class Inbox implements Watcher {
     var unused =
         calls
             .get(path, this, calls.deadline())
-            .whenComplete(
-                (node, failure) -> {
-                  if (failure != null) {
-                    unwatchedPaths.add(path);
-                  } else if (node.isEmpty()) {
-                    session.expire();
-                  } else if (path.equals(sessionPath)) {
-                    serial.run(() -> deliverNotices(node.get()));
-                  } else {
-                    serial.run(() -> deliverContention(node.get()));
-                  }
-                });
+            .whenComplete((node, failure) -> {
+              if (failure != null) {
+                unwatchedPaths.add(path);
+              } else if (node.isEmpty()) {
+                session.expire();
+              } else if (path.equals(sessionPath)) {
+                serial.run(() -> deliverNotices(node.get()));
+              } else {
+                serial.run(() -> deliverContention(node.get()));
+              }
+            });
   }
 
   private void deliverNotices(Node node) {
@@ -99,23 +98,21 @@ final class Inbox implements Watcher {
   CompletableFuture<Void> acknowledge(RequestId id, long deadlineNanos) {
     return calls
         .get(sessionPath, deadlineNanos)
-        .thenCompose(
-            found -> {
-              Node node = found.orElseThrow(SessionGoneException::new);
-              return calls.multi(
-                  List.of(
-                      SessionCalls.set(
-                          sessionPath,
-                          SessionData.parse(node.text()).without(id).format(),
-                          node.version())),
-                  deadlineNanos);
-            })
-        .thenCompose(
-            result ->
-                result.ok()
-                    ? CompletableFuture.runAsync(
-                        () -> session.revocations().onDeleted(id, result.lastStat().getVersion()),
-                        serial::run)
-                    : acknowledge(id, deadlineNanos));
+        .thenCompose(found -> {
+          Node node = found.orElseThrow(SessionGoneException::new);
+          return calls.multi(
+              List.of(
+                  SessionCalls.set(
+                      sessionPath,
+                      SessionData.parse(node.text()).without(id).format(),
+                      node.version())),
+              deadlineNanos);
+        })
+        .thenCompose(result ->
+            result.ok()
+                ? CompletableFuture.runAsync(
+                    () -> session.revocations().onDeleted(id, result.lastStat().getVersion()),
+                    serial::run)
+                : acknowledge(id, deadlineNanos));
   }
 }

@@ -61,26 +61,24 @@ public final class Sessions {
     return connector
         .open(ttl, relay)
         .thenApply(createCalls)
-        .thenCompose(
-            calls ->
-                register(calls)
-                    .handle(
-                        (zxid, failure) -> {
-                          if (failure != null) {
-                            var unused = calls.handle().close();
-                            throw registrationFailed(calls, failure);
-                          }
-                          consecutiveExpiries.set(0);
-                          ZooKeeperSession session =
-                              new ZooKeeperSession(
-                                  calls, new ZooKeeperEntryStore(calls), this, listener, zxid);
-                          warnIfShortened(ttl, calls.handle().sessionTimeout());
-                          open.add(session);
-                          session.start();
-                          relay.target.complete(session);
-                          closeIdleSpare();
-                          return session;
-                        }));
+        .thenCompose(calls ->
+            register(calls)
+                .handle((zxid, failure) -> {
+                  if (failure != null) {
+                    var unused = calls.handle().close();
+                    throw registrationFailed(calls, failure);
+                  }
+                  consecutiveExpiries.set(0);
+                  ZooKeeperSession session =
+                      new ZooKeeperSession(
+                          calls, new ZooKeeperEntryStore(calls), this, listener, zxid);
+                  warnIfShortened(ttl, calls.handle().sessionTimeout());
+                  open.add(session);
+                  session.start();
+                  relay.target.complete(session);
+                  closeIdleSpare();
+                  return session;
+                }));
   }
 
   /**
@@ -207,11 +205,10 @@ public final class Sessions {
     @Override
     public void process(WatchedEvent event) {
       delivered =
-          delivered.thenApply(
-              session -> {
-                session.onState(event);
-                return session;
-              });
+          delivered.thenApply(session -> {
+            session.onState(event);
+            return session;
+          });
     }
   }
 }

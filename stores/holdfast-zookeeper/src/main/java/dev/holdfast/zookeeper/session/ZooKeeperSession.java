@@ -201,20 +201,17 @@ public final class ZooKeeperSession extends OrderedSession {
       return latches.cancel(resource, id).thenApply(ZooKeeperSession::released);
     }
     return super.remove(resource, id)
-        .exceptionallyCompose(
-            failure ->
-                CallException.isRefusal(failure)
-                    ? entries
-                        .discard(id)
-                        .thenCompose(
-                            deleted ->
-                                deleted ? completedFuture(released(true)) : failedFuture(failure))
-                    : failedFuture(failure))
-        .thenApply(
-            answer -> {
-              minimumHolds.onReleased(resource, id);
-              return answer;
-            });
+        .exceptionallyCompose(failure ->
+            CallException.isRefusal(failure)
+                ? entries
+                    .discard(id)
+                    .thenCompose(deleted ->
+                        deleted ? completedFuture(released(true)) : failedFuture(failure))
+                : failedFuture(failure))
+        .thenApply(answer -> {
+          minimumHolds.onReleased(resource, id);
+          return answer;
+        });
   }
 
   private static ReleaseAnswer released(boolean found) {

@@ -50,12 +50,11 @@ final class SteppedZooKeeper implements SteppedServer {
   @Override
   public LockStore interceptedStore(StoreContext context, Supplier<StepFault> faults) {
     var unused =
-        threads.submit(
-            () -> {
-              while (true) {
-                connect(relay.accept(), faults);
-              }
-            });
+        threads.submit(() -> {
+          while (true) {
+            connect(relay.accept(), faults);
+          }
+        });
     return Stores.create("zookeeper://127.0.0.1:" + relay.getLocalPort() + options, context);
   }
 
@@ -107,25 +106,24 @@ final class SteppedZooKeeper implements SteppedServer {
   @SuppressWarnings("ByteBufferBackingArray") // Every buffer is from packetOf.
   private void forward(Socket from, Socket to, UnaryOperator<ByteBuffer> edit) {
     var unused =
-        threads.submit(
-            () -> {
-              // Ends with an exception when either side disconnects.
-              try (from;
-                  to) {
-                to.setTcpNoDelay(true);
-                DataInputStream input = new DataInputStream(from.getInputStream());
-                while (true) {
-                  int length = input.readInt();
-                  if (length > PACKET_BYTES_MAX) {
-                    // These are the first letters of a text command, or of its reply.
-                    new DataOutputStream(to.getOutputStream()).writeInt(length);
-                    return input.transferTo(to.getOutputStream());
-                  }
-                  to.getOutputStream()
-                      .write(edit.apply(packetOf(length).put(input.readNBytes(length))).array());
-                }
+        threads.submit(() -> {
+          // Ends with an exception when either side disconnects.
+          try (from;
+              to) {
+            to.setTcpNoDelay(true);
+            DataInputStream input = new DataInputStream(from.getInputStream());
+            while (true) {
+              int length = input.readInt();
+              if (length > PACKET_BYTES_MAX) {
+                // These are the first letters of a text command, or of its reply.
+                new DataOutputStream(to.getOutputStream()).writeInt(length);
+                return input.transferTo(to.getOutputStream());
               }
-            });
+              to.getOutputStream()
+                  .write(edit.apply(packetOf(length).put(input.readNBytes(length))).array());
+            }
+          }
+        });
   }
 
   @Override

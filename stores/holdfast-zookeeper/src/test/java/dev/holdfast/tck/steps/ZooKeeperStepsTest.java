@@ -32,72 +32,67 @@ class ZooKeeperStepsTest {
 
     @Test
     void waiterWhoseWatchFailsToRead_isStillNotified() {
-      forEachFailure(
-          step -> {
-            Request held = rival.hold(tryLock());
-            Request waiter = waitForLock();
+      forEachFailure(step -> {
+        Request held = rival.hold(tryLock());
+        Request waiter = waitForLock();
 
-            step.disturb(
-                () -> {
-                  client.enqueue(waiter);
-                  rival.release(held);
-                  awaitNotification(waiter);
-                  return client.acquire(waiter);
-                });
+        step.disturb(() -> {
+          client.enqueue(waiter);
+          rival.release(held);
+          awaitNotification(waiter);
+          return client.acquire(waiter);
+        });
 
-            assertLockIsHeld();
-            client.release(waiter);
-          });
+        assertLockIsHeld();
+        client.release(waiter);
+      });
     }
 
     @Test
     void failedSearchForTheNodeOfAnUnansweredRequest_doesNotConfirmItsRelease() {
-      forEachFailure(
-          step -> {
-            Request held = rival.hold(tryLock());
-            Request waiter = waitForLock();
-            withFaults(
-                () -> StepFault.LOST_RESPONSE,
-                () -> assertThat(StepClient.attempt(client.session.request(waiter))).isEmpty());
-            rival.release(held);
-            assertLockIsHeld();
+      forEachFailure(step -> {
+        Request held = rival.hold(tryLock());
+        Request waiter = waitForLock();
+        withFaults(
+            () -> StepFault.LOST_RESPONSE,
+            () -> assertThat(StepClient.attempt(client.session.request(waiter))).isEmpty());
+        rival.release(held);
+        assertLockIsHeld();
 
-            withFaults(step::onCall, () -> step.disturb(() -> client.release(waiter)));
+        withFaults(step::onCall, () -> step.disturb(() -> client.release(waiter)));
 
-            assertLockIsFree();
-          });
+        assertLockIsFree();
+      });
     }
 
     @Test
     void failedRetryOfAnUnansweredRequest_createsNoSecondNode() {
-      forEachFailure(
-          step -> {
-            Request held = rival.hold(tryLock());
-            Request waiter = waitForLock();
-            withFaults(
-                () -> StepFault.LOST_RESPONSE,
-                () -> assertThat(StepClient.attempt(client.session.request(waiter))).isEmpty());
+      forEachFailure(step -> {
+        Request held = rival.hold(tryLock());
+        Request waiter = waitForLock();
+        withFaults(
+            () -> StepFault.LOST_RESPONSE,
+            () -> assertThat(StepClient.attempt(client.session.request(waiter))).isEmpty());
 
-            withFaults(step::onCall, () -> step.disturb(() -> client.enqueue(waiter)));
+        withFaults(step::onCall, () -> step.disturb(() -> client.enqueue(waiter)));
 
-            client.release(waiter);
-            rival.release(held);
-            assertLockIsFree();
-          });
+        client.release(waiter);
+        rival.release(held);
+        assertLockIsFree();
+      });
     }
 
     @Test
     void minimumHoldThatCannotBeRead_stillBlocks() {
-      forEachFailure(
-          step -> {
-            Request held = rival.hold(tryLock());
-            TestSession.await(
-                rival.session.holdAtLeast(held.resource(), held.id(), Duration.ofHours(1)));
-            rival.release(held);
+      forEachFailure(step -> {
+        Request held = rival.hold(tryLock());
+        TestSession.await(
+            rival.session.holdAtLeast(held.resource(), held.id(), Duration.ofHours(1)));
+        rival.release(held);
 
-            assertThat(step.disturb(() -> client.send(tryLock())))
-                .isEqualTo(new RequestAnswer.Refused());
-          });
+        assertThat(step.disturb(() -> client.send(tryLock())))
+            .isEqualTo(new RequestAnswer.Refused());
+      });
     }
 
     @Test
@@ -157,10 +152,9 @@ class ZooKeeperStepsTest {
       // If its token cannot be assigned, the waiter is notified to resend its request.
       Event resend = new Event.Refused(waiter.id());
       Waits.await("a notification")
-          .until(
-              () ->
-                  client.log.events().contains(resend)
-                      || client.log.grants().stream().anyMatch(it -> it.id().equals(waiter.id())));
+          .until(() ->
+              client.log.events().contains(resend)
+                  || client.log.grants().stream().anyMatch(it -> it.id().equals(waiter.id())));
     }
   }
 

@@ -67,11 +67,11 @@ class AuthenticationTest {
         Files.writeString(
             folder.resolve("jaas.conf"),
             """
-        Server { %1$s user_alice="s3cret-a" user_bob="s3cret-b"; };
-        Alice { %1$s username="alice" password="s3cret-a"; };
-        Bob { %1$s username="bob" password="s3cret-b"; };
-        Wrong { %1$s username="alice" password="s3cret-x"; };
-        """
+            Server { %1$s user_alice="s3cret-a" user_bob="s3cret-b"; };
+            Alice { %1$s username="alice" password="s3cret-a"; };
+            Bob { %1$s username="bob" password="s3cret-b"; };
+            Wrong { %1$s username="alice" password="s3cret-x"; };
+            """
                 .formatted("org.apache.zookeeper.server.auth.DigestLoginModule required"));
     Configuration.setConfiguration(
         Configuration.getInstance("JavaLoginConfig", new URIParameter(jaas.toUri())));

@@ -43,11 +43,10 @@ class ConnectionTest {
         .until(() -> SERVER.command("mntr").contains("zk_global_sessions\t0"));
     await()
         .atMost(WAIT)
-        .untilAsserted(
-            () ->
-                assertThat(Thread.getAllStackTraces().keySet())
-                    .filteredOn(thread -> thread.getName().startsWith("holdfast-zookeeper"))
-                    .isSubsetOf(before));
+        .untilAsserted(() ->
+            assertThat(Thread.getAllStackTraces().keySet())
+                .filteredOn(thread -> thread.getName().startsWith("holdfast-zookeeper"))
+                .isSubsetOf(before));
   }
 
   @Test
@@ -89,10 +88,9 @@ class ConnectionTest {
       await()
           .atMost(WAIT)
           .ignoreException(KeeperException.NoNodeException.class)
-          .untilAsserted(
-              () ->
-                  assertThat(ZKUtil.listSubTreeBFS(client, "/checked"))
-                      .noneMatch(path -> path.contains("doctor")));
+          .untilAsserted(() ->
+              assertThat(ZKUtil.listSubTreeBFS(client, "/checked"))
+                  .noneMatch(path -> path.contains("doctor")));
     }
   }
 

@@ -38,12 +38,11 @@ class LayoutPropertiesTest {
   void malformedEntryName_countsAsAnExclusiveRequest(
       @ForAll("malformedFields") String fields, @ForAll int counter) {
     assertThat(EntryName.parse(fields + "~lock-" + suffix(counter)))
-        .hasValueSatisfying(
-            entry -> {
-              assertThat(entry.units()).isEqualTo(Request.ALL);
-              assertThat(entry.session()).isZero();
-              assertThat(entry.counter()).isEqualTo(counter);
-            });
+        .hasValueSatisfying(entry -> {
+          assertThat(entry.units()).isEqualTo(Request.ALL);
+          assertThat(entry.session()).isZero();
+          assertThat(entry.counter()).isEqualTo(counter);
+        });
   }
 
   @Property(seed = "3")

@@ -89,11 +89,10 @@ final class Bank implements AutoCloseable {
 
   String serverVersion() {
     return Objects.requireNonNull(
-        database.execute(
-            (Connection connection) -> {
-              DatabaseMetaData server = connection.getMetaData();
-              return server.getDatabaseProductName() + " " + server.getDatabaseProductVersion();
-            }));
+        database.execute((Connection connection) -> {
+          DatabaseMetaData server = connection.getMetaData();
+          return server.getDatabaseProductName() + " " + server.getDatabaseProductVersion();
+        }));
   }
 
   long openAccount() {

@@ -171,17 +171,16 @@ public final class DepositRun {
     List<Callable<Long>> tasks = new ArrayList<>();
     for (int thread = 0; thread < series.load.threads(); thread++) {
       LongConsumer deposit = series.depositByInstance.get(thread % series.depositByInstance.size());
-      tasks.add(
-          () -> {
-            long done = 0;
-            do {
-              long called = System.nanoTime();
-              deposit.accept(series.account);
-              longestCall.accumulate(System.nanoTime() - called);
-              done++;
-            } while (System.nanoTime() - start < length.toNanos());
-            return done;
-          });
+      tasks.add(() -> {
+        long done = 0;
+        do {
+          long called = System.nanoTime();
+          deposit.accept(series.account);
+          longestCall.accumulate(System.nanoTime() - called);
+          done++;
+        } while (System.nanoTime() - start < length.toNanos());
+        return done;
+      });
     }
     long calls = 0;
     for (Future<Long> done : workers.invokeAll(tasks)) {

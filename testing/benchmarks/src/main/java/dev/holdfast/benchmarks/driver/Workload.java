@@ -49,10 +49,9 @@ record Workload(
           new LookupPerCycleLock(
               () -> primitive.open(contestant, perThreadName + ":" + cycle.incrementAndGet()));
       case RANDOM_SHARED ->
-          new LookupPerCycleLock(
-              () ->
-                  primitive.open(
-                      contestant, key + ":" + random.nextInt(NameStrategy.SHARED_NAME_COUNT)));
+          new LookupPerCycleLock(() ->
+              primitive.open(
+                  contestant, key + ":" + random.nextInt(NameStrategy.SHARED_NAME_COUNT)));
     };
   }
 }

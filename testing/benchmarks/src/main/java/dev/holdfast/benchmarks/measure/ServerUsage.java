@@ -34,13 +34,12 @@ public record ServerUsage(long cpuMicros, Map<String, CommandStats> commands) {
    */
   public ServerUsage since(ServerUsage earlier) {
     Map<String, CommandStats> difference = new TreeMap<>();
-    commands.forEach(
-        (name, stats) -> {
-          CommandStats delta = stats.minus(earlier.commands.getOrDefault(name, NO_CALLS));
-          if (delta.calls() > 0) {
-            difference.put(name, delta);
-          }
-        });
+    commands.forEach((name, stats) -> {
+      CommandStats delta = stats.minus(earlier.commands.getOrDefault(name, NO_CALLS));
+      if (delta.calls() > 0) {
+        difference.put(name, delta);
+      }
+    });
     return new ServerUsage(cpuMicros - earlier.cpuMicros, difference);
   }
 }

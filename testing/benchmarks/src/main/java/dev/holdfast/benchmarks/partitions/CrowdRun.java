@@ -58,21 +58,19 @@ final class CrowdRun {
   private static List<Partitions> joinTogether(List<LockClient> clients) {
     List<CompletableFuture<Partitions>> joining =
         clients.stream()
-            .map(
-                client ->
-                    CompletableFuture.supplyAsync(
-                        () -> client.partitions("crowd", PARTITIONS).start(PartitionsRun::idle),
-                        task -> new Thread(task, "joining").start()))
+            .map(client ->
+                CompletableFuture.supplyAsync(
+                    () -> client.partitions("crowd", PARTITIONS).start(PartitionsRun::idle),
+                    task -> new Thread(task, "joining").start()))
             .toList();
     return new ArrayList<>(joining.stream().map(CompletableFuture::join).toList());
   }
 
   /** Also removes the members from the list. */
   private static void leaveTogether(List<Partitions> members) {
-    members.forEach(
-        member -> {
-          var unused = member.closeAsync();
-        });
+    members.forEach(member -> {
+      var unused = member.closeAsync();
+    });
     members.forEach(Partitions::close);
     members.clear();
   }

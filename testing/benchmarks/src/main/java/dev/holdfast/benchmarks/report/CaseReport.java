@@ -81,10 +81,8 @@ public final class CaseReport {
   private String line(Comparison comparison) {
     String figure =
         Ratio.of(benchCase, comparison, results)
-            .map(
-                ratio ->
-                    ratio.spread().text()
-                        + ratio.verdict().map(text -> ", target " + text).orElse(""))
+            .map(ratio ->
+                ratio.spread().text() + ratio.verdict().map(text -> ", target " + text).orElse(""))
             .orElse("not measured");
     return "%s / %s, %s/s: %s"
         .formatted(comparison.holdfast(), comparison.peer(), comparison.metric(), figure);

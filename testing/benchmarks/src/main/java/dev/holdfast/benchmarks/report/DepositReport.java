@@ -71,9 +71,8 @@ public final class DepositReport {
   private static Spread ratio(List<Slice> slices, List<Slice> baseline) {
     return Spread.of(
         IntStream.range(0, slices.size())
-            .mapToDouble(
-                round ->
-                    slices.get(round).callsPerSecond() / baseline.get(round).callsPerSecond()));
+            .mapToDouble(round ->
+                slices.get(round).callsPerSecond() / baseline.get(round).callsPerSecond()));
   }
 
   private static double median(

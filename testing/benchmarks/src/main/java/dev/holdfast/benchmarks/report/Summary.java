@@ -151,22 +151,20 @@ public final class Summary {
    */
   public List<String> markdown() {
     List<String> lines = new ArrayList<>();
-    peerRows.forEach(
-        (section, rows) -> {
-          lines.addAll(List.of("### " + section.title(), ""));
-          lines.addAll(header("case", "Holdfast", "peer", "peer's rate", "ratio", "target"));
-          lines.addAll(rows);
-          lines.add("");
-        });
+    peerRows.forEach((section, rows) -> {
+      lines.addAll(List.of("### " + section.title(), ""));
+      lines.addAll(header("case", "Holdfast", "peer", "peer's rate", "ratio", "target"));
+      lines.addAll(rows);
+      lines.add("");
+    });
     lines.addAll(List.of("### Stores, with defaults and no network delay", ""));
     lines.addAll(
         header("store", "acquire, µs", "handoff, µs", "cycles/s, 64 threads", recoveryTitle()));
-    storeCells.forEach(
-        (store, cells) -> {
-          Stream<String> figures =
-              Stream.of(Column.values()).map(column -> cells.getOrDefault(column, MISSING));
-          lines.add(row(Stream.concat(Stream.of(store.title()), figures).toArray(String[]::new)));
-        });
+    storeCells.forEach((store, cells) -> {
+      Stream<String> figures =
+          Stream.of(Column.values()).map(column -> cells.getOrDefault(column, MISSING));
+      lines.add(row(Stream.concat(Stream.of(store.title()), figures).toArray(String[]::new)));
+    });
     return lines;
   }
 

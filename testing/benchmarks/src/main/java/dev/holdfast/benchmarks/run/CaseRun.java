@@ -93,12 +93,8 @@ public final class CaseRun {
   private void warmUp(ContestantRun run) throws IOException, InterruptedException {
     String steps =
         run.warmUp(settings.warmUp()).stream()
-            .map(
-                step ->
-                    Math.round(step.cyclesPerSecond())
-                        + " ("
-                        + Math.round(step.jitShare() * 100)
-                        + ")")
+            .map(step ->
+                Math.round(step.cyclesPerSecond()) + " (" + Math.round(step.jitShare() * 100) + ")")
             .collect(Collectors.joining(" "));
     progress.accept(benchCase + ": " + run.kind() + " warm-up, cycles/s (JIT %): " + steps);
   }

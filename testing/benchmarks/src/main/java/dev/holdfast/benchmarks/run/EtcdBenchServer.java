@@ -30,14 +30,13 @@ final class EtcdBenchServer implements BenchServer {
   public ServerUsage usage() {
     Map<String, Double> metrics = raw.metrics();
     Map<String, CommandStats> commands = new TreeMap<>();
-    metrics.forEach(
-        (name, value) -> {
-          Matcher received = RECEIVED.matcher(name);
-          if (received.matches() && value > 0) {
-            commands.merge(
-                received.group(1), new CommandStats(value.longValue(), 0), CommandStats::plus);
-          }
-        });
+    metrics.forEach((name, value) -> {
+      Matcher received = RECEIVED.matcher(name);
+      if (received.matches() && value > 0) {
+        commands.merge(
+            received.group(1), new CommandStats(value.longValue(), 0), CommandStats::plus);
+      }
+    });
     return new ServerUsage((long) (metrics.getOrDefault(CPU_SECONDS, 0.0) * 1e6), commands);
   }
 

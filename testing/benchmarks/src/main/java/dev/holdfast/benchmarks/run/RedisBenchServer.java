@@ -36,13 +36,12 @@ final class RedisBenchServer implements BenchServer {
   public ServerUsage usage() {
     Map<String, CommandStats> commands = new TreeMap<>();
     raw.info("commandstats")
-        .forEach(
-            (field, value) -> {
-              String name = field.substring(STAT_PREFIX.length());
-              if (!OWN_COMMANDS.contains(name)) {
-                commands.put(name, new CommandStats(number(value, "calls"), number(value, "usec")));
-              }
-            });
+        .forEach((field, value) -> {
+          String name = field.substring(STAT_PREFIX.length());
+          if (!OWN_COMMANDS.contains(name)) {
+            commands.put(name, new CommandStats(number(value, "calls"), number(value, "usec")));
+          }
+        });
     return new ServerUsage(raw.usedCpuMicros(), commands);
   }
 

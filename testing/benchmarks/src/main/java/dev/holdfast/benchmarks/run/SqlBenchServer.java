@@ -74,12 +74,8 @@ abstract class SqlBenchServer implements BenchServer {
   /** The CPU time of the server's main process and its children. */
   final long cpuMicros(ProcessHandle main) {
     Stream.concat(Stream.of(main), main.children())
-        .forEach(
-            process ->
-                process
-                    .info()
-                    .totalCpuDuration()
-                    .ifPresent(cpu -> cpuByPid.put(process.pid(), cpu)));
+        .forEach(process ->
+            process.info().totalCpuDuration().ifPresent(cpu -> cpuByPid.put(process.pid(), cpu)));
     return cpuByPid.values().stream().mapToLong(TimeUnit.MICROSECONDS::convert).sum();
   }
 

@@ -77,14 +77,13 @@ class DelayProxyTest {
     byte[] data = randomBytes(16 << 20);
 
     CompletableFuture<Void> sending =
-        CompletableFuture.runAsync(
-            () -> {
-              try (client) {
-                client.getOutputStream().write(data);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          try (client) {
+            client.getOutputStream().write(data);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
 
     assertThat(server.getInputStream().readAllBytes()).isEqualTo(data);
     sending.join();

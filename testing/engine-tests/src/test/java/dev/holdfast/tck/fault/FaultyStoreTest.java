@@ -179,15 +179,14 @@ class FaultyStoreTest {
     network.store().loseData(1);
     time.advance(Duration.ofSeconds(1));
     assertThat(a.log.events())
-        .anySatisfy(
-            event ->
-                assertThat(event)
-                    .isInstanceOfSatisfying(
-                        Event.Attached.class,
-                        attached -> {
-                          assertThat(attached.processChanged()).isTrue();
-                          assertThat(attached.missing()).containsExactly(A1);
-                        }));
+        .anySatisfy(event ->
+            assertThat(event)
+                .isInstanceOfSatisfying(
+                    Event.Attached.class,
+                    attached -> {
+                      assertThat(attached.processChanged()).isTrue();
+                      assertThat(attached.missing()).containsExactly(A1);
+                    }));
     assertThat(b.log.grants()).hasSize(1);
   }
 

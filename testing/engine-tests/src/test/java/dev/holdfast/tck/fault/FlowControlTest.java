@@ -261,11 +261,10 @@ class FlowControlTest {
             client
                 .fairLock("f")
                 .acquireAsync(LONG)
-                .thenCompose(
-                    lease -> {
-                      served.add(i);
-                      return lease.closeAsync();
-                    }));
+                .thenCompose(lease -> {
+                  served.add(i);
+                  return lease.closeAsync();
+                }));
     time.advance(SHORT);
 
     network.store().reconnect();

@@ -64,13 +64,12 @@ class MinimumHoldFaultTest {
     network.faults().delay(Duration.ofMillis(20));
     network
         .faults()
-        .dropCalls(
-            call -> {
-              if (call == CallType.SET_MINIMUM_HOLD && calls.incrementAndGet() == nth) {
-                action.run();
-              }
-              return false;
-            });
+        .dropCalls(call -> {
+          if (call == CallType.SET_MINIMUM_HOLD && calls.incrementAndGet() == nth) {
+            action.run();
+          }
+          return false;
+        });
   }
 
   @Test

@@ -75,16 +75,15 @@ class OwnHandleWarningTest {
     CompletableFuture<Lease> ownLease = new CompletableFuture<>();
     CompletableFuture<Boolean> entered = new CompletableFuture<>();
     Thread thread =
-        new Thread(
-            () -> {
-              ownLease.complete(lock.acquireAsync(LONG).join());
-              lock.lock();
-              try {
-                entered.complete(lock.isHeldByCurrentThread());
-              } finally {
-                lock.unlock();
-              }
-            });
+        new Thread(() -> {
+          ownLease.complete(lock.acquireAsync(LONG).join());
+          lock.lock();
+          try {
+            entered.complete(lock.isHeldByCurrentThread());
+          } finally {
+            lock.unlock();
+          }
+        });
     thread.start();
     await().atMost(LONG).until(() -> log.messages().size() == 1);
     ownLease.join().close();

@@ -68,10 +68,9 @@ class LossDuringGrantTest {
     CompletableFuture<Lease> waiting = moving.lock("a").acquireAsync(WAIT);
 
     await("a grant or a wait")
-        .until(
-            () ->
-                waiting.isDone()
-                    || (rival.isDone() && !onlyPrevious.lock("a").inspect().queue().isEmpty()));
+        .until(() ->
+            waiting.isDone()
+                || (rival.isDone() && !onlyPrevious.lock("a").inspect().queue().isEmpty()));
     assertThat(waiting).isNotDone();
     rival.get().close();
     assertThat(waiting.get(20, SECONDS).fencingToken()).isGreaterThan(rival.get().fencingToken());

@@ -138,9 +138,8 @@ class EngineSimulationTest {
       probes.merge(Options.of(seed), checker.uncontendedProbes(), Integer::sum);
     }
     assertThat(validLeases).as("leases that were valid").isGreaterThan(seeds);
-    reusedGrants.forEach(
-        (options, count) ->
-            assertThat(count > 0).as("grants reused with %s", options).isEqualTo(options.caches()));
+    reusedGrants.forEach((options, count) ->
+        assertThat(count > 0).as("grants reused with %s", options).isEqualTo(options.caches()));
     probes.remove(Options.NONE);
     assertThat(probes).as("uncontended requests after a release").doesNotContainValue(0);
   }

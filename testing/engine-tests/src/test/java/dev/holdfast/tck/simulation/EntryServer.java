@@ -207,14 +207,13 @@ final class EntryServer implements SimulatedStore {
     PermitsUpdate update = new PermitsUpdate(change, queue(semaphore));
     return update
         .answerWithoutWrite()
-        .orElseGet(
-            () -> {
-              permits.put(semaphore, update.newValue());
-              lastWriteRevisions.put(semaphore, nextRevision());
-              entries(semaphore).values().removeAll(update.refusedWaiters());
-              onChanged(semaphore);
-              return new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, update.permits());
-            });
+        .orElseGet(() -> {
+          permits.put(semaphore, update.newValue());
+          lastWriteRevisions.put(semaphore, nextRevision());
+          entries(semaphore).values().removeAll(update.refusedWaiters());
+          onChanged(semaphore);
+          return new PermitsAnswer(PermitsAnswer.Outcome.CHANGED, update.permits());
+        });
   }
 
   private void onChanged(ResourceId resource) {

@@ -86,14 +86,13 @@ public final class EntryServerProvider implements LockStoreProvider {
     @Override
     public CompletionStage<StoreSession> openSession(
         int shard, Duration ttl, SessionListener listener) {
-      return call(
-          () -> {
-            var entries = new FakeEntryStore(server, context);
-            var session = new FakeOrderedSession(server, entries, context, ttl, listener);
-            server.sessions.put(entries.session(), session);
-            session.renewInServer();
-            return session;
-          });
+      return call(() -> {
+        var entries = new FakeEntryStore(server, context);
+        var session = new FakeOrderedSession(server, entries, context, ttl, listener);
+        server.sessions.put(entries.session(), session);
+        session.renewInServer();
+        return session;
+      });
     }
 
     @Override
@@ -115,13 +114,12 @@ public final class EntryServerProvider implements LockStoreProvider {
     public CompletionStage<RevokeAnswer> revoke(
         ResourceId resource, long sequence, OptionalLong token, boolean force) {
       String revocation = new RevocationValue(resource, token, force, Party.UNKNOWN).format();
-      return call(
-          () ->
-              server
-                  .queue(resource)
-                  .revocableHolder(sequence)
-                  .map(holder -> notifyHolder(holder, revocation))
-                  .orElse(new RevokeAnswer.NotHeld()));
+      return call(() ->
+          server
+              .queue(resource)
+              .revocableHolder(sequence)
+              .map(holder -> notifyHolder(holder, revocation))
+              .orElse(new RevokeAnswer.NotHeld()));
     }
 
     private RevokeAnswer notifyHolder(QueueEntry holder, String revocation) {

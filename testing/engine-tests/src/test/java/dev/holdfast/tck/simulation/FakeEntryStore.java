@@ -113,11 +113,10 @@ final class FakeEntryStore implements EntryStore {
     return server.queue(
         resource,
         server.entries(resource).values().stream()
-            .map(
-                e ->
-                    e.value().leaseTime().isPresent()
-                        ? e
-                        : QueueEntry.unloaded(e.id(), e.key(), e.session(), e.units()))
+            .map(e ->
+                e.value().leaseTime().isPresent()
+                    ? e
+                    : QueueEntry.unloaded(e.id(), e.key(), e.session(), e.units()))
             .toList());
   }
 

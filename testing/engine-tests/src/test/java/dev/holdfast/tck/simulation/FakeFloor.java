@@ -38,14 +38,13 @@ final class FakeFloor extends SequenceFloor {
 
   @Override
   protected CompletableFuture<FloorValue> replace(FloorValue expected, String text) {
-    return call(
-        () -> {
-          if (server.floor.version() == expected.version()) {
-            long revision = server.nextRevision();
-            server.floor = FloorValue.parse(text, revision, revision);
-          }
-          return server.floor;
-        });
+    return call(() -> {
+      if (server.floor.version() == expected.version()) {
+        long revision = server.nextRevision();
+        server.floor = FloorValue.parse(text, revision, revision);
+      }
+      return server.floor;
+    });
   }
 
   @Override

@@ -102,16 +102,15 @@ final class FakeOrderedSession extends OrderedSession {
 
   @Override
   public CompletionStage<Void> close() {
-    return closeWith(
-        () ->
-            entries
-                .call(
-                    entries.deadline(),
-                    () -> {
-                      server.endSession(id());
-                      return true;
-                    })
-                .thenAccept(closed -> {}));
+    return closeWith(() ->
+        entries
+            .call(
+                entries.deadline(),
+                () -> {
+                  server.endSession(id());
+                  return true;
+                })
+            .thenAccept(closed -> {}));
   }
 
   @Override

@@ -247,9 +247,8 @@ final class InvariantChecker {
 
   private boolean isHeldInStore(TrackedLease lease) {
     return store.inspect(lease.resource()).holders().stream()
-        .anyMatch(
-            holder ->
-                Token.sequence(holder.fencingToken()) == lease.sequence()
-                    && holder.units() >= lease.units());
+        .anyMatch(holder ->
+            Token.sequence(holder.fencingToken()) == lease.sequence()
+                && holder.units() >= lease.units());
   }
 }

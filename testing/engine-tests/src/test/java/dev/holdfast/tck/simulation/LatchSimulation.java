@@ -115,29 +115,22 @@ final class LatchSimulation {
     track(
         roundStarter
             .setCount(round.count)
-            .thenAccept(
-                outcome -> {
-                  assertThat(outcome.changed()).as("round %s begun", number).isTrue();
-                  currentRound = round;
-                  for (int i = 0; i < round.count; i++) {
-                    schedule(randomDuration(Duration.ofSeconds(2)), () -> countDown(round));
-                  }
-                  awaitThenStartNextRound(roundStarter, round);
-                }),
+            .thenAccept(outcome -> {
+              assertThat(outcome.changed()).as("round %s begun", number).isTrue();
+              currentRound = round;
+              for (int i = 0; i < round.count; i++) {
+                schedule(randomDuration(Duration.ofSeconds(2)), () -> countDown(round));
+              }
+              awaitThenStartNextRound(roundStarter, round);
+            }),
         "round " + number);
   }
 
   private void countDown(Round round) {
     SimulatedLatchClient client = randomClient();
     round.countDownsStarted++;
-    trace(
-        () ->
-            client
-                + " counts down "
-                + round.number
-                + " for the "
-                + round.countDownsStarted
-                + ". time");
+    trace(() ->
+        client + " counts down " + round.number + " for the " + round.countDownsStarted + ". time");
     track(client.countDown(), "count-down in round " + round.number);
   }
 
@@ -146,56 +139,52 @@ final class LatchSimulation {
     track(
         roundStarter
             .await()
-            .handle(
-                (opened, failure) -> {
-                  if (failure != null) {
-                    checkFailure(failure);
-                    awaitThenStartNextRound(roundStarter, round);
-                    return false;
-                  }
-                  checkRoundComplete(round);
-                  endedRounds++;
-                  if (!recovering) {
-                    schedule(
-                        randomDuration(Duration.ofMillis(200)), () -> startRound(round.number + 1));
-                  }
-                  return true;
-                }),
+            .handle((opened, failure) -> {
+              if (failure != null) {
+                checkFailure(failure);
+                awaitThenStartNextRound(roundStarter, round);
+                return false;
+              }
+              checkRoundComplete(round);
+              endedRounds++;
+              if (!recovering) {
+                schedule(
+                    randomDuration(Duration.ofMillis(200)), () -> startRound(round.number + 1));
+              }
+              return true;
+            }),
         "round " + round.number + " awaited by its setter");
   }
 
   private void await(SimulatedLatchClient client) {
     Round activeRound = currentRound;
-    trace(
-        () ->
-            client
-                + " awaits"
-                + (activeRound == null ? "" : ", active round is " + activeRound.number));
+    trace(() ->
+        client
+            + " awaits"
+            + (activeRound == null ? "" : ", active round is " + activeRound.number));
     if (withProbability(0.3)) {
       Duration wait = randomDuration(Duration.ofSeconds(4));
       track(
           client
               .await(wait)
-              .handle(
-                  (opened, failure) -> {
-                    if (failure != null) {
-                      checkFailure(failure);
-                    } else if (opened && activeRound != null) {
-                      checkRoundComplete(activeRound);
-                    }
-                    return true;
-                  }),
+              .handle((opened, failure) -> {
+                if (failure != null) {
+                  checkFailure(failure);
+                } else if (opened && activeRound != null) {
+                  checkRoundComplete(activeRound);
+                }
+                return true;
+              }),
           "await for " + wait);
       return;
     }
     CompletableFuture<Void> awaited = client.await();
     track(
-        awaited.thenRun(
-            () -> {
-              if (activeRound != null) {
-                checkRoundComplete(activeRound);
-              }
-            }),
+        awaited.thenRun(() -> {
+          if (activeRound != null) {
+            checkRoundComplete(activeRound);
+          }
+        }),
         "await without a limit");
     if (withProbability(0.2)) {
       schedule(randomDuration(Duration.ofSeconds(2)), () -> awaited.cancel(false));
@@ -263,16 +252,15 @@ final class LatchSimulation {
   private void track(CompletableFuture<?> future, String action) {
     futures.put(future, action);
     var unused =
-        future.whenComplete(
-            (done, failure) -> {
-              if (failure != null && failure.getCause() instanceof AssertionError violation) {
-                schedule(
-                    Duration.ZERO,
-                    () -> {
-                      throw violation;
-                    });
-              }
-            });
+        future.whenComplete((done, failure) -> {
+          if (failure != null && failure.getCause() instanceof AssertionError violation) {
+            schedule(
+                Duration.ZERO,
+                () -> {
+                  throw violation;
+                });
+          }
+        });
   }
 
   private void schedule(Duration delay, Runnable action) {

@@ -179,10 +179,9 @@ class LateReleaseTest {
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(1))
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () -> {
-              time.advance(Duration.ZERO);
-              return condition.getAsBoolean();
-            });
+        .until(() -> {
+          time.advance(Duration.ZERO);
+          return condition.getAsBoolean();
+        });
   }
 }

@@ -166,10 +166,8 @@ class RoundTripsTest {
     Thread caller = new Thread(locked);
     caller.start();
     Awaitility.await()
-        .until(
-            () ->
-                faults.count(CallType.INSPECT) == 1
-                    && caller.getState() == Thread.State.TIMED_WAITING);
+        .until(() ->
+            faults.count(CallType.INSPECT) == 1 && caller.getState() == Thread.State.TIMED_WAITING);
     advance(ROUND_TRIP.multipliedBy(2));
     assertThat(heldInStore()).isZero();
     assertThat(locked.get()).isFalse();

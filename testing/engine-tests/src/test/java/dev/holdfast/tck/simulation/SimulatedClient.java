@@ -179,12 +179,11 @@ final class SimulatedClient {
     long token = held.token();
     OptionalLong lease =
         simulation.withProbability(0.5) ? OptionalLong.of(token) : OptionalLong.empty();
-    simulation.trace(
-        () ->
-            this
-                + " revokes "
-                + (lease.isPresent() ? "" : "the current lease of the grant of ")
-                + held);
+    simulation.trace(() ->
+        this
+            + " revokes "
+            + (lease.isPresent() ? "" : "the current lease of the grant of ")
+            + held);
     simulation.track(
         network
             .store()
@@ -213,11 +212,10 @@ final class SimulatedClient {
     } else {
       simulation.track(
           held.release()
-              .thenAccept(
-                  outcome -> {
-                    simulation.trace(() -> outcome + " " + held);
-                    simulation.checker().remove(held);
-                  }),
+              .thenAccept(outcome -> {
+                simulation.trace(() -> outcome + " " + held);
+                simulation.checker().remove(held);
+              }),
           "release of " + held);
     }
     boolean cached = held.isGrantCached();

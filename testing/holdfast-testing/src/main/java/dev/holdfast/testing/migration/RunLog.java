@@ -80,12 +80,11 @@ public final class RunLog {
           if (Thread.interrupted()) {
             throw new InterruptedException();
           }
-          instance.attempt(
-              () -> {
-                ran.set(true);
-                rounds.arrive();
-                recordRun(connection);
-              });
+          instance.attempt(() -> {
+            ran.set(true);
+            rounds.arrive();
+            recordRun(connection);
+          });
         }
         rounds.awaitAdvanceInterruptibly(round);
       }

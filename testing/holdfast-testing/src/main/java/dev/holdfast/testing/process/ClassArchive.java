@@ -110,10 +110,9 @@ public final class ClassArchive {
       return files
           .map(file -> folder.relativize(file).toString())
           .filter(name -> name.startsWith(CLASS_LIST_PREFIX))
-          .filter(
-              name ->
-                  ProcessHandle.of(Long.parseLong(name.substring(CLASS_LIST_PREFIX.length())))
-                      .isEmpty())
+          .filter(name ->
+              ProcessHandle.of(Long.parseLong(name.substring(CLASS_LIST_PREFIX.length())))
+                  .isEmpty())
           .map(folder::resolve)
           .toList();
     }

@@ -106,15 +106,9 @@ public final class LineProcess implements AutoCloseable {
       LineStream stream, Predicate<String> filter, Duration timeout, String description) {
     try {
       Optional<String> line = stream.await(filter, timeout);
-      return line.orElseThrow(
-          () ->
-              new AssertionError(
-                  "Timed out after waiting "
-                      + timeout
-                      + " for "
-                      + description
-                      + ". "
-                      + describe()));
+      return line.orElseThrow(() ->
+          new AssertionError(
+              "Timed out after waiting " + timeout + " for " + description + ". " + describe()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new AssertionError("Interrupted while waiting for " + description, e);

@@ -21,12 +21,11 @@ import java.util.concurrent.Future;
 final class Spawner {
 
   private static final ExecutorService THREAD =
-      Executors.newSingleThreadExecutor(
-          task -> {
-            Thread thread = new Thread(task, "testing-spawner");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadExecutor(task -> {
+        Thread thread = new Thread(task, "testing-spawner");
+        thread.setDaemon(true);
+        return thread;
+      });
 
   /** The children that the shutdown hook kills. Exited ones are removed at the next start. */
   private static final Set<Process> CHILDREN = ConcurrentHashMap.newKeySet();

@@ -53,10 +53,9 @@ final class PacketRelay {
     this.conditions = state.conditions();
     this.traffic = state.traffic();
     this.queue =
-        new PacketQueue(
-            () ->
-                ignoreBlackHole.getAsBoolean()
-                    || (conditions.isOpen(direction) && !state.isBlackHoled(client)));
+        new PacketQueue(() ->
+            ignoreBlackHole.getAsBoolean()
+                || (conditions.isOpen(direction) && !state.isBlackHoled(client)));
   }
 
   /**

@@ -23,11 +23,10 @@ final class Executables {
         .map(folder -> folder.resolve(program))
         .filter(Files::isExecutable)
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "No %s found: install the package %s, as dev/test does."
-                        .formatted(program, debianPackage)))
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "No %s found: install the package %s, as dev/test does."
+                    .formatted(program, debianPackage)))
         .toString();
   }
 

@@ -86,11 +86,10 @@ public final class RawEtcd {
     Map<String, Double> metrics = new HashMap<>();
     page.lines()
         .filter(line -> !line.startsWith("#"))
-        .forEach(
-            line -> {
-              int end = line.lastIndexOf(' ');
-              metrics.put(line.substring(0, end), Double.valueOf(line.substring(end + 1)));
-            });
+        .forEach(line -> {
+          int end = line.lastIndexOf(' ');
+          metrics.put(line.substring(0, end), Double.valueOf(line.substring(end + 1)));
+        });
     return metrics;
   }
 

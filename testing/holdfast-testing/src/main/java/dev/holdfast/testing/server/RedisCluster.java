@@ -245,9 +245,8 @@ public final class RedisCluster implements AutoCloseable {
     String hosts =
         servers.stream()
             .limit(PRIMARIES)
-            .map(
-                server ->
-                    (builder.announceHostnames ? HOSTNAME : server.host()) + ":" + server.port())
+            .map(server ->
+                (builder.announceHostnames ? HOSTNAME : server.host()) + ":" + server.port())
             .collect(Collectors.joining(","));
     return servers.get(0).uri("-cluster", hosts);
   }
@@ -287,12 +286,11 @@ public final class RedisCluster implements AutoCloseable {
     String port = Integer.toString(announcedPort(primary));
     return servers.stream()
         .filter(server -> server != primary && server.isAlive())
-        .filter(
-            server -> {
-              try (RawRedis raw = server.raw()) {
-                return port.equals(raw.info("replication").get("master_port"));
-              }
-            })
+        .filter(server -> {
+          try (RawRedis raw = server.raw()) {
+            return port.equals(raw.info("replication").get("master_port"));
+          }
+        })
         .toList();
   }
 

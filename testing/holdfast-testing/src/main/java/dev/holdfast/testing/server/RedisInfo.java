@@ -16,11 +16,10 @@ final class RedisInfo {
     Map<String, String> fields = new LinkedHashMap<>();
     text.lines()
         .filter(line -> !line.startsWith("#") && line.contains(":"))
-        .forEach(
-            line -> {
-              int colon = line.indexOf(':');
-              fields.put(line.substring(0, colon), line.substring(colon + 1));
-            });
+        .forEach(line -> {
+          int colon = line.indexOf(':');
+          fields.put(line.substring(0, colon), line.substring(colon + 1));
+        });
     return fields;
   }
 
@@ -30,15 +29,14 @@ final class RedisInfo {
    */
   static Map<String, Long> calls(Map<String, String> commandStats) {
     Map<String, Long> calls = new LinkedHashMap<>();
-    commandStats.forEach(
-        (field, value) -> {
-          if (field.startsWith(STAT_PREFIX)) {
-            String first = value.substring(0, value.indexOf(','));
-            calls.put(
-                field.substring(STAT_PREFIX.length()),
-                Long.valueOf(first.substring(first.indexOf('=') + 1)));
-          }
-        });
+    commandStats.forEach((field, value) -> {
+      if (field.startsWith(STAT_PREFIX)) {
+        String first = value.substring(0, value.indexOf(','));
+        calls.put(
+            field.substring(STAT_PREFIX.length()),
+            Long.valueOf(first.substring(first.indexOf('=') + 1)));
+      }
+    });
     return calls;
   }
 

@@ -203,15 +203,14 @@ public final class RedisSentinel implements AutoCloseable {
         sentinels.stream().map(RedisSentinel::primaryInfo).toList();
     boolean allDiscovered =
         primaryInfos.stream()
-            .allMatch(
-                primaryInfo ->
-                    primaryInfo.getOrDefault("flags", "").equals("master")
-                        && primaryInfo
-                            .getOrDefault("num-other-sentinels", "")
-                            .equals(Integer.toString(SENTINELS - 1))
-                        && primaryInfo
-                            .getOrDefault("num-slaves", "")
-                            .equals(Integer.toString(REPLICAS)));
+            .allMatch(primaryInfo ->
+                primaryInfo.getOrDefault("flags", "").equals("master")
+                    && primaryInfo
+                        .getOrDefault("num-other-sentinels", "")
+                        .equals(Integer.toString(SENTINELS - 1))
+                    && primaryInfo
+                        .getOrDefault("num-slaves", "")
+                        .equals(Integer.toString(REPLICAS)));
     long distinctPrimaryPorts =
         primaryInfos.stream().map(primaryInfo -> primaryInfo.get("port")).distinct().count();
     if (!allDiscovered || distinctPrimaryPorts != 1) {

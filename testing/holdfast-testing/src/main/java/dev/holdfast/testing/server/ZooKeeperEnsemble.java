@@ -82,11 +82,10 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
       // Followers may connect to a new leader before it is listening, so the proxy waits for the
       // leader's port.
       link.quorum.awaitServer(Duration.ofSeconds(1));
-      link.election.rewriteChunks(
-          bytes ->
-              new String(bytes, StandardCharsets.ISO_8859_1)
-                  .replace(direct, proxied)
-                  .getBytes(StandardCharsets.ISO_8859_1));
+      link.election.rewriteChunks(bytes ->
+          new String(bytes, StandardCharsets.ISO_8859_1)
+              .replace(direct, proxied)
+              .getBytes(StandardCharsets.ISO_8859_1));
     }
   }
 

@@ -50,11 +50,11 @@ class HistoryCheckerTest {
   private static String leaseEvents(
       int request, long requested, long entered, long lastHeld, long token) {
     return """
-        %2$d REQUEST t lock %1$d 0 - .
-        %3$d OUTCOME t lock %1$d %5$d GRANTED .
-        %3$d ENTER t lock %1$d %5$d - .
-        %4$d HELD t lock %1$d %5$d - .
-        """
+    %2$d REQUEST t lock %1$d 0 - .
+    %3$d OUTCOME t lock %1$d %5$d GRANTED .
+    %3$d ENTER t lock %1$d %5$d - .
+    %4$d HELD t lock %1$d %5$d - .
+    """
         .formatted(request, requested, entered, lastHeld, token);
   }
 

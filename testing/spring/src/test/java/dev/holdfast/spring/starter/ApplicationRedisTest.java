@@ -35,22 +35,20 @@ class ApplicationRedisTest {
             .config("maxmemory-policy allkeys-lru")
             .start()) {
       runner(redis)
-          .run(
-              context -> {
-                LockHealth health = LockHealth.of(context.getBean(LockClient.class));
-                assertThat(health.up()).isTrue();
-                assertThat(health.details().get("warnings")).asString().contains("allkeys-lru");
-              });
+          .run(context -> {
+            LockHealth health = LockHealth.of(context.getBean(LockClient.class));
+            assertThat(health.up()).isTrue();
+            assertThat(health.details().get("warnings")).asString().contains("allkeys-lru");
+          });
       runner(redis)
           .withPropertyValues("holdfast.redis.eviction=refuse")
           .run(context -> assertThat(context).getFailure().hasStackTraceContaining("allkeys-lru"));
       runner(redis)
           .withPropertyValues(
               "holdfast.redis.eviction=ignore", "holdfast.url=" + redis.uri() + "?eviction=refuse")
-          .run(
-              context ->
-                  assertThat(LockHealth.of(context.getBean(LockClient.class)).details())
-                      .doesNotContainKey("warnings"));
+          .run(context ->
+              assertThat(LockHealth.of(context.getBean(LockClient.class)).details())
+                  .doesNotContainKey("warnings"));
     }
   }
 
@@ -60,12 +58,11 @@ class ApplicationRedisTest {
         var raw = redis.raw()) {
       runner(redis)
           .withPropertyValues("holdfast.redis.layout=redisson")
-          .run(
-              context -> {
-                try (var lease = context.getBean(LockClient.class).lock("n").acquire()) {
-                  assertThat(raw.command("TYPE", "n")).isEqualTo("hash");
-                }
-              });
+          .run(context -> {
+            try (var lease = context.getBean(LockClient.class).lock("n").acquire()) {
+              assertThat(raw.command("TYPE", "n")).isEqualTo("hash");
+            }
+          });
     }
   }
 
@@ -75,17 +72,16 @@ class ApplicationRedisTest {
         var raw = redis.raw()) {
       runner(redis)
           .withPropertyValues("holdfast.redis.longest-ttl=1h")
-          .run(
-              context -> {
-                var lease = context.getBean(LockClient.class).lock("n").acquireAsync();
+          .run(context -> {
+            var lease = context.getBean(LockClient.class).lock("n").acquireAsync();
 
-                await().until(() -> raw.command("HGET", "{hf:0}:s", "@") != null);
-                String[] pause = raw.command("HGET", "{hf:0}:s", "@").toString().split(" ", -1);
-                assertThat(Duration.ofMillis(Long.parseLong(pause[2]) - Long.parseLong(pause[1])))
-                    .hasHours(1);
-                assertThat(lease).isNotDone();
-                lease.cancel(false);
-              });
+            await().until(() -> raw.command("HGET", "{hf:0}:s", "@") != null);
+            String[] pause = raw.command("HGET", "{hf:0}:s", "@").toString().split(" ", -1);
+            assertThat(Duration.ofMillis(Long.parseLong(pause[2]) - Long.parseLong(pause[1])))
+                .hasHours(1);
+            assertThat(lease).isNotDone();
+            lease.cancel(false);
+          });
     }
   }
 
@@ -96,12 +92,11 @@ class ApplicationRedisTest {
       runner(redis)
           .withPropertyValues(
               "holdfast.redis.longest-ttl=0", "holdfast.url=" + redis.uri() + "?longestTtl=1h")
-          .run(
-              context -> {
-                try (var lease = context.getBean(LockClient.class).lock("n").acquire()) {
-                  assertThat(raw.command("TYPE", "{hf:0}:g")).isEqualTo("none");
-                }
-              });
+          .run(context -> {
+            try (var lease = context.getBean(LockClient.class).lock("n").acquire()) {
+              assertThat(raw.command("TYPE", "{hf:0}:g")).isEqualTo("none");
+            }
+          });
     }
   }
 
@@ -150,9 +145,8 @@ class ApplicationRedisTest {
       runner(redis)
           .withPropertyValues("spring.data.redis.password=expired")
           .withBean(CredentialsSupplier.class, () -> () -> Credentials.ofPassword("current"))
-          .run(
-              context ->
-                  assertThat(LockHealth.of(context.getBean(LockClient.class)).up()).isTrue());
+          .run(context ->
+              assertThat(LockHealth.of(context.getBean(LockClient.class)).up()).isTrue());
     }
   }
 }

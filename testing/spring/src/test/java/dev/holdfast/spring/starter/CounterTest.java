@@ -61,12 +61,11 @@ class CounterTest {
         for (int thread = 0; thread < THREADS; thread++) {
           Counter counter = (thread % 2 == 0 ? first : second).bean(Counter.class);
           running.add(
-              threads.submit(
-                  () -> {
-                    for (int call = 0; call < CALLS; call++) {
-                      counter.increment();
-                    }
-                  }));
+              threads.submit(() -> {
+                for (int call = 0; call < CALLS; call++) {
+                  counter.increment();
+                }
+              }));
         }
         for (Future<?> future : running) {
           future.get();

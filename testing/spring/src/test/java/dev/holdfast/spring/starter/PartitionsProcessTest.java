@@ -26,12 +26,11 @@ class PartitionsProcessTest {
     Feed(HoldfastTemplate holdfast) {
       holdfast
           .partitions("feed", 1)
-          .start(
-              partition -> {
-                System.out.println("working");
-                partition.sleep(Duration.ofDays(1));
-                holdfast.lock("last").run(() -> System.out.println("last step"));
-              });
+          .start(partition -> {
+            System.out.println("working");
+            partition.sleep(Duration.ofDays(1));
+            holdfast.lock("last").run(() -> System.out.println("last step"));
+          });
     }
 
     public static void main(String[] arguments) {

@@ -213,11 +213,9 @@ class PermitsTest {
 
   @Test
   void layoutWithoutSemaphores_failsStartup() {
-    assertThatThrownBy(
-            () ->
-                Instance.start(
-                        Application.class, redis, "limit=3", "holdfast.redis.layout=redisson")
-                    .close())
+    assertThatThrownBy(() ->
+            Instance.start(Application.class, redis, "limit=3", "holdfast.redis.layout=redisson")
+                .close())
         .isInstanceOf(LockedDeclarationException.class)
         .hasMessageContaining("cannot use permits");
   }

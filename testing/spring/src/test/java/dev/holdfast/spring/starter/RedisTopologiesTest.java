@@ -103,12 +103,8 @@ class RedisTopologiesTest {
     RedisVersion.DISTRIBUTION.assumeAvailable();
     try (RedisCluster cluster =
             RedisCluster.builder()
-                .servers(
-                    server ->
-                        server
-                            .tls(certificates)
-                            .password("secret")
-                            .version(RedisVersion.DISTRIBUTION))
+                .servers(server ->
+                    server.tls(certificates).password("secret").version(RedisVersion.DISTRIBUTION))
                 .replicas(0)
                 .start();
         var application =

@@ -298,16 +298,15 @@ class RedissonBeanTest {
     AtomicBoolean both = new AtomicBoolean();
     runner
         .withBean("redisson", RedissonClient.class, () -> client)
-        .run(
-            context -> {
-              try (var lease = context.getBean(LockClient.class).lock("order").acquire()) {
-                RLock lock = client.getLock("order");
-                both.set(lock.tryLock());
-                if (both.get()) {
-                  lock.unlock();
-                }
-              }
-            });
+        .run(context -> {
+          try (var lease = context.getBean(LockClient.class).lock("order").acquire()) {
+            RLock lock = client.getLock("order");
+            both.set(lock.tryLock());
+            if (both.get()) {
+              lock.unlock();
+            }
+          }
+        });
     return both.get();
   }
 }

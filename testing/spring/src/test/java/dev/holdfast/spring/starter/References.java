@@ -202,10 +202,8 @@ final class References extends ClassVisitor {
             .anyMatch(
                 it -> it.getName().equals(name) && Type.getMethodDescriptor(it).equals(descriptor))
         || Arrays.stream(type.getDeclaredFields())
-            .anyMatch(
-                it ->
-                    it.getName().equals(name)
-                        && Type.getDescriptor(it.getType()).equals(descriptor))
+            .anyMatch(it ->
+                it.getName().equals(name) && Type.getDescriptor(it.getType()).equals(descriptor))
         || parents.stream().anyMatch(it -> has(it, name, descriptor));
   }
 

@@ -38,13 +38,12 @@ class ReleasePropertiesTest {
     String url = "memory://" + UUID.randomUUID() + "?ttl=1h";
     RUNNER
         .withPropertyValues("holdfast.url=" + url + option, "holdfast.lock-cache=" + property)
-        .run(
-            context -> {
-              context.getBean(LockClient.class).lock("n").acquire().close();
-              try (LockClient other = LockClient.connect(url)) {
-                assertThat(other.lock("n").isLocked()).isEqualTo(cached);
-              }
-            });
+        .run(context -> {
+          context.getBean(LockClient.class).lock("n").acquire().close();
+          try (LockClient other = LockClient.connect(url)) {
+            assertThat(other.lock("n").isLocked()).isEqualTo(cached);
+          }
+        });
     boolean overridden = !option.isEmpty() && !property.isEmpty();
     assertThat(log.lines())
         .hasSize(overridden ? 2 : 1)
@@ -60,17 +59,16 @@ class ReleasePropertiesTest {
     try (RedisServer redis = RedisServer.start()) {
       RUNNER
           .withPropertyValues("holdfast.url=" + redis.uri(), "holdfast.release=async")
-          .run(
-              context -> {
-                Lease lease = context.getBean(LockClient.class).lock("n").acquire();
-                redis.pause();
-                try {
-                  // A synchronous release would throw ReleaseUnknownException.
-                  assertThatCode(lease::close).doesNotThrowAnyException();
-                } finally {
-                  redis.resume();
-                }
-              });
+          .run(context -> {
+            Lease lease = context.getBean(LockClient.class).lock("n").acquire();
+            redis.pause();
+            try {
+              // A synchronous release would throw ReleaseUnknownException.
+              assertThatCode(lease::close).doesNotThrowAnyException();
+            } finally {
+              redis.resume();
+            }
+          });
     }
     assertThat(log.lines()).singleElement().asString().contains(", asynchronous release.");
   }

@@ -52,10 +52,9 @@ class SelfInjectingJobTest {
           .withConfiguration(AutoConfigurations.of(HoldfastAutoConfiguration.class))
           .withPropertyValues("holdfast.url=" + redis.uri(), "holdfast.fail-fast=true")
           .withBean(Job.class)
-          .run(
-              context ->
-                  assertThat(context.getBean(Job.class).excludedOthers().get(1, TimeUnit.MINUTES))
-                      .isTrue());
+          .run(context ->
+              assertThat(context.getBean(Job.class).excludedOthers().get(1, TimeUnit.MINUTES))
+                  .isTrue());
     }
   }
 }

@@ -175,21 +175,20 @@ class SpringRetryTest {
     List<String> events = new ArrayList<>();
     runner()
         .withBean(bean)
-        .run(
-            context -> {
-              Runnable work =
-                  () -> {
-                    events.add("paid");
-                    if (events.size() == 1) {
-                      revoke(context.getBean(LockClient.class), Locks.currentLease().orElseThrow());
-                    }
-                  };
-              try {
-                context.getBean(bean).pay(work);
-              } catch (LockLostException lost) {
-                events.add("lost");
-              }
-            });
+        .run(context -> {
+          Runnable work =
+              () -> {
+                events.add("paid");
+                if (events.size() == 1) {
+                  revoke(context.getBean(LockClient.class), Locks.currentLease().orElseThrow());
+                }
+              };
+          try {
+            context.getBean(bean).pay(work);
+          } catch (LockLostException lost) {
+            events.add("lost");
+          }
+        });
     return events;
   }
 
@@ -213,40 +212,37 @@ class SpringRetryTest {
   void lockThatStaysBusy_reachesTheRecoveryMethod() {
     runner()
         .withBean(RecoveringOrders.class)
-        .run(
-            context -> {
-              try (Lease busy = context.getBean(LockClient.class).lock("order").acquire()) {
-                assertThat(context.getBean(Orders.class).pay()).isEqualTo("gave up");
-              }
-            });
+        .run(context -> {
+          try (Lease busy = context.getBean(LockClient.class).lock("order").acquire()) {
+            assertThat(context.getBean(Orders.class).pay()).isEqualTo("gave up");
+          }
+        });
   }
 
   @Test
   void fencedRollback_isRetriedWithANewLease_thatOutlastsItsTransaction() {
     runner()
         .withUserConfiguration(Database.class, Accounts.class)
-        .run(
-            context -> {
-              JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
-              jdbc.execute("CREATE TABLE entry (token BIGINT)");
-              List<Long> tokens = new ArrayList<>();
-              List<Boolean> heldAfterCommit = new ArrayList<>();
-              context
-                  .getBean(Accounts.class)
-                  .update(
-                      lease -> {
-                        tokens.add(lease.fencingToken());
-                        jdbc.update("INSERT INTO entry VALUES (?)", lease.fencingToken());
-                        afterCommit(() -> heldAfterCommit.add(lease.isHeld()));
-                        if (tokens.size() == 1) {
-                          revoke(context.getBean(LockClient.class), lease);
-                        }
-                      });
-              assertThat(tokens).hasSize(2).doesNotHaveDuplicates();
-              assertThat(jdbc.queryForList("SELECT token FROM entry", Long.class))
-                  .containsExactly(tokens.get(1));
-              assertThat(heldAfterCommit).containsExactly(true);
-            });
+        .run(context -> {
+          JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+          jdbc.execute("CREATE TABLE entry (token BIGINT)");
+          List<Long> tokens = new ArrayList<>();
+          List<Boolean> heldAfterCommit = new ArrayList<>();
+          context
+              .getBean(Accounts.class)
+              .update(lease -> {
+                tokens.add(lease.fencingToken());
+                jdbc.update("INSERT INTO entry VALUES (?)", lease.fencingToken());
+                afterCommit(() -> heldAfterCommit.add(lease.isHeld()));
+                if (tokens.size() == 1) {
+                  revoke(context.getBean(LockClient.class), lease);
+                }
+              });
+          assertThat(tokens).hasSize(2).doesNotHaveDuplicates();
+          assertThat(jdbc.queryForList("SELECT token FROM entry", Long.class))
+              .containsExactly(tokens.get(1));
+          assertThat(heldAfterCommit).containsExactly(true);
+        });
     assertThat(log.lines()).isEmpty();
   }
 
@@ -273,14 +269,13 @@ class SpringRetryTest {
             runner().withPropertyValues("holdfast.spring.order=0"))) {
       runner
           .withBean(Orders.class)
-          .run(
-              context -> {
-                try (Lease busy = context.getBean(LockClient.class).lock("order").acquire()) {
-                  betweenAttempts = busy::close;
-                  assertThatThrownBy(context.getBean(Orders.class)::pay)
-                      .isInstanceOf(LockNotAcquiredException.class);
-                }
-              });
+          .run(context -> {
+            try (Lease busy = context.getBean(LockClient.class).lock("order").acquire()) {
+              betweenAttempts = busy::close;
+              assertThatThrownBy(context.getBean(Orders.class)::pay)
+                  .isInstanceOf(LockNotAcquiredException.class);
+            }
+          });
     }
     assertThat(log.lines())
         .hasSize(2)
@@ -288,13 +283,12 @@ class SpringRetryTest {
   }
 
   private void assertRetriesBusyLock(ApplicationContextRunner runner) {
-    runner.run(
-        context -> {
-          try (Lease busy = context.getBean(LockClient.class).lock("order").acquire()) {
-            betweenAttempts = busy::close;
-            assertThat(context.getBean(Orders.class).pay()).isEqualTo("paid under order");
-          }
-        });
+    runner.run(context -> {
+      try (Lease busy = context.getBean(LockClient.class).lock("order").acquire()) {
+        betweenAttempts = busy::close;
+        assertThat(context.getBean(Orders.class).pay()).isEqualTo("paid under order");
+      }
+    });
     assertThat(log.lines()).isEmpty();
   }
 

@@ -158,31 +158,26 @@ class StoreReportTest {
         .isEmpty();
     // A proxy of another context's details stands for a container's, on either Boot line.
     runner(HOST)
-        .run(
-            source -> {
-              Object details =
-                  new ProxyFactory(source.getBean("redisConnectionDetails")).getProxy();
-              assertThat(
-                      warnings(
-                          runner.withInitializer(
-                              it ->
-                                  it.getBeanFactory()
-                                      .registerSingleton("redisConnectionDetails", details)),
-                          0))
-                  .isEmpty();
-            });
+        .run(source -> {
+          Object details = new ProxyFactory(source.getBean("redisConnectionDetails")).getProxy();
+          assertThat(
+                  warnings(
+                      runner.withInitializer(it ->
+                          it.getBeanFactory().registerSingleton("redisConnectionDetails", details)),
+                      0))
+              .isEmpty();
+        });
   }
 
   /** Also checks which database holds the locks. */
   private List<String> warnings(ApplicationContextRunner runner, int database) {
     log.clear();
-    runner.run(
-        context -> {
-          try (LockClient other = LockClient.connect(redis.uri() + "/" + database);
-              var lease = context.getBean(LockClient.class).lock("job").acquire()) {
-            assertThat(other.lock(lease.name()).isLocked()).isTrue();
-          }
-        });
+    runner.run(context -> {
+      try (LockClient other = LockClient.connect(redis.uri() + "/" + database);
+          var lease = context.getBean(LockClient.class).lock("job").acquire()) {
+        assertThat(other.lock(lease.name()).isLocked()).isTrue();
+      }
+    });
     return log.lines().stream().filter(it -> it.startsWith("WARNING")).toList();
   }
 
@@ -194,11 +189,8 @@ class StoreReportTest {
 
   private static void start(String properties) {
     runner(properties)
-        .run(
-            context ->
-                assertThat(context)
-                    .hasSingleBean(LockClient.class)
-                    .hasSingleBean(RedisDetails.class));
+        .run(context ->
+            assertThat(context).hasSingleBean(LockClient.class).hasSingleBean(RedisDetails.class));
   }
 
   private static ApplicationContextRunner runner(String properties) {

@@ -31,13 +31,12 @@ class ZooKeeperStarterTest {
           .withConfiguration(AutoConfigurations.of(HoldfastAutoConfiguration.class))
           .withUserConfiguration(Job.class)
           .withPropertyValues("holdfast.url=" + url)
-          .run(
-              context -> {
-                try (LockClient other = LockClient.connect(url)) {
-                  assertThat(context.getBean(Job.class).run(other.lock("job")::tryLock)).isFalse();
-                  other.lock("job").acquire(Duration.ofSeconds(30)).close();
-                }
-              });
+          .run(context -> {
+            try (LockClient other = LockClient.connect(url)) {
+              assertThat(context.getBean(Job.class).run(other.lock("job")::tryLock)).isFalse();
+              other.lock("job").acquire(Duration.ofSeconds(30)).close();
+            }
+          });
     }
   }
 }

@@ -111,15 +111,14 @@ final class Summary {
     }
     moduleTimes.values().stream()
         .sorted(Comparator.comparing(ModuleTime::total).reversed())
-        .map(
-            it ->
-                String.format(
-                    Locale.ROOT,
-                    "%7s %7s %7s  %s",
-                    clock(it.total()),
-                    clock(it.total().minus(it.testing())),
-                    clock(it.testing()),
-                    it.module()))
+        .map(it ->
+            String.format(
+                Locale.ROOT,
+                "%7s %7s %7s  %s",
+                clock(it.total()),
+                clock(it.total().minus(it.testing())),
+                clock(it.testing()),
+                it.module()))
         .forEach(out);
   }
 
@@ -138,17 +137,16 @@ final class Summary {
     if (!skipsByReasonAndModule.isEmpty()) {
       out.accept("\nSkipped tests:");
     }
-    skipsByReasonAndModule.forEach(
-        (reason, modules) ->
-            out.accept(
-                String.format(
-                    Locale.ROOT,
-                    "%9d  %s (%s)",
-                    modules.values().stream().mapToInt(Integer::intValue).sum(),
-                    reason,
-                    modules.size() > MODULES_NAMED
-                        ? modules.size() + " modules"
-                        : String.join(", ", modules.keySet()))));
+    skipsByReasonAndModule.forEach((reason, modules) ->
+        out.accept(
+            String.format(
+                Locale.ROOT,
+                "%9d  %s (%s)",
+                modules.values().stream().mapToInt(Integer::intValue).sum(),
+                reason,
+                modules.size() > MODULES_NAMED
+                    ? modules.size() + " modules"
+                    : String.join(", ", modules.keySet()))));
   }
 
   private static void printFailure(Consumer<String> out, Failure failure) {

@@ -72,12 +72,11 @@ record ChaosReport(
         missing.add("no " + label(primitive) + " lease was checked");
       }
     }
-    injected.forEach(
-        (kind, count) -> {
-          if (count < kind.requiredCount()) {
-            missing.add((count == 0 ? "no " : "only one ") + label(kind) + " fault was completed");
-          }
-        });
+    injected.forEach((kind, count) -> {
+      if (count < kind.requiredCount()) {
+        missing.add((count == 0 ? "no " : "only one ") + label(kind) + " fault was completed");
+      }
+    });
     if (injected.containsKey(FaultKind.PAUSE_BEFORE_WRITE) && writes.rejected() == 0) {
       missing.add("no stale write was rejected");
     }

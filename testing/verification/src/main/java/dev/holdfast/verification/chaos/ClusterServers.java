@@ -24,13 +24,12 @@ final class ClusterServers implements StoreServers {
   private final RedisCluster cluster =
       RedisCluster.builder()
           .nodeTimeout(Duration.ofSeconds(2))
-          .servers(
-              server ->
-                  server
-                      .config("cluster-require-full-coverage no")
-                      // CLUSTER SLOTS lists a replica only after it has received replication data,
-                      // such as a ping.
-                      .config("repl-ping-replica-period 1"))
+          .servers(server ->
+              server
+                  .config("cluster-require-full-coverage no")
+                  // CLUSTER SLOTS lists a replica only after it has received replication data,
+                  // such as a ping.
+                  .config("repl-ping-replica-period 1"))
           .start();
   private final boolean dataLoss;
 

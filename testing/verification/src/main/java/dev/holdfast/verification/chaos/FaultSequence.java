@@ -39,11 +39,10 @@ final class FaultSequence {
   private boolean skipped;
 
   FaultSequence run(Runnable action) {
-    steps.add(
-        elapsed -> {
-          action.run();
-          return true;
-        });
+    steps.add(elapsed -> {
+      action.run();
+      return true;
+    });
     return this;
   }
 
@@ -59,20 +58,19 @@ final class FaultSequence {
 
   /** Waits for a required condition; a timeout fails the run. */
   FaultSequence await(String description, BooleanSupplier condition) {
-    steps.add(
-        elapsed -> {
-          if (elapsed.compareTo(TIMEOUT) < 0) {
-            return evaluate(condition);
-          }
-          try {
-            if (condition.getAsBoolean()) {
-              return true;
-            }
-          } catch (RuntimeException e) {
-            throw new StepTimeoutException(description, e);
-          }
-          throw new StepTimeoutException(description, null);
-        });
+    steps.add(elapsed -> {
+      if (elapsed.compareTo(TIMEOUT) < 0) {
+        return evaluate(condition);
+      }
+      try {
+        if (condition.getAsBoolean()) {
+          return true;
+        }
+      } catch (RuntimeException e) {
+        throw new StepTimeoutException(description, e);
+      }
+      throw new StepTimeoutException(description, null);
+    });
     return this;
   }
 
@@ -85,12 +83,11 @@ final class FaultSequence {
 
   /** Waits for an optional condition; a timeout skips the rest of the fault. */
   FaultSequence awaitOrSkip(Duration timeout, BooleanSupplier condition) {
-    steps.add(
-        elapsed -> {
-          boolean done = evaluate(condition);
-          skipped = !done && elapsed.compareTo(timeout) >= 0;
-          return done;
-        });
+    steps.add(elapsed -> {
+      boolean done = evaluate(condition);
+      skipped = !done && elapsed.compareTo(timeout) >= 0;
+      return done;
+    });
     return this;
   }
 

@@ -61,13 +61,10 @@ public record ProxyNetwork(Map<Integer, TcpProxy> proxies) implements AutoClosea
   public String translate(String text) {
     return ADDRESS
         .matcher(text)
-        .replaceAll(
-            address -> {
-              TcpProxy proxy = proxies.get(Integer.parseInt(address.group(2)));
-              return proxy == null
-                  ? "$0"
-                  : Matcher.quoteReplacement(address.group(1)) + proxy.port();
-            });
+        .replaceAll(address -> {
+          TcpProxy proxy = proxies.get(Integer.parseInt(address.group(2)));
+          return proxy == null ? "$0" : Matcher.quoteReplacement(address.group(1)) + proxy.port();
+        });
   }
 
   /**

@@ -123,9 +123,8 @@ public final class Soak implements Callable<Integer> {
     return Stream.of(LoadStore.values())
         .filter(store -> store.toString().equals(text))
         .findAny()
-        .orElseThrow(
-            () ->
-                new TypeConversionException(
-                    "'" + text + "' is not one of " + List.of(LoadStore.values())));
+        .orElseThrow(() ->
+            new TypeConversionException(
+                "'" + text + "' is not one of " + List.of(LoadStore.values())));
   }
 }

@@ -57,11 +57,10 @@ final class Workload {
    * time between operations, and whether to leak deliberately.
    */
   public static void main(String[] arguments) throws Exception {
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          log(failure);
-          Runtime.getRuntime().halt(1);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+      log(failure);
+      Runtime.getRuntime().halt(1);
+    });
     Workload workload =
         new Workload(
             arguments[0],

@@ -46,11 +46,10 @@ class DisconnectedWaiterTest {
       LockClient clientC = fixture.client(LONG_TTL);
       lockAndDisconnectAWaiter(fixture, a, false);
       var c =
-          fixture.start(
-              () -> {
-                clientC.lock("k").lock();
-                return clientC.lock("k").isHeldByCurrentThread();
-              });
+          fixture.start(() -> {
+            clientC.lock("k").lock();
+            return clientC.lock("k").isHeldByCurrentThread();
+          });
       RedisFixture.awaitQueue(a, 2);
 
       a.unlock();

@@ -30,11 +30,10 @@ class GrantInterruptRaceTest {
       a.lock("other").run(TestTimeouts.LONG, lease -> {});
       network.blackHole(Direction.TO_CLIENT);
       var locker =
-          fixture.start(
-              () -> {
-                a.lock("k").lockInterruptibly();
-                return true;
-              });
+          fixture.start(() -> {
+            a.lock("k").lockInterruptibly();
+            return true;
+          });
       // Wait until the store has granted the lock. The proxy still withholds the reply.
       await().atMost(TestTimeouts.LONG).until(() -> !b.lock("k").inspect().holders().isEmpty());
 

@@ -62,11 +62,10 @@ class InterruptedQueueingTest {
       DistributedLock held = a.lock("k");
       held.lock();
       BackgroundTask<Boolean> waiter =
-          fixture.start(
-              () -> {
-                a.fairLock("k").lockInterruptibly();
-                return true;
-              });
+          fixture.start(() -> {
+            a.fairLock("k").lockInterruptibly();
+            return true;
+          });
       RedisFixture.awaitQueue(b.lock("k"), 1);
 
       for (int i = 0; i < 20; i++) {

@@ -190,12 +190,11 @@ class RaisedRevisionsTest {
       long floor = near.highestToken();
       near.raiseTokens(floor);
       Future<?> raises =
-          raiser.submit(
-              () -> {
-                while (raising.get()) {
-                  near.raiseTokens(near.highestToken() + Token.of(1, 0));
-                }
-              });
+          raiser.submit(() -> {
+            while (raising.get()) {
+              near.raiseTokens(near.highestToken() + Token.of(1, 0));
+            }
+          });
 
       writer.close();
       permits.close();
@@ -286,22 +285,21 @@ class RaisedRevisionsTest {
       AtomicLong written = lastWritten.get(i % lastWritten.size());
       boolean reads = i >= 6;
       var lock = client.readWriteLock(name);
-      workers.add(
-          () -> {
-            for (int round = 0; round < ROUNDS; round++) {
-              try (Lease lease = (reads ? lock.readLock() : lock.writeLock()).acquire(WAIT)) {
-                long token = lease.fencingToken();
-                assertThat(token).isGreaterThan(written.get());
-                grants.add(name + "@" + token);
-                long floor = Math.max(token, otherStore.addAndGet(Token.of(8, 0)));
-                client.raiseTokens(floor);
-                if (!reads) {
-                  written.set(floor);
-                }
-              }
+      workers.add(() -> {
+        for (int round = 0; round < ROUNDS; round++) {
+          try (Lease lease = (reads ? lock.readLock() : lock.writeLock()).acquire(WAIT)) {
+            long token = lease.fencingToken();
+            assertThat(token).isGreaterThan(written.get());
+            grants.add(name + "@" + token);
+            long floor = Math.max(token, otherStore.addAndGet(Token.of(8, 0)));
+            client.raiseTokens(floor);
+            if (!reads) {
+              written.set(floor);
             }
-            return null;
-          });
+          }
+        }
+        return null;
+      });
     }
 
     ExecutorService threads = Executors.newCachedThreadPool();

@@ -74,11 +74,10 @@ class RejectedWritesTest {
       }
 
       var restart =
-          fixture.start(
-              () -> {
-                server.restartWithData();
-                return true;
-              });
+          fixture.start(() -> {
+            server.restartWithData();
+            return true;
+          });
       int call = 0;
       String failure = "";
       // A call that loses its connection waits for a new one, so it can outlast a short load.

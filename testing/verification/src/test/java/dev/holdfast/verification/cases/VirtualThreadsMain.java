@@ -80,13 +80,12 @@ final class VirtualThreadsMain {
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < LATER_THREADS; i++) {
       threads.add(
-          startVirtualThread(
-              () -> {
-                DistributedLock lock = client.lock("left");
-                if (lock.isHeldByCurrentThread() || lock.tryLock()) {
-                  failures.incrementAndGet();
-                }
-              }));
+          startVirtualThread(() -> {
+            DistributedLock lock = client.lock("left");
+            if (lock.isHeldByCurrentThread() || lock.tryLock()) {
+              failures.incrementAndGet();
+            }
+          }));
     }
     for (Thread thread : threads) {
       thread.join();

@@ -151,24 +151,23 @@ class ChaosTest {
   private List<DynamicTest> withDataLoss(PlantedBug plantedBug, Consumer<ChaosReport> check) {
     long seed = Depth.seed();
     return Stream.of(ChaosStore.CLUSTER, ChaosStore.SENTINEL, ChaosStore.REDIS_6_2)
-        .map(
-            store ->
-                start(
-                    store + " with data loss",
-                    new ChaosOptions(
-                        Duration.ofSeconds(20),
-                        seed,
-                        ChaosOptions.DATA_LOSS_TTL,
-                        store,
-                        3,
-                        8,
-                        2,
-                        plantedBug,
-                        Duration.ofMillis(50),
-                        false,
-                        Duration.ZERO,
-                        true),
-                    check))
+        .map(store ->
+            start(
+                store + " with data loss",
+                new ChaosOptions(
+                    Duration.ofSeconds(20),
+                    seed,
+                    ChaosOptions.DATA_LOSS_TTL,
+                    store,
+                    3,
+                    8,
+                    2,
+                    plantedBug,
+                    Duration.ofMillis(50),
+                    false,
+                    Duration.ZERO,
+                    true),
+                check))
         .toList();
   }
 

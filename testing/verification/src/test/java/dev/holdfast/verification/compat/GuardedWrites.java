@@ -71,13 +71,12 @@ public interface GuardedWrites {
 
   default String redis(Function<String[], Object> redis, long token) {
     RedisGuard guard =
-        RedisGuard.over(
-            (script, keys, arguments) -> {
-              List<String> words = new ArrayList<>(List.of("EVAL", script, "" + keys.size()));
-              words.addAll(keys);
-              words.addAll(arguments);
-              return (List<?>) redis.apply(words.toArray(String[]::new));
-            });
+        RedisGuard.over((script, keys, arguments) -> {
+          List<String> words = new ArrayList<>(List.of("EVAL", script, "" + keys.size()));
+          words.addAll(keys);
+          words.addAll(arguments);
+          return (List<?>) redis.apply(words.toArray(String[]::new));
+        });
     String previous = guard.get("report", token).orElse("0");
     guard.set("report", token, Long.toString(token));
     return previous;

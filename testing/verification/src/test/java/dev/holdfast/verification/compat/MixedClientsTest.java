@@ -430,11 +430,8 @@ class MixedClientsTest implements UsesReleases {
   private static Stream<Arguments> storesWithQueues() {
     return (Depth.isFull() ? allStores() : storesWithEveryPrimitive())
         .map(Arguments::get)
-        .filter(
-            pair ->
-                pair[0] != Store.PLAIN
-                    && pair[0] != Store.REDLOCK
-                    && !pair[1].equals(Version.CURRENT))
+        .filter(pair ->
+            pair[0] != Store.PLAIN && pair[0] != Store.REDLOCK && !pair[1].equals(Version.CURRENT))
         .map(pair -> Arguments.of(pair[0], pair[1]));
   }
 

@@ -181,11 +181,10 @@ class MixedFencingTest implements UsesReleases {
       DatabaseProgram program, Setup setup, Writer current, Writer... released) {
     return Stream.of(released)
         .filter(old -> Version.testedReleases().anyMatch(old.version::equals))
-        .flatMap(
-            old ->
-                Stream.of(
-                    Arguments.of(program, setup, old, current),
-                    Arguments.of(program, setup, current, old)));
+        .flatMap(old ->
+            Stream.of(
+                Arguments.of(program, setup, old, current),
+                Arguments.of(program, setup, current, old)));
   }
 
   @ParameterizedTest
@@ -297,11 +296,10 @@ class MixedFencingTest implements UsesReleases {
   }
 
   private Future<?> deposit(Depositor depositor, Consumer<String> onStep) {
-    return threads.submit(
-        () -> {
-          depositor.deposit(ACCOUNT, onStep);
-          return null;
-        });
+    return threads.submit(() -> {
+      depositor.deposit(ACCOUNT, onStep);
+      return null;
+    });
   }
 
   /** Starts a deposit, and returns when it waits for {@link #resume} at the given step. */

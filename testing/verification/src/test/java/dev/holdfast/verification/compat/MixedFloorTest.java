@@ -142,11 +142,10 @@ class MixedFloorTest implements UsesReleases {
         var unused = nextToken(sweeper, "opens-a-session");
         await()
             .atMost(WAIT)
-            .until(
-                () ->
-                    !sql.executeQuery("SELECT 1 FROM holdfast_resource WHERE name = 'Lold'").next()
-                        && !sql.executeQuery("SELECT 1 FROM holdfast_session WHERE expires = 1")
-                            .next());
+            .until(() ->
+                !sql.executeQuery("SELECT 1 FROM holdfast_resource WHERE name = 'Lold'").next()
+                    && !sql.executeQuery("SELECT 1 FROM holdfast_session WHERE expires = 1")
+                        .next());
       }
 
       try (LockClient older = Version.of(Release.V0_3).connect(uri(server));

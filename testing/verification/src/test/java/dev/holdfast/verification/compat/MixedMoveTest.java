@@ -44,10 +44,9 @@ class MixedMoveTest implements UsesReleases {
     return Stream.concat(
         Version.testedReleases()
             .filter(release -> release.isAtLeast(Release.V0_4))
-            .flatMap(
-                release ->
-                    Stream.of(
-                        Arguments.of(release, "b", "a", 30), Arguments.of(release, "a", "b", 30))),
+            .flatMap(release ->
+                Stream.of(
+                    Arguments.of(release, "b", "a", 30), Arguments.of(release, "a", "b", 30))),
         Stream.of(Arguments.of(Version.CURRENT, "a", "b", 0)));
   }
 

@@ -181,9 +181,8 @@ class MixedRestartTest implements UsesReleases {
 
       await()
           .atMost(WAIT)
-          .untilAsserted(
-              () ->
-                  assertThat(lacking.storeWarnings().toString()).contains("this client lacks it"));
+          .untilAsserted(() ->
+              assertThat(lacking.storeWarnings().toString()).contains("this client lacks it"));
     }
   }
 

@@ -35,15 +35,14 @@ record NetworkComparison(List<Outcome> baseline, List<Outcome> candidate, int sp
 
     private LongStream of(List<Outcome> outcomes) {
       return outcomes.stream()
-          .mapToLong(
-              outcome ->
-                  switch (this) {
-                    case FAILED -> outcome.failures().size();
-                    case LOST -> outcome.lost() ? 1 : 0;
-                    case TIMEOUTS -> outcome.timeouts();
-                    case ABANDONED -> outcome.abandoned();
-                    case OPENED -> outcome.opened();
-                  });
+          .mapToLong(outcome ->
+              switch (this) {
+                case FAILED -> outcome.failures().size();
+                case LOST -> outcome.lost() ? 1 : 0;
+                case TIMEOUTS -> outcome.timeouts();
+                case ABANDONED -> outcome.abandoned();
+                case OPENED -> outcome.opened();
+              });
     }
   }
 
@@ -59,9 +58,8 @@ record NetworkComparison(List<Outcome> baseline, List<Outcome> candidate, int sp
     long spares = measure == Measure.OPENED ? spareSockets : 0;
     return measure
         .of(baseline)
-        .map(
-            limit ->
-                measure.countAbove(limit + spares, candidate) - measure.countAbove(limit, baseline))
+        .map(limit ->
+            measure.countAbove(limit + spares, candidate) - measure.countAbove(limit, baseline))
         .anyMatch(growth -> growth > candidate.size() / 2);
   }
 

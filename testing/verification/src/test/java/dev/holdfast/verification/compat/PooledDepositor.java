@@ -79,9 +79,8 @@ public final class PooledDepositor implements Depositor {
       long balance =
           reads.execute(status -> jdbc.execute((Connection it) -> Depositor.balance(it, account)));
       Depositor.reach(READ, onStep, lease);
-      writes.executeWithoutResult(
-          status ->
-              jdbc.update("UPDATE account SET balance = ? WHERE id = ?", balance + 1, account));
+      writes.executeWithoutResult(status ->
+          jdbc.update("UPDATE account SET balance = ? WHERE id = ?", balance + 1, account));
     }
   }
 }

@@ -111,15 +111,11 @@ class SpringComparisonTest implements UsesReleases {
   /** Boot proxies classes by default, and plain Spring proxies interfaces. */
   static Stream<Arguments> programs() {
     return (Depth.isFull() ? Stream.of(true, false) : Stream.of(true))
-        .flatMap(
-            classes ->
-                Stream.of(Program.values())
-                    .filter(it -> it.runsOn(Version.candidate()))
-                    .flatMap(
-                        it ->
-                            Stream.of(
-                                Arguments.of(it, classes, false),
-                                Arguments.of(it, classes, true))));
+        .flatMap(classes ->
+            Stream.of(Program.values())
+                .filter(it -> it.runsOn(Version.candidate()))
+                .flatMap(it ->
+                    Stream.of(Arguments.of(it, classes, false), Arguments.of(it, classes, true))));
   }
 
   @ParameterizedTest(name = "{0}, class proxies: {1}, strict: {2}")

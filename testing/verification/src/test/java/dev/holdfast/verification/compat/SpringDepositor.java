@@ -105,13 +105,11 @@ public class SpringDepositor implements Depositor {
     public void increment(Consumer<String> onStep) {
       Lease lease = Locks.currentLease().orElseThrow();
       Depositor.reach(LOCKED, onStep, lease);
-      transactions.executeWithoutResult(
-          status ->
-              jdbc.execute(
-                  (Connection connection) -> {
-                    Depositor.increment(connection, lease, onStep);
-                    return true;
-                  }));
+      transactions.executeWithoutResult(status ->
+          jdbc.execute((Connection connection) -> {
+            Depositor.increment(connection, lease, onStep);
+            return true;
+          }));
     }
   }
 }

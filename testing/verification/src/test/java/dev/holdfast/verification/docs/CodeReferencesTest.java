@@ -57,10 +57,8 @@ class CodeReferencesTest {
   @Test
   void everyException_isInTheErrorReference() {
     List<String> exceptions =
-        Repository.files(
-                name ->
-                    name.matches(
-                        "holdfast-(core|guard)/.*/dev/holdfast/(guard/)?\\w+Exception.java"))
+        Repository.files(name ->
+                name.matches("holdfast-(core|guard)/.*/dev/holdfast/(guard/)?\\w+Exception.java"))
             .stream()
             .map(name -> name.replaceAll(".*/(\\w+).java", "$1"))
             .toList();
@@ -83,10 +81,9 @@ class CodeReferencesTest {
   @ValueSource(strings = {ERRORS_PAGE, "docs/operating/troubleshooting.md"})
   void everyQuotedErrorMessage_isInTheSources(String page) {
     String sources =
-        Repository.files(
-                name ->
-                    name.matches(
-                        "(\\w+/)?holdfast-(core|redis|jdbc|etcd|zookeeper|guard|spring)/src/main/.*\\.java"))
+        Repository.files(name ->
+                name.matches(
+                    "(\\w+/)?holdfast-(core|redis|jdbc|etcd|zookeeper|guard|spring)/src/main/.*\\.java"))
             .stream()
             .map(Repository::read)
             .map(text -> text.replaceAll("\"\\s*\\+\\s*\"", "").replace("''", "'"))
@@ -152,15 +149,13 @@ class CodeReferencesTest {
 
   private static List<String> properties(Class<?> record, String prefix) {
     return Arrays.stream(record.getRecordComponents())
-        .flatMap(
-            component -> {
-              String name =
-                  prefix
-                      + component.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
-              return component.getType().isRecord()
-                  ? properties(component.getType(), name + ".").stream()
-                  : Stream.of(name);
-            })
+        .flatMap(component -> {
+          String name =
+              prefix + component.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+          return component.getType().isRecord()
+              ? properties(component.getType(), name + ".").stream()
+              : Stream.of(name);
+        })
         .toList();
   }
 

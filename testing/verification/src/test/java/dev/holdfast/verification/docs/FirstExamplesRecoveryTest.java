@@ -82,22 +82,20 @@ class FirstExamplesRecoveryTest {
     RedisServer redis = closeLater(RedisServer.start());
     PausableTime timers = closeLater(new PausableTime());
     SkippingClock clock = new SkippingClock();
-    start(
-        () ->
-            LockClient.builder(redis.uri())
-                .sessionTtl(Duration.ofSeconds(4))
-                .time(clock, timers)
-                .connect());
+    start(() ->
+        LockClient.builder(redis.uri())
+            .sessionTtl(Duration.ofSeconds(4))
+            .time(clock, timers)
+            .connect());
 
     redis.shutDown();
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              // A campaign gives up after 30 seconds, whatever the TTL.
-              clock.skip(Duration.ofSeconds(5));
-              assertCandidatesReported("StoreUnavailableException");
-            });
+        .untilAsserted(() -> {
+          // A campaign gives up after 30 seconds, whatever the TTL.
+          clock.skip(Duration.ofSeconds(5));
+          assertCandidatesReported("StoreUnavailableException");
+        });
     redis.restartWithData();
     awaitFurtherRuns();
 

@@ -55,14 +55,13 @@ final class JavaRunner {
     List<String> problems = new ArrayList<>();
     diagnostics
         .getDiagnostics()
-        .forEach(
-            diagnostic ->
-                problems.add(
-                    program.location()
-                        + "line "
-                        + program.pageLine(diagnostic.getLineNumber())
-                        + ": "
-                        + diagnostic.getMessage(Locale.ROOT)));
+        .forEach(diagnostic ->
+            problems.add(
+                program.location()
+                    + "line "
+                    + program.pageLine(diagnostic.getLineNumber())
+                    + ": "
+                    + diagnostic.getMessage(Locale.ROOT)));
     return problems;
   }
 
@@ -81,11 +80,10 @@ final class JavaRunner {
       Method main = loader.loadClass(program.className()).getDeclaredMethod("main", String[].class);
       main.setAccessible(true);
       FutureTask<Object> task =
-          new FutureTask<>(
-              () -> {
-                main.invoke(null, (Object) new String[0]);
-                return "";
-              });
+          new FutureTask<>(() -> {
+            main.invoke(null, (Object) new String[0]);
+            return "";
+          });
       Thread thread = new Thread(task, "snippet");
       thread.setDaemon(true);
       // Libraries that generate classes find the snippet's classes through the context class

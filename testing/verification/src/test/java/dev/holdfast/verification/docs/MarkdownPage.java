@@ -44,13 +44,12 @@ record MarkdownPage(String name, List<String> lines, List<CodeBlock> blocks, Lis
   /** The headings without their leading hashes. */
   List<Line> headings() {
     return prose.stream()
-        .flatMap(
-            line -> {
-              Matcher heading = HEADING.matcher(line.text());
-              return heading.matches()
-                  ? Stream.of(new Line(line.number(), heading.group(2)))
-                  : Stream.empty();
-            })
+        .flatMap(line -> {
+          Matcher heading = HEADING.matcher(line.text());
+          return heading.matches()
+              ? Stream.of(new Line(line.number(), heading.group(2)))
+              : Stream.empty();
+        })
         .toList();
   }
 

@@ -29,12 +29,11 @@ class PicturesTest {
         .containsExactlyInAnyOrderElementsOf(
             demos.stream().map(name -> "pictures/" + name + ".svg").toList());
     assertThat(demos)
-        .allSatisfy(
-            name -> {
-              String picture = Repository.read("docs/pictures/" + name + ".svg");
-              assertThat(picture).contains("<title>" + name + ": ").endsWith("</svg>\n");
-              assertThat(picture.length()).isLessThan(CHARACTERS_MAX);
-            });
+        .allSatisfy(name -> {
+          String picture = Repository.read("docs/pictures/" + name + ".svg");
+          assertThat(picture).contains("<title>" + name + ": ").endsWith("</svg>\n");
+          assertThat(picture.length()).isLessThan(CHARACTERS_MAX);
+        });
   }
 
   @Test

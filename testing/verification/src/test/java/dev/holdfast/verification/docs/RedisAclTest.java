@@ -237,13 +237,12 @@ class RedisAclTest {
   private static void awaitClientsDisconnected(RedisServer formerPrimary) {
     await()
         .atMost(Duration.ofSeconds(20))
-        .untilAsserted(
-            () -> {
-              try (RawRedis raw = formerPrimary.raw()) {
-                assertThat(String.valueOf(raw.command("CLIENT", "LIST")))
-                    .doesNotContain("user=holdfast");
-              }
-            });
+        .untilAsserted(() -> {
+          try (RawRedis raw = formerPrimary.raw()) {
+            assertThat(String.valueOf(raw.command("CLIENT", "LIST")))
+                .doesNotContain("user=holdfast");
+          }
+        });
   }
 
   /** Grants, queues, cancels, hands off, sets a lease time, inspects and releases. */

@@ -46,11 +46,10 @@ final class Repository {
   private static Stream<Path> sourceFilesIn(Path folder) {
     try (Stream<Path> entries = Files.list(folder)) {
       return entries.filter(Repository::isSource).toList().stream()
-          .flatMap(
-              entry ->
-                  Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
-                      ? sourceFilesIn(entry)
-                      : Stream.of(entry).filter(Files::isRegularFile));
+          .flatMap(entry ->
+              Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
+                  ? sourceFilesIn(entry)
+                  : Stream.of(entry).filter(Files::isRegularFile));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -78,11 +78,10 @@ class ClosedClientTest {
             .lock("a")
             .acquireAsync(WAIT)
             .thenAccept(Lease::close)
-            .thenRun(
-                () -> {
-                  blocked.complete(true);
-                  closed.join();
-                });
+            .thenRun(() -> {
+              blocked.complete(true);
+              closed.join();
+            });
     first.close();
     blocked.get();
 

@@ -23,17 +23,16 @@ final class QuorumProcedures {
       for (int i = 0; i < 3; i++) {
         EtcdServer member = cluster.members().get(i);
         EtcdServer next = cluster.members().get((i + 1) % 3);
-        load.unnoticed(
-            () -> {
-              if (cluster.leader() == member) {
-                String id = etcdctl(next).run("endpoint", "status").split(", ", -1)[1];
-                etcdctl(member).run("move-leader", id);
-              }
-              member.kill();
-              member.restart();
-              etcdctl(member).run("endpoint", "health");
-              etcdctl(member).run("defrag");
-            });
+        load.unnoticed(() -> {
+          if (cluster.leader() == member) {
+            String id = etcdctl(next).run("endpoint", "status").split(", ", -1)[1];
+            etcdctl(member).run("move-leader", id);
+          }
+          member.kill();
+          member.restart();
+          etcdctl(member).run("endpoint", "health");
+          etcdctl(member).run("defrag");
+        });
       }
     }
   }
@@ -64,11 +63,10 @@ final class QuorumProcedures {
         Workload load = new Workload(server.uri() + "?ttl=6s")) {
       AtomicReference<Path> snapshot = new AtomicReference<>();
       load.unnoticed(() -> snapshot.set(server.saveSnapshot()));
-      load.losingData(
-          () -> {
-            server.restoreSnapshot(snapshot.get());
-            raiseTokens(server.uri());
-          });
+      load.losingData(() -> {
+        server.restoreSnapshot(snapshot.get());
+        raiseTokens(server.uri());
+      });
     }
   }
 
@@ -89,11 +87,10 @@ final class QuorumProcedures {
   static void zooKeeperRebuild() throws Exception {
     try (ZooKeeperNode server = ZooKeeperNode.start();
         Workload load = new Workload(server.uri() + "?ttl=6s")) {
-      load.losingData(
-          () -> {
-            server.rebuild();
-            raiseTokens(server.uri());
-          });
+      load.losingData(() -> {
+        server.rebuild();
+        raiseTokens(server.uri());
+      });
     }
   }
 

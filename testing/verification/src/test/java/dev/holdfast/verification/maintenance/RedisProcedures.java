@@ -31,11 +31,10 @@ final class RedisProcedures {
     try (RedisServer server = RedisServer.builder().version(RedisVersion.DISTRIBUTION).start();
         Workload load = new Workload(server.uri() + "?ttl=6s")) {
       load.unnoticed(() -> redisCli(server).run("SAVE"));
-      load.losingData(
-          () -> {
-            server.kill();
-            server.restartWithData();
-          });
+      load.losingData(() -> {
+        server.kill();
+        server.restartWithData();
+      });
     }
   }
 
@@ -44,16 +43,15 @@ final class RedisProcedures {
         Workload load = new Workload(group.uri() + options)) {
       for (int i = 0; i < count; i++) {
         RedisServer sentinel = group.sentinels().get(i % group.sentinels().size());
-        load.unnoticed(
-            () -> {
-              RedisServer previous = group.primary();
-              if (pauseWrites) {
-                redisCli(previous).run("CLIENT", "PAUSE", "8000", "WRITE");
-              }
-              redisCli(sentinel).run("SENTINEL", "FAILOVER", RedisSentinel.MASTER);
-              group.awaitNewPrimary(previous);
-              group.awaitHealthy();
-            });
+        load.unnoticed(() -> {
+          RedisServer previous = group.primary();
+          if (pauseWrites) {
+            redisCli(previous).run("CLIENT", "PAUSE", "8000", "WRITE");
+          }
+          redisCli(sentinel).run("SENTINEL", "FAILOVER", RedisSentinel.MASTER);
+          group.awaitNewPrimary(previous);
+          group.awaitHealthy();
+        });
       }
     }
   }
@@ -63,12 +61,11 @@ final class RedisProcedures {
         Workload load = new Workload(cluster.uri())) {
       for (RedisServer primary : cluster.primaries()) {
         RedisServer replica = cluster.replicasOf(primary).get(0);
-        load.unnoticed(
-            () -> {
-              redisCli(replica).run("CLUSTER", "FAILOVER");
-              Polling.until(WAIT, () -> cluster.primaries().contains(replica), replica::logTail);
-              cluster.awaitHealthy();
-            });
+        load.unnoticed(() -> {
+          redisCli(replica).run("CLUSTER", "FAILOVER");
+          Polling.until(WAIT, () -> cluster.primaries().contains(replica), replica::logTail);
+          cluster.awaitHealthy();
+        });
       }
     }
   }
@@ -81,22 +78,21 @@ final class RedisProcedures {
       for (int i = 0; i < primaries.size(); i++) {
         RedisServer from = primaries.get(i);
         RedisServer to = primaries.get((i + 1) % primaries.size());
-        load.unnoticed(
-            () -> {
-              redisCli(from)
-                  .run(
-                      "--cluster",
-                      "reshard",
-                      from.host() + ":" + from.port(),
-                      "--cluster-from",
-                      RedisCluster.id(from),
-                      "--cluster-to",
-                      RedisCluster.id(to),
-                      "--cluster-slots",
-                      "4096",
-                      "--cluster-yes");
-              cluster.awaitHealthy();
-            });
+        load.unnoticed(() -> {
+          redisCli(from)
+              .run(
+                  "--cluster",
+                  "reshard",
+                  from.host() + ":" + from.port(),
+                  "--cluster-from",
+                  RedisCluster.id(from),
+                  "--cluster-to",
+                  RedisCluster.id(to),
+                  "--cluster-slots",
+                  "4096",
+                  "--cluster-yes");
+          cluster.awaitHealthy();
+        });
       }
     }
   }

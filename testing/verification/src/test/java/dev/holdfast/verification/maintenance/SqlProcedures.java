@@ -26,11 +26,10 @@ final class SqlProcedures {
   static void restart(DatabaseProgram program) throws Exception {
     try (DatabaseServer server = start(program);
         Workload load = new Workload(url(server))) {
-      load.withOutage(
-          () -> {
-            server.shutDown();
-            server.restart();
-          });
+      load.withOutage(() -> {
+        server.shutDown();
+        server.restart();
+      });
     }
   }
 
@@ -42,11 +41,10 @@ final class SqlProcedures {
             new Workload(
                 "postgresql://holdfast@127.0.0.1:%d,127.0.0.1:%d/postgres"
                     .formatted(primary.port(), standby.port()))) {
-      load.withOutage(
-          () -> {
-            primary.shutDown();
-            AdminTool.of(standby, "psql").run("--command=SELECT pg_promote()", "postgres");
-          });
+      load.withOutage(() -> {
+        primary.shutDown();
+        AdminTool.of(standby, "psql").run("--command=SELECT pg_promote()", "postgres");
+      });
     }
   }
 

@@ -86,13 +86,12 @@ final class Workload implements AutoCloseable {
    * client cannot tell from a lost grant. Only a release begun before the exit may report that.
    */
   void withRedisRestart(Step shutDown, Step start) throws Exception {
-    withOutage(
-        () -> {
-          redisRestart = true;
-          shutDown.run();
-          redisHasExited = true;
-          start.run();
-        });
+    withOutage(() -> {
+      redisRestart = true;
+      shutDown.run();
+      redisHasExited = true;
+      start.run();
+    });
     redisRestart = false;
     redisHasExited = false;
   }
@@ -152,18 +151,17 @@ final class Workload implements AutoCloseable {
   private void repeat(Step cycle) {
     AtomicLong count = new AtomicLong();
     cycles.add(count);
-    threads.execute(
-        () -> {
-          while (!stopped) {
-            try {
-              cycle.run();
-              count.incrementAndGet();
-            } catch (Exception e) {
-              sections.report(e.toString());
-            }
-            RedisFixture.sleep(Duration.ofMillis(20));
-          }
-        });
+    threads.execute(() -> {
+      while (!stopped) {
+        try {
+          cycle.run();
+          count.incrementAndGet();
+        } catch (Exception e) {
+          sections.report(e.toString());
+        }
+        RedisFixture.sleep(Duration.ofMillis(20));
+      }
+    });
   }
 
   private void hold(DistributedLock lock, boolean exclusive, int millis)

@@ -121,11 +121,10 @@ class RollingMoveTest {
     long before = tokens(instance, "deposited ").count();
     await()
         .atMost(WAIT)
-        .untilAsserted(
-            () ->
-                assertThat(tokens(instance, "deposited ").count())
-                    .as("deposits; errors: %s", instance.errorLines())
-                    .isGreaterThanOrEqualTo(before + more));
+        .untilAsserted(() ->
+            assertThat(tokens(instance, "deposited ").count())
+                .as("deposits; errors: %s", instance.errorLines())
+                .isGreaterThanOrEqualTo(before + more));
   }
 
   private Stream<Long> tokens(String prefix) {

@@ -115,11 +115,10 @@ class StorePairsTest {
 
   static Stream<Arguments> pairs() {
     return Stream.of(Store.values())
-        .flatMap(
-            from ->
-                Stream.of(Store.values())
-                    .filter(to -> Depth.isSearch() ? to != from : to == from.next())
-                    .map(to -> Arguments.of(from, to)));
+        .flatMap(from ->
+            Stream.of(Store.values())
+                .filter(to -> Depth.isSearch() ? to != from : to == from.next())
+                .map(to -> Arguments.of(from, to)));
   }
 
   @ParameterizedTest
@@ -174,12 +173,11 @@ class StorePairsTest {
       DistributedLock multi = client.multiLock(List.of(client.lock(name), client.lock(name + "+")));
       loops.add(repeat(() -> database.run(multi, WAIT, deposit)));
       loops.add(
-          repeat(
-              () ->
-                  database.run(
-                      client.readWriteLock(name).readLock(),
-                      WAIT,
-                      it -> it.createStatement().execute("TABLE account"))));
+          repeat(() ->
+              database.run(
+                  client.readWriteLock(name).readLock(),
+                  WAIT,
+                  it -> it.createStatement().execute("TABLE account"))));
     }
     for (Future<?> loop : loops) {
       loop.get(120, SECONDS);
@@ -273,13 +271,12 @@ class StorePairsTest {
   }
 
   private Future<?> repeat(Step step) {
-    return threads.submit(
-        () -> {
-          for (int i = 0; i < ROUNDS; i++) {
-            step.run();
-          }
-          return null;
-        });
+    return threads.submit(() -> {
+      for (int i = 0; i < ROUNDS; i++) {
+        step.run();
+      }
+      return null;
+    });
   }
 
   private void write(DistributedLock lock) throws InterruptedException {

@@ -104,12 +104,11 @@ class OverloadTest {
 
   static Stream<Arguments> cases() {
     return selected("stores", Depth.current() == Depth.CI ? CI_STORES : LoadStore.values())
-        .flatMap(
-            store ->
-                selected("scenarios", Scenario.values())
-                    .filter(scenario -> scenario.appliesTo(store))
-                    .filter(scenario -> runsAtThisDepth(store, scenario))
-                    .map(scenario -> Arguments.of(store, scenario)));
+        .flatMap(store ->
+            selected("scenarios", Scenario.values())
+                .filter(scenario -> scenario.appliesTo(store))
+                .filter(scenario -> runsAtThisDepth(store, scenario))
+                .map(scenario -> Arguments.of(store, scenario)));
   }
 
   private static boolean runsAtThisDepth(LoadStore store, Scenario scenario) {
@@ -269,10 +268,9 @@ class OverloadTest {
     if (store == LoadStore.ZOOKEEPER) {
       increases
           .entrySet()
-          .removeIf(
-              type ->
-                  CACHE_TYPES.matcher(type.getKey()).matches()
-                      && type.getValue() <= tolerance + CACHED_NAMES_MAX);
+          .removeIf(type ->
+              CACHE_TYPES.matcher(type.getKey()).matches()
+                  && type.getValue() <= tolerance + CACHED_NAMES_MAX);
     }
     return increases;
   }

@@ -159,17 +159,16 @@ final class OverloadedApplication {
   private void hold(int count) {
     String prefix = "held-" + nameCounter++ + "-";
     counters.add(PENDING);
-    workers.execute(
-        () -> {
-          Semaphore slots = new Semaphore(HOLD_REQUESTS_IN_FLIGHT_MAX);
-          for (int i = 0; i < count; i++) {
-            slots.acquireUninterruptibly();
-            CompletableFuture<Lease> request = client.lock(prefix + i).acquireAsync(LONG);
-            track(request, this::keep);
-            var unused = request.whenComplete((lease, failure) -> slots.release());
-          }
-          counters.add(PENDING, -1);
-        });
+    workers.execute(() -> {
+      Semaphore slots = new Semaphore(HOLD_REQUESTS_IN_FLIGHT_MAX);
+      for (int i = 0; i < count; i++) {
+        slots.acquireUninterruptibly();
+        CompletableFuture<Lease> request = client.lock(prefix + i).acquireAsync(LONG);
+        track(request, this::keep);
+        var unused = request.whenComplete((lease, failure) -> slots.release());
+      }
+      counters.add(PENDING, -1);
+    });
   }
 
   private void keep(Lease lease) {
@@ -207,11 +206,10 @@ final class OverloadedApplication {
     CompletableFuture<Lease> request = newLock().acquireAsync(LONG);
     track(request, this::closeLater);
     var unused =
-        request.whenComplete(
-            (lease, failure) -> {
-              counters.add(PROBES_SERVED, failure == null ? 1 : 0);
-              counters.add(PROBES_PENDING, -1);
-            });
+        request.whenComplete((lease, failure) -> {
+          counters.add(PROBES_SERVED, failure == null ? 1 : 0);
+          counters.add(PROBES_PENDING, -1);
+        });
   }
 
   /**
@@ -222,16 +220,15 @@ final class OverloadedApplication {
     counters.add(REQUESTS);
     counters.add(PENDING);
     var unused =
-        request.whenComplete(
-            (grant, failure) -> {
-              if (failure == null) {
-                counters.add(SERVED);
-                onGrant.accept(grant);
-              } else {
-                counters.add(outcome(failure));
-                counters.add(PENDING, -1);
-              }
-            });
+        request.whenComplete((grant, failure) -> {
+          if (failure == null) {
+            counters.add(SERVED);
+            onGrant.accept(grant);
+          } else {
+            counters.add(outcome(failure));
+            counters.add(PENDING, -1);
+          }
+        });
   }
 
   private static String outcome(Throwable failure) {

@@ -89,11 +89,10 @@ class CountDownRetryTest {
       FaultTrap trap = network.cutAfter(COUNT_DOWN);
       network.refuse();
       var counting =
-          fixture.start(
-              () -> {
-                latch.countDown();
-                return true;
-              });
+          fixture.start(() -> {
+            latch.countDown();
+            return true;
+          });
       trap.awaitTriggered(TestTimeouts.LONG);
       assertThat(directLatch.await(TestTimeouts.LONG)).isTrue();
       assertThat(directLatch.trySetCount(1)).isTrue();

@@ -26,11 +26,10 @@ class KilledHolderTest {
       LockClient b = fixture.clientThatNeverPolls();
       a.call("t1", "lock", "k");
       var waiter =
-          fixture.start(
-              () -> {
-                b.lock("k").lock();
-                return b.lock("k").isHeldByCurrentThread();
-              });
+          fixture.start(() -> {
+            b.lock("k").lock();
+            return b.lock("k").isHeldByCurrentThread();
+          });
       RedisFixture.awaitQueue(b.lock("k"), 1);
 
       a.process().kill();

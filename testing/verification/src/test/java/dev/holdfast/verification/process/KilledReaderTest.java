@@ -68,11 +68,10 @@ class KilledReaderTest {
       a.send("t1 lock k");
       RedisFixture.awaitQueue(lock.readLock(), 1);
       var reader =
-          fixture.start(
-              () -> {
-                other.readLock().lock();
-                return other.readLock().isHeldByCurrentThread();
-              });
+          fixture.start(() -> {
+            other.readLock().lock();
+            return other.readLock().isHeldByCurrentThread();
+          });
       RedisFixture.awaitQueue(lock.readLock(), 2);
 
       a.process().kill();

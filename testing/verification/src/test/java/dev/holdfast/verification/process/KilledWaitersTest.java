@@ -50,10 +50,9 @@ class KilledWaitersTest {
       // remains.
       await("the end of the waiter's connection")
           .atMost(TestTimeouts.LONG)
-          .until(
-              () ->
-                  raw.command("PUBSUB", "CHANNELS") instanceof List<?> channels
-                      && channels.size() == 1);
+          .until(() ->
+              raw.command("PUBSUB", "CHANNELS") instanceof List<?> channels
+                  && channels.size() == 1);
 
       a.lock("k").unlock();
       assertThat(c.lock("k").tryLock(TestTimeouts.LONG)).isTrue();
@@ -80,11 +79,10 @@ class KilledWaitersTest {
       b.process().kill();
       DistributedLock last = name.endsWith("!fair") ? c.fairLock("k") : c.lock("k");
       var waiter =
-          fixture.start(
-              () -> {
-                last.lock();
-                return last.isHeldByCurrentThread();
-              });
+          fixture.start(() -> {
+            last.lock();
+            return last.isHeldByCurrentThread();
+          });
       RedisFixture.awaitQueue(lock, queueLength + 1);
 
       lock.unlock();

@@ -22,13 +22,12 @@ class LatchProcessTest {
   private static void awaitLatchWaiters(RedisFixture fixture, long count) {
     await(count + " sessions to await the latch")
         .atMost(TestTimeouts.LONG)
-        .until(
-            () -> {
-              // A new connection for each poll, because the server may be restarted.
-              try (RawRedis raw = fixture.server().raw()) {
-                return raw.command("HLEN", "{hf:0}:dw:n").equals(count);
-              }
-            });
+        .until(() -> {
+          // A new connection for each poll, because the server may be restarted.
+          try (RawRedis raw = fixture.server().raw()) {
+            return raw.command("HLEN", "{hf:0}:dw:n").equals(count);
+          }
+        });
   }
 
   @Test

@@ -32,11 +32,10 @@ class LostGrantNotificationTest {
       DistributedLock lock = fixture.client(TTL).lock("k");
       lock.lock();
       var waiter =
-          fixture.start(
-              () -> {
-                waitingClient.lock("k").lock();
-                return waitingClient.lock("k").isHeldByCurrentThread();
-              });
+          fixture.start(() -> {
+            waitingClient.lock("k").lock();
+            return waitingClient.lock("k").isHeldByCurrentThread();
+          });
       RedisFixture.awaitQueue(lock, 1);
       FaultTrap droppedNotification = network.dropPush(1);
       lock.unlock();

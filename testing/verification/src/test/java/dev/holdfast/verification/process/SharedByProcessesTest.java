@@ -49,13 +49,12 @@ class SharedByProcessesTest {
       for (RemoteClient process : processes) {
         process
             .results("cycleLock", 3, TestTimeouts.LONG)
-            .forEach(
-                (thread, intervals) -> {
-                  if (thread.startsWith("r")) {
-                    reads.add(intervals, 1);
-                  }
-                  all.add(intervals, thread.startsWith("r") ? 1 : WRITER_WEIGHT);
-                });
+            .forEach((thread, intervals) -> {
+              if (thread.startsWith("r")) {
+                reads.add(intervals, 1);
+              }
+              all.add(intervals, thread.startsWith("r") ? 1 : WRITER_WEIGHT);
+            });
       }
       assertThat(all.count()).isEqualTo(3 * PROCESSES * ROUNDS);
       assertThat(all.maxConcurrentUnits()).isEqualTo(WRITER_WEIGHT);

@@ -30,11 +30,10 @@ final class InstanceMain {
   public static void main(String[] args) throws Exception {
     // Redisson's threads would keep a failed instance alive.
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              failure.printStackTrace();
-              System.exit(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          failure.printStackTrace();
+          System.exit(1);
+        });
     InstanceMain instance = new InstanceMain();
     for (String line = INPUT.readLine(); line != null; line = INPUT.readLine()) {
       String[] fields = line.split(" ", 2);
@@ -129,14 +128,12 @@ final class InstanceMain {
 
   private static Object call(Object target, String name, Object... arguments) throws Exception {
     return Stream.of(target.getClass().getMethods())
-        .filter(
-            method ->
-                method.getName().equals(name) && method.getParameterCount() == arguments.length)
-        .filter(
-            method ->
-                arguments.length == 0
-                    || method.getParameterTypes()[0].isPrimitive()
-                    || method.getParameterTypes()[0].isInstance(arguments[0]))
+        .filter(method ->
+            method.getName().equals(name) && method.getParameterCount() == arguments.length)
+        .filter(method ->
+            arguments.length == 0
+                || method.getParameterTypes()[0].isPrimitive()
+                || method.getParameterTypes()[0].isInstance(arguments[0]))
         .findFirst()
         .orElseThrow()
         .invoke(target, arguments);

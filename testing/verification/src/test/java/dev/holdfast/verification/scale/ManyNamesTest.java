@@ -72,13 +72,12 @@ class ManyNamesTest {
             default -> lock.acquireAsync(LONG).thenAccept(Lease::close);
           };
       var unused =
-          result.whenComplete(
-              (done, failure) -> {
-                if (failure != null) {
-                  failures.add(failure);
-                }
-                inFlight.release();
-              });
+          result.whenComplete((done, failure) -> {
+            if (failure != null) {
+              failures.add(failure);
+            }
+            inFlight.release();
+          });
     }
     assertThat(inFlight.tryAcquire(MAX_IN_FLIGHT, 1, TimeUnit.MINUTES)).isTrue();
     assertThat(failures).isEmpty();
@@ -89,15 +88,13 @@ class ManyNamesTest {
     return holder
         .lock(lock.name())
         .acquireAsync(LONG)
-        .thenCompose(
-            held ->
-                lock.acquireAsync(Duration.ZERO)
-                    .handle(
-                        (lease, refusal) -> {
-                          held.close();
-                          return refusal != null;
-                        })
-                    .thenAccept(refused -> assertThat(refused).isTrue()));
+        .thenCompose(held ->
+            lock.acquireAsync(Duration.ZERO)
+                .handle((lease, refusal) -> {
+                  held.close();
+                  return refusal != null;
+                })
+                .thenAccept(refused -> assertThat(refused).isTrue()));
   }
 
   private static long usedHeap() {

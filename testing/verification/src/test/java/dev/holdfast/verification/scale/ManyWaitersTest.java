@@ -61,10 +61,9 @@ class ManyWaitersTest {
       }
       await()
           .atMost(Duration.ofMinutes(2))
-          .until(
-              () ->
-                  waitersInStore(waitingClient, count - 1) == 1
-                      && waitersInStore(waitingClient, 0) == 1);
+          .until(() ->
+              waitersInStore(waitingClient, count - 1) == 1
+                  && waitersInStore(waitingClient, 0) == 1);
       for (CompletableFuture<Lease> lease : held) {
         lease.get().close();
       }

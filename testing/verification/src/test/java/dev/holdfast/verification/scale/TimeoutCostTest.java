@@ -141,12 +141,8 @@ class TimeoutCostTest {
     Map<String, Long> longQueueCosts = costs(uri, LONG_QUEUE, counter);
 
     assertThat(longQueueCosts)
-        .allSatisfy(
-            (call, cost) ->
-                assertThat(cost)
-                    .as(call)
-                    .isPositive()
-                    .isLessThan(shortQueueCosts.get(call) * 5 / 4));
+        .allSatisfy((call, cost) ->
+            assertThat(cost).as(call).isPositive().isLessThan(shortQueueCosts.get(call) * 5 / 4));
   }
 
   private static Map<String, Long> costs(String uri, int waiters, LongSupplier counter)
@@ -165,10 +161,9 @@ class TimeoutCostTest {
       await()
           .atMost(Duration.ofMinutes(1))
           .ignoreExceptions()
-          .until(
-              () ->
-                  semaphore.inspect().queue().size() == waiters
-                      && caller.lock(name).inspect().queue().size() == waiters);
+          .until(() ->
+              semaphore.inspect().queue().size() == waiters
+                  && caller.lock(name).inspect().queue().size() == waiters);
 
       List<LockNotAcquiredException> failures = new ArrayList<>();
       Map<String, Long> costs = new LinkedHashMap<>();

@@ -84,12 +84,11 @@ public final class RemoteMain {
         .computeIfAbsent(
             thread,
             name ->
-                Executors.newSingleThreadExecutor(
-                    task -> {
-                      Thread created = new Thread(task, name);
-                      created.setDaemon(true);
-                      return created;
-                    }))
+                Executors.newSingleThreadExecutor(task -> {
+                  Thread created = new Thread(task, name);
+                  created.setDaemon(true);
+                  return created;
+                }))
         .execute(() -> runAndReply(thread, fields.subList(1, fields.size())));
   }
 

@@ -32,11 +32,10 @@ enum Caller {
 
   private void run(Work work) throws Exception {
     var task =
-        new FutureTask<>(
-            () -> {
-              work.run();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          work.run();
+          return true;
+        });
     executor().execute(task);
     task.get(1, MINUTES);
   }
@@ -47,27 +46,26 @@ enum Caller {
   void runWithQueuedTasks(Work work) throws Exception {
     var workEnded = new CountDownLatch(1);
     var intruders = new AtomicInteger();
-    run(
-        () -> {
-          Thread caller = Thread.currentThread();
-          Work queued =
-              () -> {
-                if (Thread.currentThread() != caller) {
-                  // Keeps this worker from stealing the remaining tasks.
-                  workEnded.await();
-                } else if (workEnded.getCount() > 0) {
-                  intruders.incrementAndGet();
-                }
-              };
-          for (int i = 0; i < QUEUED_TASKS; i++) {
-            var unused = start(queued);
-          }
-          try {
-            work.run();
-          } finally {
-            workEnded.countDown();
-          }
-        });
+    run(() -> {
+      Thread caller = Thread.currentThread();
+      Work queued =
+          () -> {
+            if (Thread.currentThread() != caller) {
+              // Keeps this worker from stealing the remaining tasks.
+              workEnded.await();
+            } else if (workEnded.getCount() > 0) {
+              intruders.incrementAndGet();
+            }
+          };
+      for (int i = 0; i < QUEUED_TASKS; i++) {
+        var unused = start(queued);
+      }
+      try {
+        work.run();
+      } finally {
+        workEnded.countDown();
+      }
+    });
     assertThat(intruders).as("tasks that ran on the waiting thread").hasValue(0);
   }
 
@@ -75,18 +73,16 @@ enum Caller {
   int countFailures(int count, IntFunction<Work> tasks) throws Exception {
     var ended = new CountDownLatch(count);
     var failures = new AtomicInteger();
-    run(
-        () -> {
-          for (int i = 0; i < count; i++) {
-            var unused =
-                start(tasks.apply(i))
-                    .whenComplete(
-                        (result, failure) -> {
-                          failures.addAndGet(failure == null ? 0 : 1);
-                          ended.countDown();
-                        });
-          }
-        });
+    run(() -> {
+      for (int i = 0; i < count; i++) {
+        var unused =
+            start(tasks.apply(i))
+                .whenComplete((result, failure) -> {
+                  failures.addAndGet(failure == null ? 0 : 1);
+                  ended.countDown();
+                });
+      }
+    });
     assertThat(ended.await(1, MINUTES)).as("all tasks have ended").isTrue();
     return failures.get();
   }

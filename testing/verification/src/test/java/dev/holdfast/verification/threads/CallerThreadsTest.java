@@ -102,15 +102,14 @@ class CallerThreadsTest {
     }
 
     private static void run(Map<String, Work> steps) {
-      steps.forEach(
-          (name, step) -> {
-            try {
-              step.run();
-              System.out.println("passed: " + name);
-            } catch (Exception | AssertionError failure) {
-              System.out.println("FAILED: " + name + ": " + failure);
-            }
-          });
+      steps.forEach((name, step) -> {
+        try {
+          step.run();
+          System.out.println("passed: " + name);
+        } catch (Exception | AssertionError failure) {
+          System.out.println("FAILED: " + name + ": " + failure);
+        }
+      });
     }
   }
 }

@@ -85,11 +85,10 @@ final class SpringSteps implements AutoCloseable {
     forms.put("template", this::withTemplate);
     forms.put("getLock", work -> service.inTransaction(() -> withGetLock(work)));
     Map<String, Work> steps = new LinkedHashMap<>();
-    forms.forEach(
-        (name, form) -> {
-          steps.put(name, () -> caller.runWithQueuedTasks(() -> form.accept(() -> deposit(0))));
-          steps.put(name + " stores exactly the calls that return", () -> depositInTasks(form));
-        });
+    forms.forEach((name, form) -> {
+      steps.put(name, () -> caller.runWithQueuedTasks(() -> form.accept(() -> deposit(0))));
+      steps.put(name + " stores exactly the calls that return", () -> depositInTasks(form));
+    });
     return steps;
   }
 

@@ -59,13 +59,11 @@ class LostLeaseTest {
   void interruptibleMethod_continuesWithItsInterruptStatusSet() {
     AtomicBoolean interrupted = new AtomicBoolean();
 
-    assertThatThrownBy(
-            () ->
-                service.runInterruptibly(
-                    () -> {
-                      revoke();
-                      interrupted.set(Thread.currentThread().isInterrupted());
-                    }))
+    assertThatThrownBy(() ->
+            service.runInterruptibly(() -> {
+              revoke();
+              interrupted.set(Thread.currentThread().isInterrupted());
+            }))
         .isInstanceOf(LockLostException.class);
 
     assertThat(interrupted).isTrue();

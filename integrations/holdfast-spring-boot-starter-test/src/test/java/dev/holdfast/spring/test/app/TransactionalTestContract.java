@@ -56,11 +56,10 @@ public abstract class TransactionalTestContract {
   void fencedMethod_joinsTheTestsTransaction_whoseRollbackUndoesItsWrites() {
     notes.add();
 
-    service.addFenced(
-        () -> {
-          assertThat(isHeld()).isTrue();
-          assertThat(notes.count()).as("the method sees the test's uncommitted note").isEqualTo(2);
-        });
+    service.addFenced(() -> {
+      assertThat(isHeld()).isTrue();
+      assertThat(notes.count()).as("the method sees the test's uncommitted note").isEqualTo(2);
+    });
     assertThat(isHeld()).isFalse();
     service.addFenced(() -> {});
 
@@ -144,10 +143,9 @@ public abstract class TransactionalTestContract {
   }
 
   private void assertRefusedInACallersTransaction() {
-    assertThatThrownBy(
-            () ->
-                new TransactionTemplate(transactions)
-                    .executeWithoutResult(status -> service.addFenced(() -> {})))
+    assertThatThrownBy(() ->
+            new TransactionTemplate(transactions)
+                .executeWithoutResult(status -> service.addFenced(() -> {})))
         .hasMessageContainingAll("addFenced", "transaction");
     assertThat(notes.count()).isZero();
     assertThat(isHeld()).isFalse();

@@ -188,11 +188,10 @@ class EntityWarningsTest {
       }
       case ROLLBACK -> {
         find();
-        transaction.executeWithoutResult(
-            status -> {
-              reduced();
-              status.setRollbackOnly();
-            });
+        transaction.executeWithoutResult(status -> {
+          reduced();
+          status.setRollbackOnly();
+        });
       }
       case FAILED_INSERT -> {
         Issuance issuance = new Issuance();
@@ -272,11 +271,10 @@ class EntityWarningsTest {
   @ParameterizedTest
   @EnumSource(names = {"CHANGE_IN_READ_ONLY_SERVICE", "MODIFYING"})
   void changeThatAnOpenViewWouldFlushLater_fails(Twin twin) {
-    inView(
-        () -> {
-          assertFails(() -> service.locked(() -> run(twin)), UNSAVED);
-          service.write(this::find);
-        });
+    inView(() -> {
+      assertFails(() -> service.locked(() -> run(twin)), UNSAVED);
+      service.write(this::find);
+    });
     assertThat(find().stock).isEqualTo(10);
   }
 
@@ -311,15 +309,14 @@ class EntityWarningsTest {
 
   @Test
   void entityThatTheViewLoadedEarlier_isWatchedToo() {
-    inView(
-        () -> {
-          jdbc.update("UPDATE coupon SET code = 'A'");
-          find();
-          jdbc.update("UPDATE coupon SET stock = 7, version = 1");
-          service.locked(this::find);
-          service.transactional(this::reduced);
-          assertFails(() -> service.locked(this::reduced), UNSAVED);
-        });
+    inView(() -> {
+      jdbc.update("UPDATE coupon SET code = 'A'");
+      find();
+      jdbc.update("UPDATE coupon SET stock = 7, version = 1");
+      service.locked(this::find);
+      service.transactional(this::reduced);
+      assertFails(() -> service.locked(this::reduced), UNSAVED);
+    });
   }
 
   @Test
@@ -327,13 +324,12 @@ class EntityWarningsTest {
     for (int id = 3; id < 150; id++) {
       jdbc.update("INSERT INTO campaign (id) VALUES (?)", id);
     }
-    service.locked(
-        () -> {
-          Coupon coupon = reduced();
-          assertThat(entities.createQuery("from campaign", Campaign.class).getResultList())
-              .hasSize(149);
-          coupons.save(coupon);
-        });
+    service.locked(() -> {
+      Coupon coupon = reduced();
+      assertThat(entities.createQuery("from campaign", Campaign.class).getResultList())
+          .hasSize(149);
+      coupons.save(coupon);
+    });
   }
 
   @Test
@@ -345,9 +341,8 @@ class EntityWarningsTest {
 
   @Test
   void callersTransaction_passes() {
-    service.write(
-        () ->
-            holdfast.lock("coupon").release(Locked.Release.AFTER_TRANSACTION).call(this::reduced));
+    service.write(() ->
+        holdfast.lock("coupon").release(Locked.Release.AFTER_TRANSACTION).call(this::reduced));
     assertThat(find().stock).isEqualTo(9);
   }
 
@@ -355,23 +350,20 @@ class EntityWarningsTest {
   void futureThatSavesLater_passes() {
     CompletableFuture<Void> start = new CompletableFuture<>();
     var saved =
-        service.future(
-            () -> {
-              Coupon coupon = reduced();
-              return start.thenApply(unused -> coupons.save(coupon));
-            });
+        service.future(() -> {
+          Coupon coupon = reduced();
+          return start.thenApply(unused -> coupons.save(coupon));
+        });
     start.complete(null);
     assertThat(saved.join().stock).isEqualTo(9);
   }
 
   @Test
   void failedCall_keepsItsException() {
-    assertThatThrownBy(
-            () ->
-                service.locked(
-                    () -> {
-                      throw new ArithmeticException("Stock " + reduced().stock);
-                    }))
+    assertThatThrownBy(() ->
+            service.locked(() -> {
+              throw new ArithmeticException("Stock " + reduced().stock);
+            }))
         .hasMessage("Stock 9");
   }
 
@@ -400,13 +392,12 @@ class EntityWarningsTest {
   void lockInAnEntityListener_fails_unlessItWasAcquiredFirst() {
     Runnable update =
         () ->
-            transaction.executeWithoutResult(
-                status -> {
-                  Issuance issuance = issuances.save(new Issuance());
-                  issuance.customer = "Ann";
-                  issuance.onUpdate = () -> service.locked(() -> {});
-                  entities.flush();
-                });
+            transaction.executeWithoutResult(status -> {
+              Issuance issuance = issuances.save(new Issuance());
+              issuance.customer = "Ann";
+              issuance.onUpdate = () -> service.locked(() -> {});
+              entities.flush();
+            });
     assertFails(update, "is called from an entity listener");
     assertThat(issuances.count()).isZero();
     service.locked(update);

@@ -58,10 +58,9 @@ public record StoreOrigin(String address, String settings) {
                 "cluster.nodes[0]",
                 "host")
             .map(name -> REDIS + name)
-            .filter(
-                name ->
-                    String.valueOf(Binder.get(environment).bind(name, String.class).orElse(""))
-                        .contains(host))
+            .filter(name ->
+                String.valueOf(Binder.get(environment).bind(name, String.class).orElse(""))
+                    .contains(host))
             .findFirst()
             .map(name -> named(environment, name))
             .orElse(fallback);

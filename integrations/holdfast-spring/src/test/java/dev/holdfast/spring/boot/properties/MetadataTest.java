@@ -33,10 +33,9 @@ class MetadataTest {
         .contains("If unset")
         .doesNotContain("defaultValue");
     TestContexts.runner()
-        .run(
-            context ->
-                assertThat(context.getBean(FencingSettings.class).initializeSchema())
-                    .isEqualTo(InitializeSchema.EMBEDDED));
+        .run(context ->
+            assertThat(context.getBean(FencingSettings.class).initializeSchema())
+                .isEqualTo(InitializeSchema.EMBEDDED));
   }
 
   /** Returns the JSON attributes of each property, by its name without the prefix. */

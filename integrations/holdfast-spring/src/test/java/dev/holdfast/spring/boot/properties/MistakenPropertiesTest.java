@@ -76,12 +76,11 @@ class MistakenPropertiesTest {
       strings = {"holdfast.layout", "holdfast.redis.layuot", "spring.holdfast.redis.layout"})
   void ignoredRequestForRedissonsLayout_failsStartup(String name) throws Exception {
     ApplicationContextRunner runner = withProperties(name + "=Redisson ");
-    runner.run(
-        context -> {
-          assertThat(TestContexts.analysis(context).getDescription()).contains(name, "same lock");
-          assertThat(TestContexts.analysis(context).getAction())
-              .contains("holdfast.redis.layout=redisson");
-        });
+    runner.run(context -> {
+      assertThat(TestContexts.analysis(context).getDescription()).contains(name, "same lock");
+      assertThat(TestContexts.analysis(context).getAction())
+          .contains("holdfast.redis.layout=redisson");
+    });
     assertStarts(runner.withPropertyValues("holdfast.redis.layout=redisson"));
     assertThat(unknown.messages()).singleElement().asString().contains(name);
   }
@@ -102,12 +101,11 @@ class MistakenPropertiesTest {
             management.health.holdfast.enabled=false
             logging.level.dev.holdfast.spring=info
             """)
-        .run(
-            context -> {
-              assertThat(context.getBean(LockedSettings.class).keyPrefix()).isEqualTo("shop:");
-              assertThat(context.getBean(LockedSettings.class).warn()).isFalse();
-              assertThat(TestContexts.client(context).sessionTtl()).hasSeconds(5);
-            });
+        .run(context -> {
+          assertThat(context.getBean(LockedSettings.class).keyPrefix()).isEqualTo("shop:");
+          assertThat(context.getBean(LockedSettings.class).warn()).isFalse();
+          assertThat(TestContexts.client(context).sessionTtl()).hasSeconds(5);
+        });
     assertThat(unknown.messages()).isEmpty();
     assertThat(suspect.messages()).isEmpty();
   }
@@ -166,10 +164,9 @@ class MistakenPropertiesTest {
   void strayCharactersInTheKeyPrefix_areKept_withAWarning(String prefix) {
     with(new MapPropertySource("file", Map.of("holdfast.key-prefix", prefix)))
         .withBean(TestContexts.LockedService.class)
-        .run(
-            context ->
-                assertThat(context.getBean(TestContexts.LockedService.class).name())
-                    .isEqualTo(prefix + "guarded"));
+        .run(context ->
+            assertThat(context.getBean(TestContexts.LockedService.class).name())
+                .isEqualTo(prefix + "guarded"));
     assertThat(suspect.messages()).singleElement().asString().contains("holdfast.key-prefix");
   }
 

@@ -30,17 +30,15 @@ class PropertyBindingTest {
     TestContexts.runner()
         .withPropertyValues(
             "wait=1m30s", "holdfast.default-wait=${wait}", "holdfast.session.ttl=1.5s")
-        .run(
-            context -> {
-              assertThat(context.getBean(HoldfastProperties.class).defaultWait()).hasSeconds(90);
-              assertThat(TestContexts.client(context).sessionTtl()).hasMillis(1500);
-            });
+        .run(context -> {
+          assertThat(context.getBean(HoldfastProperties.class).defaultWait()).hasSeconds(90);
+          assertThat(TestContexts.client(context).sessionTtl()).hasMillis(1500);
+        });
     TestContexts.runner()
         .withPropertyValues("holdfast.session.ttl=soon")
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription())
-                    .startsWith("holdfast.session.ttl=soon is not a duration"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription())
+                .startsWith("holdfast.session.ttl=soon is not a duration"));
   }
 
   @ParameterizedTest
@@ -54,14 +52,11 @@ class PropertyBindingTest {
   void failureReport_hasNoPassword(String property) {
     TestContexts.withoutUrl()
         .withPropertyValues(property + "=redis://:s3cret/@localhost")
-        .run(
-            context -> {
-              Throwable failure = context.getStartupFailure();
-              assertThat(getStackTrace(failure)).doesNotContain("s3cret");
-              assertThat(report(failure))
-                  .doesNotContain("s3cret")
-                  .containsAnyOf(property + "=", "%2F");
-            });
+        .run(context -> {
+          Throwable failure = context.getStartupFailure();
+          assertThat(getStackTrace(failure)).doesNotContain("s3cret");
+          assertThat(report(failure)).doesNotContain("s3cret").containsAnyOf(property + "=", "%2F");
+        });
   }
 
   @ParameterizedTest
@@ -70,20 +65,17 @@ class PropertyBindingTest {
     List<String> verbatim =
         value.contains(" ") ? List.of("url", "password", "key-prefix") : List.of("url");
     TestContexts.runner()
-        .run(
-            unset ->
-                TestContexts.runner()
-                    .withPropertyValues(
-                        PropertyNames.ALL.stream()
-                            .filter(name -> !verbatim.contains(name))
-                            .map(name -> "holdfast." + name + "=" + value)
-                            .toArray(String[]::new))
-                    .run(
-                        empty ->
-                            assertThat(empty.getBeansWithAnnotation(ConfigurationProperties.class))
-                                .isNotEmpty()
-                                .isEqualTo(
-                                    unset.getBeansWithAnnotation(ConfigurationProperties.class))));
+        .run(unset ->
+            TestContexts.runner()
+                .withPropertyValues(
+                    PropertyNames.ALL.stream()
+                        .filter(name -> !verbatim.contains(name))
+                        .map(name -> "holdfast." + name + "=" + value)
+                        .toArray(String[]::new))
+                .run(empty ->
+                    assertThat(empty.getBeansWithAnnotation(ConfigurationProperties.class))
+                        .isNotEmpty()
+                        .isEqualTo(unset.getBeansWithAnnotation(ConfigurationProperties.class))));
   }
 
   @Test
@@ -91,11 +83,10 @@ class PropertyBindingTest {
     TestContexts.runner()
         .withBean(HoldfastConnectionDetails.class, () -> () -> "memory://binding")
         .withPropertyValues("holdfast.password=${NOT_SET: }", "holdfast.key-prefix=${NOT_SET: }")
-        .run(
-            context ->
-                assertThat(context.getBean(HoldfastProperties.class))
-                    .returns(" ", HoldfastProperties::password)
-                    .returns(" ", HoldfastProperties::keyPrefix));
+        .run(context ->
+            assertThat(context.getBean(HoldfastProperties.class))
+                .returns(" ", HoldfastProperties::password)
+                .returns(" ", HoldfastProperties::keyPrefix));
   }
 
   @Test
@@ -103,10 +94,9 @@ class PropertyBindingTest {
     TestContexts.runner()
         .withBean(HoldfastConnectionDetails.class, () -> () -> "memory://binding")
         .withPropertyValues("holdfast.url=redis://:s3cret@localhost", "holdfast.password=s3cret")
-        .run(
-            context ->
-                assertThat(context.getBean(HoldfastProperties.class).toString())
-                    .doesNotContain("s3cret"));
+        .run(context ->
+            assertThat(context.getBean(HoldfastProperties.class).toString())
+                .doesNotContain("s3cret"));
   }
 
   @Test
@@ -119,14 +109,13 @@ class PropertyBindingTest {
             "spring.data.redis.sentinel.master=m spring.data.redis.sentinel.nodes=h spring.data.redis.password=p@ spring.data.redis.database=3")) {
       runner
           .withPropertyValues(properties.split(" ", -1))
-          .run(
-              context ->
-                  assertThat(
-                          context
-                              .getBean(StoreChoice.class)
-                              .get()
-                              .urlWithEviction(HoldfastProperties.Eviction.REFUSE))
-                      .isEqualTo(expected));
+          .run(context ->
+              assertThat(
+                      context
+                          .getBean(StoreChoice.class)
+                          .get()
+                          .urlWithEviction(HoldfastProperties.Eviction.REFUSE))
+                  .isEqualTo(expected));
     }
   }
 

@@ -68,22 +68,20 @@ class SqlSettingsTest {
 
   private static ApplicationContextRunner withStoreVariable(
       ApplicationContextRunner runner, String value) {
-    return runner.withInitializer(
-        context ->
-            context
-                .getEnvironment()
-                .getPropertySources()
-                .addFirst(
-                    new SystemEnvironmentPropertySource(
-                        StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
-                        Map.of("HOLDFAST_STORE", value))));
+    return runner.withInitializer(context ->
+        context
+            .getEnvironment()
+            .getPropertySources()
+            .addFirst(
+                new SystemEnvironmentPropertySource(
+                    StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
+                    Map.of("HOLDFAST_STORE", value))));
   }
 
   private static void assertFails(ApplicationContextRunner runner, String... descriptionParts) {
-    runner.run(
-        context ->
-            assertThat(TestContexts.analysis(context).getDescription())
-                .contains(descriptionParts)
-                .doesNotContain("secret"));
+    runner.run(context ->
+        assertThat(TestContexts.analysis(context).getDescription())
+            .contains(descriptionParts)
+            .doesNotContain("secret"));
   }
 }

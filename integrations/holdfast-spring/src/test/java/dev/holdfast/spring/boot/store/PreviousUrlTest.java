@@ -66,21 +66,19 @@ class PreviousUrlTest {
   void mistake_failsStartupWithoutTheSecret(String property, String message) {
     RUNNER
         .withPropertyValues("holdfast." + property)
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription())
-                    .contains(message)
-                    .doesNotContain("s3cret"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription())
+                .contains(message)
+                .doesNotContain("s3cret"));
   }
 
   @Test
   void refusedMove_failsStartup_withoutFailFast() {
     RUNNER
         .withPropertyValues("holdfast.url=" + PREVIOUS, "holdfast.previous-url=" + PREVIOUS)
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription())
-                    .contains("lead to the same locks"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription())
+                .contains("lead to the same locks"));
   }
 
   @Test
@@ -94,9 +92,8 @@ class PreviousUrlTest {
     RUNNER
         .withPropertyValues("holdfast.previous-url=" + PREVIOUS)
         .withBean(WithPermits.class)
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription())
-                    .contains("cannot use permits"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription())
+                .contains("cannot use permits"));
   }
 }

@@ -31,39 +31,34 @@ class StoreChoiceTest {
   /** Creates no client, so that nothing connects to the made-up addresses. */
   private static final ApplicationContextRunner OFFLINE =
       TestContexts.withoutUrl()
-          .withInitializer(
-              context ->
-                  context.addBeanFactoryPostProcessor(
-                      beans -> beans.getBeanDefinition(StoreChoice.CLIENT_BEAN).setLazyInit(true)));
+          .withInitializer(context ->
+              context.addBeanFactoryPostProcessor(
+                  beans -> beans.getBeanDefinition(StoreChoice.CLIENT_BEAN).setLazyInit(true)));
 
   @Test
   void url_selectsTheStore() {
-    RUNNER.run(
-        context -> {
-          assertThat(TestContexts.client(context).store()).isEqualTo("memory://TestContexts");
-          assertThat(TestContexts.client(context).name()).isEqualTo("holdfast");
-        });
+    RUNNER.run(context -> {
+      assertThat(TestContexts.client(context).store()).isEqualTo("memory://TestContexts");
+      assertThat(TestContexts.client(context).name()).isEqualTo("holdfast");
+    });
   }
 
   @Test
   void missingStore_isExplainedByTheFailureAnalyzer() {
     TestContexts.withoutUrl()
-        .run(
-            context -> {
-              assertThat(context).hasFailed();
-              assertThat(TestContexts.analysis(context).getAction())
-                  .contains(
-                      "holdfast.url=redis://localhost:6379", "holdfast-spring-boot-starter-test");
-            });
+        .run(context -> {
+          assertThat(context).hasFailed();
+          assertThat(TestContexts.analysis(context).getAction())
+              .contains("holdfast.url=redis://localhost:6379", "holdfast-spring-boot-starter-test");
+        });
   }
 
   @Test
   void connectionDetailsBean_overridesTheUrl() {
     RUNNER
         .withBean(HoldfastConnectionDetails.class, () -> () -> "memory://details")
-        .run(
-            context ->
-                assertThat(TestContexts.client(context).store()).isEqualTo("memory://details"));
+        .run(context ->
+            assertThat(TestContexts.client(context).store()).isEqualTo("memory://details"));
   }
 
   @Test
@@ -90,17 +85,15 @@ class StoreChoiceTest {
             "spring.data.redis.password=p@ss/word",
             "spring.data.redis.database=3",
             "spring.data.redis.ssl.enabled=true")
-        .run(
-            context -> {
-              assertThat(context.getBean(StoreChoice.class).get().url())
-                  .isEqualTo("rediss://:p%40ss%2Fword@redis.internal:6380/3");
-            });
+        .run(context -> {
+          assertThat(context.getBean(StoreChoice.class).get().url())
+              .isEqualTo("rediss://:p%40ss%2Fword@redis.internal:6380/3");
+        });
     OFFLINE
         .withPropertyValues("spring.data.redis.port=6380")
-        .run(
-            context ->
-                assertThat(context.getBean(StoreChoice.class).get().url())
-                    .isEqualTo("redis://localhost:6380"));
+        .run(context ->
+            assertThat(context.getBean(StoreChoice.class).get().url())
+                .isEqualTo("redis://localhost:6380"));
     for (String host : List.of("::1", "[::1]")) {
       OFFLINE
           .withPropertyValues("spring.data.redis.host=" + host)
@@ -108,10 +101,9 @@ class StoreChoiceTest {
     }
     OFFLINE
         .withPropertyValues("spring.data.redis.cluster.nodes=a:1,b:2")
-        .run(
-            context ->
-                assertThat(context.getBean(StoreChoice.class).get().url())
-                    .isEqualTo("redis-cluster://a:1,b:2"));
+        .run(context ->
+            assertThat(context.getBean(StoreChoice.class).get().url())
+                .isEqualTo("redis-cluster://a:1,b:2"));
     OFFLINE
         .withPropertyValues(
             "spring.data.redis.sentinel.master=main",
@@ -119,16 +111,13 @@ class StoreChoiceTest {
             "spring.data.redis.sentinel.password=s",
             "spring.data.redis.database=2",
             "spring.data.redis.username=u")
-        .run(
-            context ->
-                assertThat(context.getBean(StoreChoice.class).get().url())
-                    .isEqualTo("redis-sentinel://u:@a:1,b:2/main?db=2&sentinelPassword=s"));
+        .run(context ->
+            assertThat(context.getBean(StoreChoice.class).get().url())
+                .isEqualTo("redis-sentinel://u:@a:1,b:2/main?db=2&sentinelPassword=s"));
     OFFLINE
         .withPropertyValues("spring.data.redis.url=redis://h:7")
-        .run(
-            context ->
-                assertThat(context.getBean(StoreChoice.class).get().url())
-                    .isEqualTo("redis://h:7"));
+        .run(context ->
+            assertThat(context.getBean(StoreChoice.class).get().url()).isEqualTo("redis://h:7"));
   }
 
   @ParameterizedTest
@@ -140,10 +129,9 @@ class StoreChoiceTest {
         .run(context -> assertThat(store(context).url()).isEqualTo("redis://h:6379"));
     empty
         .withPropertyValues("spring.data.redis.port=6380")
-        .run(
-            context ->
-                assertThatThrownBy(() -> store(context))
-                    .hasMessageMatching("(?s)holdfast.url.* is empty.*"));
+        .run(context ->
+            assertThatThrownBy(() -> store(context))
+                .hasMessageMatching("(?s)holdfast.url.* is empty.*"));
   }
 
   @ParameterizedTest
@@ -154,10 +142,9 @@ class StoreChoiceTest {
     OFFLINE
         .withInitializer(it -> it.getEnvironment().getPropertySources().addFirst(variables))
         .withPropertyValues("spring.data.redis.host=h")
-        .run(
-            context ->
-                assertThatThrownBy(() -> store(context))
-                    .hasMessageContainingAll("HOLDFAST_URL", "is empty"));
+        .run(context ->
+            assertThatThrownBy(() -> store(context))
+                .hasMessageContainingAll("HOLDFAST_URL", "is empty"));
   }
 
   @ParameterizedTest
@@ -187,11 +174,10 @@ class StoreChoiceTest {
   void customClient_replacesTheAutoConfiguredOne() {
     RUNNER
         .withBean("mine", LockClient.class, () -> LockClient.connect("memory://mine"))
-        .run(
-            context -> {
-              assertThat(context).hasSingleBean(LockClient.class);
-              assertThat(TestContexts.client(context).store()).isEqualTo("memory://mine");
-            });
+        .run(context -> {
+          assertThat(context).hasSingleBean(LockClient.class);
+          assertThat(TestContexts.client(context).store()).isEqualTo("memory://mine");
+        });
   }
 
   @Test
@@ -235,11 +221,10 @@ class StoreChoiceTest {
             context -> assertThat(store(context).url()).isEqualTo("redis://u:p%40ss%2Fword@h:7/1"));
     RUNNER
         .withPropertyValues("holdfast.password=p", "holdfast.url=redis://:other@h:7")
-        .run(
-            context ->
-                assertThat(TestContexts.analysis(context).getDescription())
-                    .contains("holdfast.password")
-                    .doesNotContain("other"));
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription())
+                .contains("holdfast.password")
+                .doesNotContain("other"));
   }
 
   @Test
@@ -256,10 +241,9 @@ class StoreChoiceTest {
   void sslBundle_besideAPlainApplicationRedis_isRefused() {
     OFFLINE
         .withPropertyValues("holdfast.ssl.bundle=mine", "spring.data.redis.host=h")
-        .run(
-            context ->
-                assertThatThrownBy(() -> store(context))
-                    .hasStackTraceContaining("holdfast.ssl.bundle cannot be combined"));
+        .run(context ->
+            assertThatThrownBy(() -> store(context))
+                .hasStackTraceContaining("holdfast.ssl.bundle cannot be combined"));
   }
 
   private static Store store(AssertableApplicationContext context) {

@@ -43,11 +43,10 @@ class StoreOriginTest {
   }
 
   private static void assertAction(ApplicationContextRunner runner, String... parts) {
-    runner.run(
-        context ->
-            assertThat(TestContexts.analysis(context).getAction())
-                .contains(parts)
-                .doesNotContain("s3cret"));
+    runner.run(context ->
+        assertThat(TestContexts.analysis(context).getAction())
+            .contains(parts)
+            .doesNotContain("s3cret"));
   }
 
   private static ApplicationContextRunner with(PropertySource<?> source) {

@@ -49,13 +49,11 @@ class RetryRecipeTest {
       Boot3Charges charges = app.getBean(Boot3Charges.class);
       InterceptedJdbc jdbc = app.getBean(InterceptedJdbc.class);
       jdbc.execute("CREATE TABLE account AS SELECT 1 id, 1000 balance");
-      jdbc.beforeNextUpdate.set(
-          () -> {
-            assertThat(operator.lock("account:1").forceUnlock()).isTrue();
-            CompletableFuture.runAsync(
-                    () -> charges.charge(1, 100), task -> new Thread(task).start())
-                .join();
-          });
+      jdbc.beforeNextUpdate.set(() -> {
+        assertThat(operator.lock("account:1").forceUnlock()).isTrue();
+        CompletableFuture.runAsync(() -> charges.charge(1, 100), task -> new Thread(task).start())
+            .join();
+      });
 
       charges.charge(1, 1);
 

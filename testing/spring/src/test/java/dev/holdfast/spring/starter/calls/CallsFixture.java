@@ -92,14 +92,13 @@ abstract class CallsFixture {
   }
 
   void inTransaction(ThrowingCallable work) {
-    transaction.executeWithoutResult(
-        status -> {
-          try {
-            work.call();
-          } catch (Throwable failure) {
-            ReflectionUtils.rethrowRuntimeException(failure);
-          }
-        });
+    transaction.executeWithoutResult(status -> {
+      try {
+        work.call();
+      } catch (Throwable failure) {
+        ReflectionUtils.rethrowRuntimeException(failure);
+      }
+    });
   }
 
   List<String> held() {

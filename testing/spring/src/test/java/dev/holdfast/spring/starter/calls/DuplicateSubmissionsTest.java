@@ -91,11 +91,10 @@ class DuplicateSubmissionsTest extends CallsFixture {
 
   private void sellAnd(Runnable more) {
     try {
-      transaction.executeWithoutResult(
-          status -> {
-            sell();
-            more.run();
-          });
+      transaction.executeWithoutResult(status -> {
+        sell();
+        more.run();
+      });
     } catch (RuntimeException failure) {
       Locks.currentLease().orElseThrow().holdAtLeast(Duration.ZERO);
       throw failure;

@@ -86,30 +86,29 @@ class EarlyReleaseTest extends CallsFixture {
   private void make(Mistake mistake) {
     DistributedLock lock = locks().lock("a");
     DistributedLock both = locks().multiLock(List.of(lock, locks().lock("b")));
-    inTransaction(
-        () -> {
-          switch (mistake) {
-            case UNLOCK -> locked(lock, this::sell);
-            case CLOSE -> sellUnder(lock).close();
-            case CLOSE_ASYNC -> sellUnder(lock).closeAsync().join();
-            case MULTI_UNLOCK -> locked(both, this::sell);
-            case MULTI_CLOSE -> sellUnder(both).close();
-            case TWO_LOCKS -> {
-              Lease outer = locks().lock("b").acquire(ZERO);
-              sellUnder(lock).close();
-              outer.close();
-            }
-            case AFTER_ANOTHER_TRANSACTION -> {
-              locked(lock, () -> newTransaction.executeWithoutResult(status -> {}));
-              locked(lock, this::sell);
-            }
-            case ELAPSED_HOLD -> locked(lock.atLeast(MOMENT), this::sellSlowly);
-            case TEMPLATE_ELAPSED_HOLD ->
-                holdfast.lock("a").atLeast(MOMENT).waitFor(HOUR).run(this::sellSlowly);
-            case TEMPLATE -> holdfast.lock("a").run(this::sell);
-            case JOINING_TEMPLATE -> holdfast.lock("a").inTransaction(transaction).run(this::sell);
-          }
-        });
+    inTransaction(() -> {
+      switch (mistake) {
+        case UNLOCK -> locked(lock, this::sell);
+        case CLOSE -> sellUnder(lock).close();
+        case CLOSE_ASYNC -> sellUnder(lock).closeAsync().join();
+        case MULTI_UNLOCK -> locked(both, this::sell);
+        case MULTI_CLOSE -> sellUnder(both).close();
+        case TWO_LOCKS -> {
+          Lease outer = locks().lock("b").acquire(ZERO);
+          sellUnder(lock).close();
+          outer.close();
+        }
+        case AFTER_ANOTHER_TRANSACTION -> {
+          locked(lock, () -> newTransaction.executeWithoutResult(status -> {}));
+          locked(lock, this::sell);
+        }
+        case ELAPSED_HOLD -> locked(lock.atLeast(MOMENT), this::sellSlowly);
+        case TEMPLATE_ELAPSED_HOLD ->
+            holdfast.lock("a").atLeast(MOMENT).waitFor(HOUR).run(this::sellSlowly);
+        case TEMPLATE -> holdfast.lock("a").run(this::sell);
+        case JOINING_TEMPLATE -> holdfast.lock("a").inTransaction(transaction).run(this::sell);
+      }
+    });
   }
 
   @ParameterizedTest
@@ -152,18 +151,16 @@ class EarlyReleaseTest extends CallsFixture {
   @Test
   void newTransactionOfACompletionCallback_isObservedSeparately() {
     start();
-    inTransaction(
-        () -> {
-          TransactionSynchronizationManager.registerSynchronization(
-              new TransactionSynchronization() {
-                @Override
-                public void afterCompletion(int status) {
-                  newTransaction.executeWithoutResult(
-                      inner -> locked(locks().lock("b"), () -> sell()));
-                }
-              });
-          Locks.releaseAfterTransaction(sellUnder(locks().lock("a")));
-        });
+    inTransaction(() -> {
+      TransactionSynchronizationManager.registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+              newTransaction.executeWithoutResult(inner -> locked(locks().lock("b"), () -> sell()));
+            }
+          });
+      Locks.releaseAfterTransaction(sellUnder(locks().lock("a")));
+    });
     assertThat(log.lines()).singleElement().asString().contains("releases a lock before");
   }
 
@@ -189,21 +186,19 @@ class EarlyReleaseTest extends CallsFixture {
       case REENTRANT_TEMPLATE -> call.inTransaction(transaction).run(() -> call.run(this::sell));
       case COOLDOWN -> inTransaction(() -> locked(lock.atLeast(HOUR), this::sell));
       case LATE_COOLDOWN ->
-          inTransaction(
-              () -> {
-                try (Lease lease = sellUnder(lock)) {
-                  lease.holdAtLeast(HOUR);
-                }
-              });
+          inTransaction(() -> {
+            try (Lease lease = sellUnder(lock)) {
+              lease.holdAtLeast(HOUR);
+            }
+          });
       case TEMPLATE_COOLDOWN ->
           inTransaction(() -> call.atLeast(HOUR).waitFor(ZERO).run(this::sell));
       case PERMIT ->
-          inTransaction(
-              () -> {
-                locks().semaphore("s").trySetPermits(2);
-                locks().semaphore("s").acquire().close();
-                sell();
-              });
+          inTransaction(() -> {
+            locks().semaphore("s").trySetPermits(2);
+            locks().semaphore("s").acquire().close();
+            sell();
+          });
       case TEMPLATE_PERMIT -> {
         other.semaphore("a").trySetPermits(1);
         inTransaction(() -> call.permits(2).run(this::sell));
@@ -220,16 +215,13 @@ class EarlyReleaseTest extends CallsFixture {
       case REQUIRES_NEW -> inTransaction(() -> locked(lock, this::sellSeparately));
       case TEMPLATE_REQUIRES_NEW -> inTransaction(() -> call.run(this::sellSeparately));
       case MULTI_REQUIRES_NEW ->
-          inTransaction(
-              () ->
-                  locked(
-                      locks().multiLock(List.of(lock, locks().lock("b"))), this::sellSeparately));
+          inTransaction(() ->
+              locked(locks().multiLock(List.of(lock, locks().lock("b"))), this::sellSeparately));
       case READ_LOCK ->
-          inTransaction(
-              () -> {
-                locked(locks().readWriteLock("a").readLock(), () -> {});
-                sell();
-              });
+          inTransaction(() -> {
+            locked(locks().readWriteLock("a").readLock(), () -> {});
+            sell();
+          });
       case DEFERRED -> inTransaction(() -> Locks.releaseAfterTransaction(sellUnder(lock)));
       case AFTER_COMMIT -> inTransaction(() -> closeAfterCommit(sellUnder(lock)));
       case TEMPLATE_KEPT ->
@@ -237,13 +229,12 @@ class EarlyReleaseTest extends CallsFixture {
       case TEMPLATE_CONFIRMED ->
           inTransaction(() -> call.release(Locked.Release.AFTER_METHOD).run(this::sell));
       case ELECTION ->
-          inTransaction(
-              () -> {
-                try (var election = locks().election("e")) {
-                  assertThat(election.campaign().isHeld()).isTrue();
-                  sell();
-                }
-              });
+          inTransaction(() -> {
+            try (var election = locks().election("e")) {
+              assertThat(election.campaign().isHeld()).isTrue();
+              sell();
+            }
+          });
     }
     assertThat(sales()).isOne();
     assertThat(log.lines()).noneMatch(it -> it.startsWith("WARNING"));

@@ -145,11 +145,10 @@ class ExemptionsTest extends CallsFixture {
     start(EXEMPT + "ExemptionsTest.refreshToken");
     for (int i = 0; i < 12; i++) {
       transaction.setName("com.shop.Orders.step" + i);
-      inTransaction(
-          () -> {
-            refreshToken();
-            sell();
-          });
+      inTransaction(() -> {
+        refreshToken();
+        sell();
+      });
     }
     assertThat(sales()).isEqualTo(12);
     assertThat(warnings()).isEmpty();
@@ -160,11 +159,10 @@ class ExemptionsTest extends CallsFixture {
   void exemptRelease_hidesNoOtherInItsTransaction(String transactionalMethod) {
     start(EXEMPT + "ExemptionsTest.refreshToken");
     transaction.setName(getClass().getName() + "." + transactionalMethod);
-    inTransaction(
-        () -> {
-          refreshToken();
-          sellAndCloseEarly();
-        });
+    inTransaction(() -> {
+      refreshToken();
+      sellAndCloseEarly();
+    });
     assertThat(warnings())
         .singleElement()
         .asString()

@@ -159,13 +159,11 @@ class HoldfastTemplateTest extends CallsFixture {
     start();
     IOException failure = new IOException();
     var call = holdfast.lock("a").inTransaction(transaction);
-    assertThatThrownBy(
-            () ->
-                call.callChecked(
-                    () -> {
-                      sell();
-                      throw failure;
-                    }))
+    assertThatThrownBy(() ->
+            call.callChecked(() -> {
+              sell();
+              throw failure;
+            }))
         .isSameAs(failure);
     assertThat(sales()).isZero();
     assertThat(held()).isEmpty();

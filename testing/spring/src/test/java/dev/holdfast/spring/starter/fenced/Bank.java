@@ -311,11 +311,10 @@ final class Bank extends AbstractBank {
                 return bean;
               }
             });
-    app.addBeanFactoryPostProcessor(
-        beans -> {
-          beans.getBeanDefinition("transactionManager").setPrimary(true);
-          beans.getBeanDefinition("dataSource").setPrimary(true);
-        });
+    app.addBeanFactoryPostProcessor(beans -> {
+      beans.getBeanDefinition("transactionManager").setPrimary(true);
+      beans.getBeanDefinition("dataSource").setPrimary(true);
+    });
   }
 
   @Override

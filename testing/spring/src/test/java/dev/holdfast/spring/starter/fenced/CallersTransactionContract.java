@@ -231,24 +231,21 @@ abstract class CallersTransactionContract {
   }
 
   private void depositAndLoseLock(BiConsumer<String, Runnable> locked) {
-    afterEarlierStatements(
-        () -> {
-          locked.accept(id, this::deposit);
-          loseLock();
-        });
+    afterEarlierStatements(() -> {
+      locked.accept(id, this::deposit);
+      loseLock();
+    });
   }
 
   @Test
   void successorsToken_rejectsTheCallersCommit_whileItsLeaseLooksValid() {
-    assertThatThrownBy(
-            () ->
-                bank.transaction(
-                    () -> {
-                      calls.fenced(id, this::deposit);
-                      bank.add(other, 1);
-                      bank.recordHigherToken(id);
-                      assertThat(lease.isHeld()).isTrue();
-                    }))
+    assertThatThrownBy(() ->
+            bank.transaction(() -> {
+              calls.fenced(id, this::deposit);
+              bank.add(other, 1);
+              bank.recordHigherToken(id);
+              assertThat(lease.isHeld()).isTrue();
+            }))
         .isInstanceOf(FencedRollbackException.class);
     assertBalances(0, 0);
   }
@@ -266,14 +263,12 @@ abstract class CallersTransactionContract {
 
   @Test
   void everyLockOfTheTransaction_isCheckedAtItsCommit() {
-    assertThatThrownBy(
-            () ->
-                bank.transaction(
-                    () -> {
-                      calls.fenced(id, () -> {});
-                      calls.fencedAll(List.of(other, other + "2"), () -> bank.deposit(other, 1));
-                      bank.recordHigherToken(id);
-                    }))
+    assertThatThrownBy(() ->
+            bank.transaction(() -> {
+              calls.fenced(id, () -> {});
+              calls.fencedAll(List.of(other, other + "2"), () -> bank.deposit(other, 1));
+              bank.recordHigherToken(id);
+            }))
         .isInstanceOf(FencedRollbackException.class);
     assertBalances(0, 0);
   }
@@ -304,14 +299,13 @@ abstract class CallersTransactionContract {
 
   @Test
   void overlappingCalls_joinOneTransaction() {
-    afterEarlierStatements(
-        () -> {
-          calls.fenced(id, this::deposit);
-          calls.fencedAll(List.of(id, other), () -> bank.deposit(id, 1));
-          calls.fenced(id, () -> calls.fenced(other + "2", this::deposit));
-          bank.calls.transactional(id, this::deposit);
-          assertThat(client.status().held()).hasSize(3);
-        });
+    afterEarlierStatements(() -> {
+      calls.fenced(id, this::deposit);
+      calls.fencedAll(List.of(id, other), () -> bank.deposit(id, 1));
+      calls.fenced(id, () -> calls.fenced(other + "2", this::deposit));
+      bank.calls.transactional(id, this::deposit);
+      assertThat(client.status().held()).hasSize(3);
+    });
     assertBalances(4, 1);
     assertThat(bank.currentToken(other)).isPositive();
   }
@@ -373,31 +367,26 @@ abstract class CallersTransactionContract {
           deposit();
           loseLock();
         };
-    assertThatThrownBy(
-            () ->
-                bank.transaction(
-                    () ->
-                        assertThatThrownBy(() -> calls.fenced(id, loses))
-                            .isInstanceOf(FencedRollbackException.class)))
+    assertThatThrownBy(() ->
+            bank.transaction(() ->
+                assertThatThrownBy(() -> calls.fenced(id, loses))
+                    .isInstanceOf(FencedRollbackException.class)))
         .isInstanceOf(FencedRollbackException.class);
     assertBalances(0, 0);
   }
 
   @Test
   void pausedCallerWhoseSessionWasEnded_learnsOfTheLoss() {
-    assertThatThrownBy(
-            () ->
-                bank.transaction(
-                    () -> {
-                      calls.fenced(id, this::deposit);
-                      try {
-                        database.kill(
-                            DataSourceUtils.getConnection(bank.jdbc.getDataSource()), url);
-                      } catch (SQLException e) {
-                        throw new AssertionError(e);
-                      }
-                      loseLock();
-                    }))
+    assertThatThrownBy(() ->
+            bank.transaction(() -> {
+              calls.fenced(id, this::deposit);
+              try {
+                database.kill(DataSourceUtils.getConnection(bank.jdbc.getDataSource()), url);
+              } catch (SQLException e) {
+                throw new AssertionError(e);
+              }
+              loseLock();
+            }))
         .isInstanceOf(FencedRollbackException.class);
     assertBalances(0, 0);
   }
@@ -437,18 +426,15 @@ abstract class CallersTransactionContract {
 
   @Test
   void requiresNew_reentersTheLock_andCommitsOnItsOwn() {
-    bank.transaction(
-        () -> {
-          calls.fenced(id, this::deposit);
-          bank.calls.requiresNew(id, () -> bank.deposit(other, 1));
-          calls.requiresNew(id, () -> bank.deposit(other, 1));
-          bank.transaction(
-              Propagation.REQUIRES_NEW,
-              false,
-              () -> calls.fenced(id, () -> bank.deposit(other, 1)));
-          assertBalances(0, 3);
-          assertThat(lease.isHeld()).isTrue();
-        });
+    bank.transaction(() -> {
+      calls.fenced(id, this::deposit);
+      bank.calls.requiresNew(id, () -> bank.deposit(other, 1));
+      calls.requiresNew(id, () -> bank.deposit(other, 1));
+      bank.transaction(
+          Propagation.REQUIRES_NEW, false, () -> calls.fenced(id, () -> bank.deposit(other, 1)));
+      assertBalances(0, 3);
+      assertThat(lease.isHeld()).isTrue();
+    });
     assertBalances(1, 3);
   }
 
@@ -456,17 +442,16 @@ abstract class CallersTransactionContract {
   void requiresNew_doesNotWaitForTheGuardRowThatItsCallerHasLocked() {
     String third = bank.openAccount();
     Runnable fencedWrite = () -> bank.calls.requiresNew(id, () -> bank.add(third, 1));
-    afterEarlierStatements(
-        () -> {
-          calls.fenced(id, () -> bank.add(id, 1));
-          bank.calls.requiresNew(id, () -> bank.balance(third));
-          bank.transaction(Propagation.REQUIRES_NEW, false, () -> bank.add(third, 10));
-          if (store.hasGuardTable()) {
-            assertThatThrownBy(fencedWrite::run).hasMessageContaining("second transaction");
-          } else {
-            fencedWrite.run();
-          }
-        });
+    afterEarlierStatements(() -> {
+      calls.fenced(id, () -> bank.add(id, 1));
+      bank.calls.requiresNew(id, () -> bank.balance(third));
+      bank.transaction(Propagation.REQUIRES_NEW, false, () -> bank.add(third, 10));
+      if (store.hasGuardTable()) {
+        assertThatThrownBy(fencedWrite::run).hasMessageContaining("second transaction");
+      } else {
+        fencedWrite.run();
+      }
+    });
     assertBalances(1, 1);
     assertThat(bank.committedBalance(third)).isEqualTo(store.hasGuardTable() ? 10 : 11);
   }
@@ -477,16 +462,14 @@ abstract class CallersTransactionContract {
         access == Access.JDBC && store.hasGuardTable(), "Only for another store or access library");
     TransactionTemplate nested = new TransactionTemplate(bank.manager);
     nested.setPropagationBehavior(Propagation.NESTED.value());
-    afterEarlierStatements(
-        () -> {
-          nested.executeWithoutResult(
-              status -> {
-                calls.fenced(id, this::deposit);
-                status.setRollbackOnly();
-              });
-          calls.fenced(id, this::deposit);
-          assertThat(Bank.acceptedToken(bank.jdbc, id)).isEqualTo(lease.fencingToken());
-        });
+    afterEarlierStatements(() -> {
+      nested.executeWithoutResult(status -> {
+        calls.fenced(id, this::deposit);
+        status.setRollbackOnly();
+      });
+      calls.fenced(id, this::deposit);
+      assertThat(Bank.acceptedToken(bank.jdbc, id)).isEqualTo(lease.fencingToken());
+    });
     assertBalances(1, 1);
   }
 
@@ -518,17 +501,16 @@ abstract class CallersTransactionContract {
         };
     bank.spy.beforeAutoCommit = nextHolder;
 
-    bank.transaction(
-        () -> {
-          if (phase.equals("afterCommit")) {
-            Bank.afterCommit(callback);
-          } else {
-            Bank.afterCompletion(callback);
-          }
-          if (alreadyKept) {
-            calls.unfenced(id, () -> {});
-          }
-        });
+    bank.transaction(() -> {
+      if (phase.equals("afterCommit")) {
+        Bank.afterCommit(callback);
+      } else {
+        Bank.afterCompletion(callback);
+      }
+      if (alreadyKept) {
+        calls.unfenced(id, () -> {});
+      }
+    });
     nextHolder.run();
 
     assertThat(uncommittedAtRelease).containsOnly(0);
@@ -537,16 +519,14 @@ abstract class CallersTransactionContract {
 
   @Test
   void commitCallbacks_areNotFencedByTheEndedTransaction() {
-    bank.transaction(
-        () -> {
-          calls.fenced(id, this::deposit);
-          Bank.afterCommit(
-              () ->
-                  assertThatThrownBy(() -> calls.fenced(id, this::deposit))
-                      .hasMessageContaining("commit callback"));
-          Bank.afterCompletion(() -> bank.add(other, 1));
-          Bank.afterCompletion(() -> bank.calls.requiresNew(id, this::deposit));
-        });
+    bank.transaction(() -> {
+      calls.fenced(id, this::deposit);
+      Bank.afterCommit(() ->
+          assertThatThrownBy(() -> calls.fenced(id, this::deposit))
+              .hasMessageContaining("commit callback"));
+      Bank.afterCompletion(() -> bank.add(other, 1));
+      Bank.afterCompletion(() -> bank.calls.requiresNew(id, this::deposit));
+    });
     assertBalances(2, 1);
   }
 }

@@ -36,12 +36,11 @@ class CallersTransactionTest {
             .start()) {
       JoiningCalls calls = bank.context.getBean(JoiningCalls.class);
       String id = bank.openAccount();
-      bank.transaction(
-          () -> {
-            assertThatThrownBy(() -> calls.requiresNew(id, () -> bank.deposit(id, 1)))
-                .isInstanceOf(CannotCreateTransactionException.class);
-            calls.fenced(id, () -> bank.deposit(id, 10));
-          });
+      bank.transaction(() -> {
+        assertThatThrownBy(() -> calls.requiresNew(id, () -> bank.deposit(id, 1)))
+            .isInstanceOf(CannotCreateTransactionException.class);
+        calls.fenced(id, () -> bank.deposit(id, 10));
+      });
       assertThat(bank.committedBalance(id)).isEqualTo(10);
     }
   }
@@ -102,13 +101,12 @@ class CallersTransactionTest {
       JoiningCalls calls = bank.context.getBean(JoiningCalls.class);
       String id = bank.openAccount();
 
-      bank.transaction(
-          () -> {
-            for (int i = 0; i < locks; i++) {
-              String item = "item" + i;
-              calls.fenced(id, () -> calls.fenced(item, () -> bank.add(id, 1)));
-            }
-          });
+      bank.transaction(() -> {
+        for (int i = 0; i < locks; i++) {
+          String item = "item" + i;
+          calls.fenced(id, () -> calls.fenced(item, () -> bank.add(id, 1)));
+        }
+      });
 
       assertThat(bank.committedBalance(id)).isEqualTo(locks);
       assertThat(checks).hasValueBetween(locks, 40 * locks);

@@ -83,43 +83,41 @@ class DataSourceBeansTest {
   @MethodSource("sources")
   void bean_keepsItsType_andSharesTransactionsWithTheOriginal(DataSource original) {
     runner(original)
-        .run(
-            context -> {
-              DataSource bean = context.getBean(DataSource.class);
-              if (!Modifier.isPrivate(original.getClass().getModifiers())) {
-                assertThat(bean).isInstanceOf(original.getClass());
-              }
-              Calls calls = context.getBean(Calls.class);
-              JdbcTemplate jdbc = new JdbcTemplate(bean);
-              jdbc.execute("CREATE TABLE note (id INT)");
-              Runnable write =
-                  () -> {
-                    jdbc.update("INSERT INTO note VALUES (1)");
-                    new JdbcTemplate(original).update("INSERT INTO note VALUES (2)");
-                  };
-              calls.transactional("k", write);
-              calls.programmatic(
-                  "k",
-                  () -> {
-                    calls.transactional("k", write);
-                    write.run();
-                  });
-              Runnable writeThenRaiseToken =
-                  () -> {
-                    write.run();
-                    jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
-                  };
-              assertThatThrownBy(() -> calls.transactional("k", writeThenRaiseToken))
-                  .isInstanceOf(FencedRollbackException.class);
-              jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
-              for (DataSource source : new DataSource[] {bean, original}) {
-                Runnable autoCommitWrite =
-                    () -> new JdbcTemplate(source).update("DELETE FROM note");
-                assertThatThrownBy(() -> calls.programmatic("k", autoCommitWrite))
-                    .isInstanceOf(FencedRollbackException.class);
-              }
-              assertThat(jdbc.queryForList("SELECT id FROM note")).hasSize(6);
-            });
+        .run(context -> {
+          DataSource bean = context.getBean(DataSource.class);
+          if (!Modifier.isPrivate(original.getClass().getModifiers())) {
+            assertThat(bean).isInstanceOf(original.getClass());
+          }
+          Calls calls = context.getBean(Calls.class);
+          JdbcTemplate jdbc = new JdbcTemplate(bean);
+          jdbc.execute("CREATE TABLE note (id INT)");
+          Runnable write =
+              () -> {
+                jdbc.update("INSERT INTO note VALUES (1)");
+                new JdbcTemplate(original).update("INSERT INTO note VALUES (2)");
+              };
+          calls.transactional("k", write);
+          calls.programmatic(
+              "k",
+              () -> {
+                calls.transactional("k", write);
+                write.run();
+              });
+          Runnable writeThenRaiseToken =
+              () -> {
+                write.run();
+                jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
+              };
+          assertThatThrownBy(() -> calls.transactional("k", writeThenRaiseToken))
+              .isInstanceOf(FencedRollbackException.class);
+          jdbc.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
+          for (DataSource source : new DataSource[] {bean, original}) {
+            Runnable autoCommitWrite = () -> new JdbcTemplate(source).update("DELETE FROM note");
+            assertThatThrownBy(() -> calls.programmatic("k", autoCommitWrite))
+                .isInstanceOf(FencedRollbackException.class);
+          }
+          assertThat(jdbc.queryForList("SELECT id FROM note")).hasSize(6);
+        });
   }
 
   @Test
@@ -131,20 +129,19 @@ class DataSourceBeansTest {
             FencingStartupTest.Transactions.class,
             Calls.class)
         .withPropertyValues("holdfast.url=memory:")
-        .run(
-            context -> {
-              assertThat(context.getBean(DataSource.class))
-                  .isExactlyInstanceOf(DelegatingDataSource.class);
-              JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
-              TransactionTemplate suspending =
-                  new TransactionTemplate(context.getBean(DataSourceTransactionManager.class));
-              suspending.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
-              context
-                  .getBean(Calls.class)
-                  .transactional(
-                      "k", () -> suspending.executeWithoutResult(it -> jdbc.execute("SELECT 1")));
-              assertThat(Bank.acceptedToken(jdbc, "k")).isPositive();
-            });
+        .run(context -> {
+          assertThat(context.getBean(DataSource.class))
+              .isExactlyInstanceOf(DelegatingDataSource.class);
+          JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+          TransactionTemplate suspending =
+              new TransactionTemplate(context.getBean(DataSourceTransactionManager.class));
+          suspending.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+          context
+              .getBean(Calls.class)
+              .transactional(
+                  "k", () -> suspending.executeWithoutResult(it -> jdbc.execute("SELECT 1")));
+          assertThat(Bank.acceptedToken(jdbc, "k")).isPositive();
+        });
   }
 
   /** Wraps the data source later than Holdfast does, as a tracing library may. */
@@ -184,14 +181,13 @@ class DataSourceBeansTest {
   @Test
   void pool_recognizesTheConnectionsOfItsProxy() {
     runner(pool())
-        .run(
-            context -> {
-              HikariDataSource bean = (HikariDataSource) context.getBean(DataSource.class);
-              Connection connection = bean.getConnection();
-              Connection physical = connection.unwrap(JdbcConnection.class);
-              bean.evictConnection(connection);
-              await().until(physical::isClosed);
-            });
+        .run(context -> {
+          HikariDataSource bean = (HikariDataSource) context.getBean(DataSource.class);
+          Connection connection = bean.getConnection();
+          Connection physical = connection.unwrap(JdbcConnection.class);
+          bean.evictConnection(connection);
+          await().until(physical::isClosed);
+        });
   }
 
   @ParameterizedTest
@@ -206,10 +202,9 @@ class DataSourceBeansTest {
   void invalidTimeout_failsStartup(String setting) {
     runner(new DriverManagerDataSource(url()))
         .withPropertyValues("holdfast.fencing." + setting)
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .hasMessageContaining("holdfast.fencing." + setting.split("=", -1)[0]));
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .hasMessageContaining("holdfast.fencing." + setting.split("=", -1)[0]));
   }
 }

@@ -68,13 +68,12 @@ class DirectConnectionTest {
 
   private Runnable on(Work work) {
     return () ->
-        bank.jdbc.execute(
-            (Connection connection) -> {
-              try (Statement statement = connection.createStatement()) {
-                work.run(connection, statement);
-              }
-              return true;
-            });
+        bank.jdbc.execute((Connection connection) -> {
+          try (Statement statement = connection.createStatement()) {
+            work.run(connection, statement);
+          }
+          return true;
+        });
   }
 
   private void write(Work work) {
@@ -169,19 +168,17 @@ class DirectConnectionTest {
               statement.execute(ADD);
             },
             (connection, statement) ->
-                CompletableFuture.runAsync(
-                        () ->
-                            new JdbcTemplate(new SingleConnectionDataSource(connection, true))
-                                .execute(ADD))
+                CompletableFuture.runAsync(() ->
+                        new JdbcTemplate(new SingleConnectionDataSource(connection, true))
+                            .execute(ADD))
                     .join());
 
     for (Work program : programs) {
-      write(
-          (connection, statement) -> {
-            assertThat(connection.getAutoCommit()).isFalse();
-            program.run(connection, statement);
-            connection.rollback();
-          });
+      write((connection, statement) -> {
+        assertThat(connection.getAutoCommit()).isFalse();
+        program.run(connection, statement);
+        connection.rollback();
+      });
     }
     write((connection, statement) -> {});
 
@@ -254,18 +251,17 @@ class DirectConnectionTest {
                   }
                 });
 
-    programs.forEach(
-        (name, program) -> {
-          Runnable stale =
-              () -> {
-                bank.add("a", 1);
-                on(program).run();
-                bank.recordHigherToken(name);
-              };
-          assertThatThrownBy(() -> bank.calls.transactional(name, stale))
-              .as(name)
-              .isInstanceOf(FencedRollbackException.class);
-        });
+    programs.forEach((name, program) -> {
+      Runnable stale =
+          () -> {
+            bank.add("a", 1);
+            on(program).run();
+            bank.recordHigherToken(name);
+          };
+      assertThatThrownBy(() -> bank.calls.transactional(name, stale))
+          .as(name)
+          .isInstanceOf(FencedRollbackException.class);
+    });
 
     assertThat(bank.committedBalance("a")).isZero();
   }
@@ -358,19 +354,17 @@ class DirectConnectionTest {
     assertThatThrownBy(() -> bank.calls.readOnly("a", () -> bank.add("a", 1)))
         .hasMessageMatching("(?is).*read.only.*");
     bank.calls.readOnly("a", () -> {});
-    write(
-        (connection, statement) -> {
-          assertThat(number("SELECT @@wait_timeout")).isEqualTo(77);
-          statement.executeUpdate(ADD);
-        });
-    assertThatThrownBy(
-            () ->
-                bank.calls.readOnly(
-                    "a",
-                    () -> {
-                      bank.balance("a");
-                      bank.recordHigherToken("a");
-                    }))
+    write((connection, statement) -> {
+      assertThat(number("SELECT @@wait_timeout")).isEqualTo(77);
+      statement.executeUpdate(ADD);
+    });
+    assertThatThrownBy(() ->
+            bank.calls.readOnly(
+                "a",
+                () -> {
+                  bank.balance("a");
+                  bank.recordHigherToken("a");
+                }))
         .isInstanceOf(FencedRollbackException.class);
 
     assertThat(bank.committedBalance("a")).isOne();

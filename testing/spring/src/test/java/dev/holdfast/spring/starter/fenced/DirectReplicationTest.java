@@ -116,14 +116,13 @@ class DirectReplicationTest {
     List<Map<String, Object>> before = guardRows(target);
     Runnable read = () -> assertThat(bank.balance("a")).isEqualTo(3);
     Throwable thrown =
-        catchThrowable(
-            () -> {
-              switch (call) {
-                case "readOnly" -> bank.calls.readOnly(id, read);
-                case "shared" -> bank.calls.shared(id, read);
-                default -> bank.calls.transactional(id, read);
-              }
-            });
+        catchThrowable(() -> {
+          switch (call) {
+            case "readOnly" -> bank.calls.readOnly(id, read);
+            case "shared" -> bank.calls.shared(id, read);
+            default -> bank.calls.transactional(id, read);
+          }
+        });
 
     assertThat(guardRows(target)).isEqualTo(before);
     String refused =

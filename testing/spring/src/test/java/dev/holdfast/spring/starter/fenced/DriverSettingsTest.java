@@ -153,10 +153,9 @@ class DriverSettingsTest {
           }
         }
       }
-      assertThatThrownBy(
-              () ->
-                  bank.calls.transactional(
-                      "a", () -> bank.deposit("a", 100, () -> bank.recordHigherToken("a"))))
+      assertThatThrownBy(() ->
+              bank.calls.transactional(
+                  "a", () -> bank.deposit("a", 100, () -> bank.recordHigherToken("a"))))
           .isInstanceOf(FencedRollbackException.class);
       assertThat(bank.committedBalance("a")).isEqualTo(store == Store.SQL ? 4 : 3);
     }

@@ -219,20 +219,18 @@ abstract class EquivalenceContract {
     bodies.put(
         "writes in listeners",
         run ->
-            bank.transaction(
-                () -> {
-                  run.deposit();
-                  Bank.afterCommit(() -> bank.add(run.audit, 1));
-                  Bank.afterCompletion(() -> bank.add(run.audit, 10));
-                  Bank.afterCompletion(run::read);
-                }));
+            bank.transaction(() -> {
+              run.deposit();
+              Bank.afterCommit(() -> bank.add(run.audit, 1));
+              Bank.afterCompletion(() -> bank.add(run.audit, 10));
+              Bank.afterCompletion(run::read);
+            }));
     bodies.put(
         "begins a transaction in a listener",
         run ->
-            bank.transaction(
-                () ->
-                    Bank.afterCompletion(
-                        () -> bank.transaction(Propagation.REQUIRES_NEW, false, run::deposit))));
+            bank.transaction(() ->
+                Bank.afterCompletion(
+                    () -> bank.transaction(Propagation.REQUIRES_NEW, false, run::deposit))));
     for (Propagation inner : Propagation.values()) {
       // Manual wiring leaves the data source unproxied, so NOT_SUPPORTED is rejected;
       // FencingContract tests that.
@@ -248,10 +246,9 @@ abstract class EquivalenceContract {
       bodies.put("audits in " + inner, audited);
       bodies.put(
           "audits in " + inner + " and throws",
-          audited.andThen(
-              run -> {
-                throw new IllegalArgumentException();
-              }));
+          audited.andThen(run -> {
+            throw new IllegalArgumentException();
+          }));
     }
     return bodies;
   }
@@ -276,22 +273,19 @@ abstract class EquivalenceContract {
   Stream<DynamicTest> fencing_changesNothing() {
     List<DynamicTest> tests = new ArrayList<>();
     openInView()
-        .forEach(
-            openInViewEnabled ->
-                METHODS.forEach(
-                    (transactionMode, method) ->
-                        tests.add(
-                            dynamicTest(
-                                title(openInViewEnabled, transactionMode),
-                                () ->
-                                    bodies()
-                                        .forEach(
-                                            (name, body) ->
-                                                withContext(
-                                                    name,
-                                                    () ->
-                                                        assertSameOutcome(
-                                                            openInViewEnabled, method, body)))))));
+        .forEach(openInViewEnabled ->
+            METHODS.forEach((transactionMode, method) ->
+                tests.add(
+                    dynamicTest(
+                        title(openInViewEnabled, transactionMode),
+                        () ->
+                            bodies()
+                                .forEach((name, body) ->
+                                    withContext(
+                                        name,
+                                        () ->
+                                            assertSameOutcome(
+                                                openInViewEnabled, method, body)))))));
     return tests.stream();
   }
 
@@ -322,14 +316,13 @@ abstract class EquivalenceContract {
     Map<String, Consumer<Run>> bodies = bodies();
     bodies.putAll(bodiesThatLoseTheLock());
     SoftAssertions softly = new SoftAssertions();
-    bodies.forEach(
-        (name, body) -> {
-          Outcome expected = new Run(true, openInViewEnabled).call(method, body);
-          for (Front front : Front.TEMPLATES) {
-            Outcome actual = new Run(front.service(bank), openInViewEnabled).call(method, body);
-            softly.assertThat(actual).as("%s: %s", front, name).isEqualTo(expected);
-          }
-        });
+    bodies.forEach((name, body) -> {
+      Outcome expected = new Run(true, openInViewEnabled).call(method, body);
+      for (Front front : Front.TEMPLATES) {
+        Outcome actual = new Run(front.service(bank), openInViewEnabled).call(method, body);
+        softly.assertThat(actual).as("%s: %s", front, name).isEqualTo(expected);
+      }
+    });
     softly.assertAll();
   }
 
@@ -381,15 +374,12 @@ abstract class EquivalenceContract {
   Stream<DynamicTest> requiresNew_commitsInsideTheCallersTransaction() {
     Method method = (service, id, work) -> bank.transaction(() -> service.requiresNew(id, work));
     return openInView()
-        .map(
-            openInViewEnabled ->
-                dynamicTest(
-                    title(openInViewEnabled),
-                    () ->
-                        assertThat(
-                                assertSameOutcome(openInViewEnabled, method, Run::deposit)
-                                    .balance())
-                            .isOne()));
+        .map(openInViewEnabled ->
+            dynamicTest(
+                title(openInViewEnabled),
+                () ->
+                    assertThat(assertSameOutcome(openInViewEnabled, method, Run::deposit).balance())
+                        .isOne()));
   }
 
   @TestFactory
@@ -431,14 +421,12 @@ abstract class EquivalenceContract {
   @TestFactory
   Stream<DynamicTest> poolOfTwo_servesTwoCalls() {
     return openInView()
-        .flatMap(
-            openInViewEnabled ->
-                Stream.of("REQUIRED", "read-only", "no transaction")
-                    .map(
-                        transactionMode ->
-                            dynamicTest(
-                                title(openInViewEnabled, transactionMode),
-                                () -> callTwice(openInViewEnabled, METHODS.get(transactionMode)))));
+        .flatMap(openInViewEnabled ->
+            Stream.of("REQUIRED", "read-only", "no transaction")
+                .map(transactionMode ->
+                    dynamicTest(
+                        title(openInViewEnabled, transactionMode),
+                        () -> callTwice(openInViewEnabled, METHODS.get(transactionMode)))));
   }
 
   private void callTwice(boolean openInViewEnabled, Method method) {
@@ -499,12 +487,11 @@ abstract class EquivalenceContract {
         // scenario.
         boolean all = store == Store.MEMORY || fault == Fault.LOCK_LOST;
         (all ? scenarios : Map.of("one transaction", deposit))
-            .forEach(
-                (scenario, body) ->
-                    tests.add(
-                        dynamicTest(
-                            title(openInViewEnabled, fault, scenario),
-                            () -> injectAtEachStep(openInViewEnabled, fault, body))));
+            .forEach((scenario, body) ->
+                tests.add(
+                    dynamicTest(
+                        title(openInViewEnabled, fault, scenario),
+                        () -> injectAtEachStep(openInViewEnabled, fault, body))));
       }
     }
     return tests.stream();

@@ -229,15 +229,14 @@ abstract class FencingContract {
 
   @Test
   void secondTransactionRejected_isAPartialCommit() {
-    assertThatThrownBy(
-            () ->
-                calls.programmatic(
-                    id,
-                    () -> {
-                      commitDeposit();
-                      recordHigherToken();
-                      commitDeposit();
-                    }))
+    assertThatThrownBy(() ->
+            calls.programmatic(
+                id,
+                () -> {
+                  commitDeposit();
+                  recordHigherToken();
+                  commitDeposit();
+                }))
         .isInstanceOf(PartialCommitException.class)
         .hasCauseInstanceOf(
             store.hasGuardTable() ? StaleTokenException.class : LockLostException.class);
@@ -292,14 +291,12 @@ abstract class FencingContract {
         () -> {
           read();
           long lowerToken = Bank.lease().fencingToken() - 1;
-          assertThatThrownBy(
-                  () ->
-                      bank.externalJdbc.execute(
-                          (Connection connection) -> {
-                            connection.setAutoCommit(false);
-                            JdbcGuard.create().check(connection, id, lowerToken);
-                            return true;
-                          }))
+          assertThatThrownBy(() ->
+                  bank.externalJdbc.execute((Connection connection) -> {
+                    connection.setAutoCommit(false);
+                    JdbcGuard.create().check(connection, id, lowerToken);
+                    return true;
+                  }))
               .isInstanceOf(StaleTokenException.class);
         });
   }
@@ -318,61 +315,56 @@ abstract class FencingContract {
 
   @Test
   void swallowedRejection_stillReachesTheCaller() {
-    assertRolledBack(
-        () ->
-            calls.programmatic(
-                id,
-                () -> {
-                  loseLock();
-                  assertThatThrownBy(this::commitDeposit)
-                      .isInstanceOf(FencedRollbackException.class);
-                }));
+    assertRolledBack(() ->
+        calls.programmatic(
+            id,
+            () -> {
+              loseLock();
+              assertThatThrownBy(this::commitDeposit).isInstanceOf(FencedRollbackException.class);
+            }));
   }
 
   @Test
   void sessionEndedByTheDatabase_isARollback() {
-    assertRolledBack(
-        () ->
-            calls.transactional(
-                id,
-                () -> {
-                  deposit();
-                  bank.spy.listener =
-                      (step, connection) -> {
-                        bank.spy.listener = SpyDataSource.NONE;
-                        database.kill(connection, url);
-                        bank.pool.getHikariPoolMXBean().softEvictConnections();
-                        loseLock();
-                      };
-                  bank.add(id, 1);
-                }));
+    assertRolledBack(() ->
+        calls.transactional(
+            id,
+            () -> {
+              deposit();
+              bank.spy.listener =
+                  (step, connection) -> {
+                    bank.spy.listener = SpyDataSource.NONE;
+                    database.kill(connection, url);
+                    bank.pool.getHikariPoolMXBean().softEvictConnections();
+                    loseLock();
+                  };
+              bank.add(id, 1);
+            }));
   }
 
   @Test
   void readOnlyTransaction_fencesOffEarlierHolders_andIsNotAPartialCommit() {
-    assertRolledBack(
-        () ->
-            calls.programmatic(
-                id,
-                () -> {
-                  bank.transaction(Propagation.REQUIRED, true, this::read);
-                  assertThat(acceptedToken()).isEqualTo(Bank.lease().fencingToken());
-                  recordHigherToken();
-                  bank.transaction(Propagation.REQUIRED, true, this::readAndFail);
-                }));
+    assertRolledBack(() ->
+        calls.programmatic(
+            id,
+            () -> {
+              bank.transaction(Propagation.REQUIRED, true, this::read);
+              assertThat(acceptedToken()).isEqualTo(Bank.lease().fencingToken());
+              recordHigherToken();
+              bank.transaction(Propagation.REQUIRED, true, this::readAndFail);
+            }));
   }
 
   /** MariaDB's driver and H2 treat the read-only flag only as a hint, and allow writes. */
   @Test
   void writeInAReadOnlyTransaction_isFencedToo() {
-    assertThatThrownBy(
-            () ->
-                calls.readOnly(
-                    id,
-                    () -> {
-                      bank.add(id, 5);
-                      recordHigherToken();
-                    }))
+    assertThatThrownBy(() ->
+            calls.readOnly(
+                id,
+                () -> {
+                  bank.add(id, 5);
+                  recordHigherToken();
+                }))
         .hasMessageFindingMatch("(?i)read.only|rolled back");
     assertThat(bank.committedBalance(id)).isZero();
   }
@@ -387,11 +379,10 @@ abstract class FencingContract {
 
   @Test
   void methodCalledBySecondListener_alsoCommitsFirstListenersWrite() {
-    bank.transaction(
-        () -> {
-          Bank.afterCommit(() -> bank.add(id, 1));
-          Bank.afterCompletion(() -> calls.programmatic(id, () -> bank.add(id, 10)));
-        });
+    bank.transaction(() -> {
+      Bank.afterCommit(() -> bank.add(id, 1));
+      Bank.afterCompletion(() -> calls.programmatic(id, () -> bank.add(id, 10)));
+    });
     assertThat(bank.committedBalance(id)).isEqualTo(11);
   }
 
@@ -400,12 +391,11 @@ abstract class FencingContract {
     assertRefused(
         "already open", () -> bank.transaction(() -> calls.transactional(id, this::deposit)));
     bank.transaction(() -> calls.requiresNew(id, this::deposit));
-    bank.transaction(
-        () -> {
-          assertThatThrownBy(() -> calls.requiresNew(id, this::depositWithAStaleToken))
-              .isInstanceOf(FencedRollbackException.class);
-          bank.deposit(id, 10);
-        });
+    bank.transaction(() -> {
+      assertThatThrownBy(() -> calls.requiresNew(id, this::depositWithAStaleToken))
+          .isInstanceOf(FencedRollbackException.class);
+      bank.deposit(id, 10);
+    });
     assertThat(bank.committedBalance(id)).isEqualTo(11);
   }
 
@@ -426,19 +416,18 @@ abstract class FencingContract {
         });
     assertThat(bank.committedBalance(id)).isOne();
     assertThat(bank.committedBalance(other)).isEqualTo(3);
-    assertRolledBack(
-        () ->
-            calls.transactional(
-                other,
-                () ->
-                    bank.transaction(
-                        Propagation.REQUIRES_NEW,
-                        false,
-                        () -> {
-                          id = bank.openAccount();
-                          deposit();
-                          bank.recordHigherToken(other);
-                        })));
+    assertRolledBack(() ->
+        calls.transactional(
+            other,
+            () ->
+                bank.transaction(
+                    Propagation.REQUIRES_NEW,
+                    false,
+                    () -> {
+                      id = bank.openAccount();
+                      deposit();
+                      bank.recordHigherToken(other);
+                    })));
   }
 
   private static JdbcTemplate jdbcFor(PlatformTransactionManager manager) {
@@ -473,11 +462,10 @@ abstract class FencingContract {
     calls.programmatic(
         id,
         () ->
-            nested.executeWithoutResult(
-                outer -> {
-                  nested.executeWithoutResult(TransactionStatus::setRollbackOnly);
-                  nested.executeWithoutResult(inner -> assertThat(inner.hasSavepoint()).isTrue());
-                }));
+            nested.executeWithoutResult(outer -> {
+              nested.executeWithoutResult(TransactionStatus::setRollbackOnly);
+              nested.executeWithoutResult(inner -> assertThat(inner.hasSavepoint()).isTrue());
+            }));
     assertThat(acceptedToken()).isPositive();
   }
 
@@ -486,23 +474,21 @@ abstract class FencingContract {
     assertRefused(
         "already open",
         () -> calls.transactional("other", () -> calls.transactional(id, this::deposit)));
-    assertRolledBack(
-        () ->
-            calls.programmatic(
-                id,
-                () -> {
-                  loseLock();
-                  calls.transactional("other", this::deposit);
-                }));
+    assertRolledBack(() ->
+        calls.programmatic(
+            id,
+            () -> {
+              loseLock();
+              calls.transactional("other", this::deposit);
+            }));
     calls.transactional(id, () -> calls.transactional(id, this::deposit));
-    assertThatThrownBy(
-            () ->
-                calls.programmatic(
-                    "other",
-                    () -> {
-                      calls.transactional(id, this::deposit);
-                      calls.transactional(id, this::depositWithAStaleToken);
-                    }))
+    assertThatThrownBy(() ->
+            calls.programmatic(
+                "other",
+                () -> {
+                  calls.transactional(id, this::deposit);
+                  calls.transactional(id, this::depositWithAStaleToken);
+                }))
         .isInstanceOf(PartialCommitException.class);
     assertThat(bank.committedBalance(id)).isEqualTo(2);
   }
@@ -518,15 +504,14 @@ abstract class FencingContract {
             () -> bank.transaction(Propagation.SUPPORTS, false, () -> bank.jdbc.update(write, id)));
     for (Runnable statement : writes) {
       id = bank.openAccount();
-      assertRolledBack(
-          () ->
-              calls.programmatic(
-                  id,
-                  () -> {
-                    bank.transaction(Propagation.REQUIRED, true, this::read);
-                    recordHigherToken();
-                    statement.run();
-                  }));
+      assertRolledBack(() ->
+          calls.programmatic(
+              id,
+              () -> {
+                bank.transaction(Propagation.REQUIRED, true, this::read);
+                recordHigherToken();
+                statement.run();
+              }));
       id = bank.openAccount();
       calls.programmatic(id, statement);
       assertThat(bank.committedBalance(id)).isEqualTo(5);
@@ -541,15 +526,14 @@ abstract class FencingContract {
 
   @Test
   void writeOutsideATransaction_countsAsACommit() {
-    assertThatThrownBy(
-            () ->
-                calls.programmatic(
-                    id,
-                    () -> {
-                      bank.add(id, 1);
-                      loseLock();
-                      commitDeposit();
-                    }))
+    assertThatThrownBy(() ->
+            calls.programmatic(
+                id,
+                () -> {
+                  bank.add(id, 1);
+                  loseLock();
+                  commitDeposit();
+                }))
         .isInstanceOf(PartialCommitException.class);
     assertThat(bank.committedBalance(id)).isOne();
   }
@@ -573,22 +557,21 @@ abstract class FencingContract {
   void updatableResultSet_isFenced() {
     Consumer<Runnable> update =
         beforeUpdate ->
-            bank.jdbc.execute(
-                (Connection connection) -> {
-                  try (var query =
-                      connection.prepareStatement(
-                          "SELECT id, balance FROM account WHERE id = ?",
-                          ResultSet.TYPE_FORWARD_ONLY,
-                          ResultSet.CONCUR_UPDATABLE)) {
-                    query.setString(1, id);
-                    ResultSet row = query.executeQuery();
-                    row.next();
-                    row.updateInt(2, 5);
-                    beforeUpdate.run();
-                    row.updateRow();
-                    return true;
-                  }
-                });
+            bank.jdbc.execute((Connection connection) -> {
+              try (var query =
+                  connection.prepareStatement(
+                      "SELECT id, balance FROM account WHERE id = ?",
+                      ResultSet.TYPE_FORWARD_ONLY,
+                      ResultSet.CONCUR_UPDATABLE)) {
+                query.setString(1, id);
+                ResultSet row = query.executeQuery();
+                row.next();
+                row.updateInt(2, 5);
+                beforeUpdate.run();
+                row.updateRow();
+                return true;
+              }
+            });
     assertRolledBack(() -> calls.programmatic(id, () -> update.accept(this::recordHigherToken)));
     id = bank.openAccount();
     calls.programmatic(id, () -> update.accept(() -> {}));
@@ -646,30 +629,28 @@ abstract class FencingContract {
   void commitIssuedAsSql_isFenced() {
     for (String commit : commitsInSql()) {
       id = bank.openAccount();
-      assertRolledBack(
-          () ->
-              calls.transactional(
-                  id,
-                  () -> {
-                    bank.add(id, 1);
-                    recordHigherToken();
-                    bank.jdbc.execute(commit);
-                  }));
+      assertRolledBack(() ->
+          calls.transactional(
+              id,
+              () -> {
+                bank.add(id, 1);
+                recordHigherToken();
+                bank.jdbc.execute(commit);
+              }));
     }
     assertRefused("in SQL", () -> calls.programmatic(id + "x", () -> bank.jdbc.execute("BEGIN")));
   }
 
   @Test
   void rejectedWriteInListener_isReported() {
-    assertThatThrownBy(
-            () ->
-                calls.transactional(
-                    id,
-                    () -> {
-                      deposit();
-                      Bank.afterCompletion(this::recordHigherToken);
-                      Bank.afterCompletion(() -> bank.add(id, 10));
-                    }))
+    assertThatThrownBy(() ->
+            calls.transactional(
+                id,
+                () -> {
+                  deposit();
+                  Bank.afterCompletion(this::recordHigherToken);
+                  Bank.afterCompletion(() -> bank.add(id, 10));
+                }))
         .isInstanceOf(PartialCommitException.class);
     assertThat(bank.committedBalance(id)).isOne();
   }
@@ -677,16 +658,14 @@ abstract class FencingContract {
   @Test
   void methodCalledByAListener_commitsBeforeItReturns() {
     List<Integer> committedBalances = new ArrayList<>();
-    bank.transaction(
-        () ->
-            Bank.afterCompletion(
-                () -> {
-                  bank.add(bank.openAccount(), 1);
-                  calls.requiresNew(id, this::deposit);
-                  committedBalances.add(bank.committedBalance(id));
-                  calls.programmatic(id, () -> bank.add(id, 10));
-                  committedBalances.add(bank.committedBalance(id));
-                }));
+    bank.transaction(() ->
+        Bank.afterCompletion(() -> {
+          bank.add(bank.openAccount(), 1);
+          calls.requiresNew(id, this::deposit);
+          committedBalances.add(bank.committedBalance(id));
+          calls.programmatic(id, () -> bank.add(id, 10));
+          committedBalances.add(bank.committedBalance(id));
+        }));
     assertThat(committedBalances).containsExactly(1, 11);
   }
 
@@ -716,14 +695,13 @@ abstract class FencingContract {
       Runnable inner = () -> calls.withoutWaiting(busy.name());
       assertThatThrownBy(() -> calls.transactional(id, inner))
           .isInstanceOf(LockNotAcquiredException.class);
-      assertThatThrownBy(
-              () ->
-                  calls.programmatic(
-                      id,
-                      () -> {
-                        commitDeposit();
-                        inner.run();
-                      }))
+      assertThatThrownBy(() ->
+              calls.programmatic(
+                  id,
+                  () -> {
+                    commitDeposit();
+                    inner.run();
+                  }))
           .isInstanceOf(PartialCommitException.class)
           .hasCauseInstanceOf(LockNotAcquiredException.class);
     }
@@ -765,14 +743,13 @@ abstract class FencingContract {
           secondDatabase.update("INSERT INTO account VALUES (?, 1)", id);
           loseLock();
         };
-    assertThatThrownBy(
-            () ->
-                calls.programmatic(
-                    id,
-                    () -> {
-                      commitDeposit();
-                      inTransaction(secondManager, insert);
-                    }))
+    assertThatThrownBy(() ->
+            calls.programmatic(
+                id,
+                () -> {
+                  commitDeposit();
+                  inTransaction(secondManager, insert);
+                }))
         .isInstanceOf(PartialCommitException.class);
     assertThat(bank.committedBalance(id)).isOne();
     assertThat(secondDatabase.queryForList("SELECT id FROM account WHERE id = ?", id)).isEmpty();
@@ -783,10 +760,9 @@ abstract class FencingContract {
     calls.async(id, this::deposit);
     await()
         .atMost(TIMEOUT)
-        .until(
-            () ->
-                bank.committedBalance(id) == 1
-                    && !bank.context.getBean(LockClient.class).lock(id).isLocked());
+        .until(() ->
+            bank.committedBalance(id) == 1
+                && !bank.context.getBean(LockClient.class).lock(id).isLocked());
     assertThat(acceptedToken()).isPositive();
   }
 

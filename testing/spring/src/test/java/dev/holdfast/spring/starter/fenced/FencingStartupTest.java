@@ -155,9 +155,8 @@ class FencingStartupTest {
   }
 
   private static void assertFails(ApplicationContextRunner runner, String reason) {
-    runner.run(
-        context ->
-            assertThat(context).getFailure().hasMessageContainingAll("cannot be fenced", reason));
+    runner.run(context ->
+        assertThat(context).getFailure().hasMessageContainingAll("cannot be fenced", reason));
   }
 
   @ParameterizedTest
@@ -167,20 +166,17 @@ class FencingStartupTest {
     JdbcTemplate database = embedded ? jdbc : Database.jdbc(Database.H2.create());
     ApplicationContextRunner runner = runner(database, Transactions.class, Calls.class);
     (mode == null ? runner : runner.withPropertyValues("holdfast.jdbc.initialize-schema=" + mode))
-        .run(
-            context -> {
-              assertThat(tables(database)).hasSize(created ? 1 : 0);
-              if (!created) {
-                assertThatThrownBy(
-                        () ->
-                            context
-                                .getBean(Calls.class)
-                                .transactional(
-                                    "k", () -> database.execute("CREATE TABLE t (id INT)")))
-                    .isInstanceOf(LockedDeclarationException.class)
-                    .hasMessageContaining("initialize-schema=always");
-              }
-            });
+        .run(context -> {
+          assertThat(tables(database)).hasSize(created ? 1 : 0);
+          if (!created) {
+            assertThatThrownBy(() ->
+                    context
+                        .getBean(Calls.class)
+                        .transactional("k", () -> database.execute("CREATE TABLE t (id INT)")))
+                .isInstanceOf(LockedDeclarationException.class)
+                .hasMessageContaining("initialize-schema=always");
+          }
+        });
   }
 
   @Test
@@ -195,19 +191,18 @@ class FencingStartupTest {
   void applicationWithoutFencedMethods_getsNoFencing() {
     runner(jdbc, Transactions.class, Unfenced.class)
         .withBean(DataSource.class, jdbc::getDataSource)
-        .run(
-            context -> {
-              assertThat(context.getBean(DataSource.class)).isSameAs(jdbc.getDataSource());
-              context.getBean(Unfenced.class).run();
-              assertThat(context).doesNotHaveBean(JdbcGuard.class);
-              assertThat(
-                      context
-                          .getBean(DataSourceTransactionManager.class)
-                          .getTransactionExecutionListeners())
-                  .as("only the listeners for kept locks")
-                  .extracting(it -> it.getClass().getNestHost().getSimpleName())
-                  .containsExactly("CompletingTransaction", "CommitListener");
-            });
+        .run(context -> {
+          assertThat(context.getBean(DataSource.class)).isSameAs(jdbc.getDataSource());
+          context.getBean(Unfenced.class).run();
+          assertThat(context).doesNotHaveBean(JdbcGuard.class);
+          assertThat(
+                  context
+                      .getBean(DataSourceTransactionManager.class)
+                      .getTransactionExecutionListeners())
+              .as("only the listeners for kept locks")
+              .extracting(it -> it.getClass().getNestHost().getSimpleName())
+              .containsExactly("CompletingTransaction", "CommitListener");
+        });
     assertThat(tables(jdbc)).isEmpty();
     runner(Unfenced.class)
         .withPropertyValues("holdfast.enabled=false")
@@ -260,15 +255,14 @@ class FencingStartupTest {
   @Test
   void nonSqlTransactionManager_isRejectedOnlyInsideFencedMethods() {
     runner(jdbc, Calls.class, OtherManager.class)
-        .run(
-            context -> {
-              Runnable transaction =
-                  () ->
-                      new TransactionTemplate(context.getBean(OtherManager.class))
-                          .executeWithoutResult(status -> {});
-              assertThatThrownBy(() -> context.getBean(Calls.class).programmatic("k", transaction))
-                  .hasMessageContaining("OtherManager is not a JDBC or JPA");
-              transaction.run();
-            });
+        .run(context -> {
+          Runnable transaction =
+              () ->
+                  new TransactionTemplate(context.getBean(OtherManager.class))
+                      .executeWithoutResult(status -> {});
+          assertThatThrownBy(() -> context.getBean(Calls.class).programmatic("k", transaction))
+              .hasMessageContaining("OtherManager is not a JDBC or JPA");
+          transaction.run();
+        });
   }
 }

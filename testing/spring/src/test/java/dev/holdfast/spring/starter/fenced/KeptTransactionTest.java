@@ -72,13 +72,12 @@ class KeptTransactionTest {
         new Bank.Setup(url, Access.JDBC)
             .store(store)
             .with("holdfast.fencing.max-wait=1s")
-            .wrapped(
-                source -> {
-                  HikariDataSource pool = (HikariDataSource) source;
-                  pool.setAutoCommit(false);
-                  settings.accept(pool);
-                  return wrapped ? new Tenants(pool) : pool;
-                })
+            .wrapped(source -> {
+              HikariDataSource pool = (HikariDataSource) source;
+              pool.setAutoCommit(false);
+              settings.accept(pool);
+              return wrapped ? new Tenants(pool) : pool;
+            })
             .start();
     id = bank.openAccount();
   }
@@ -165,10 +164,9 @@ class KeptTransactionTest {
   @Test
   void successor_isNotBlocked_andStopsTheCall() {
     startWrapped();
-    assertThatThrownBy(
-            () ->
-                bank.calls.transactional(
-                    id, () -> bank.deposit(id, 1, () -> bank.recordHigherToken(id))))
+    assertThatThrownBy(() ->
+            bank.calls.transactional(
+                id, () -> bank.deposit(id, 1, () -> bank.recordHigherToken(id))))
         .isInstanceOf(FencedRollbackException.class);
     assertThat(bank.committedBalance(id)).isZero();
   }
@@ -258,13 +256,12 @@ class KeptTransactionTest {
     bank.calls.programmatic(
         id,
         () -> {
-          bank.jdbc.execute(
-              (Connection connection) -> {
-                on(connection).update("UPDATE account SET balance = 50");
-                on(connection).execute("SET search_path = " + connection.getSchema());
-                connection.rollback();
-                return true;
-              });
+          bank.jdbc.execute((Connection connection) -> {
+            on(connection).update("UPDATE account SET balance = 50");
+            on(connection).execute("SET search_path = " + connection.getSchema());
+            connection.rollback();
+            return true;
+          });
           bank.transaction(this::deposit);
         });
     assertThat(bank.committedBalance(id)).isEqualTo(2);
@@ -435,14 +432,13 @@ class KeptTransactionTest {
           }
         };
     Throwable failure =
-        catchThrowable(
-            () ->
-                bank.calls.transactional(
-                    id,
-                    () -> {
-                      bank.jdbc.execute(select.formatted(schema(tenantUrl)));
-                      bank.deposit(id, 1, earlierHolder);
-                    }));
+        catchThrowable(() ->
+            bank.calls.transactional(
+                id,
+                () -> {
+                  bank.jdbc.execute(select.formatted(schema(tenantUrl)));
+                  bank.deposit(id, 1, earlierHolder);
+                }));
     assertThat(tenant.queryForObject("SELECT balance FROM account", Integer.class))
         .isPositive()
         .isEqualTo(acknowledged[0] + (failure == null ? 1 : 0));

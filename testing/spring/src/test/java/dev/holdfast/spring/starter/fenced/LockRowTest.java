@@ -95,13 +95,12 @@ class LockRowTest {
   }
 
   private static void checkGuard(Bank bank, String id, long token) {
-    bank.externalJdbc.execute(
-        (Connection connection) -> {
-          connection.setAutoCommit(false);
-          JdbcGuard.create().check(connection, id, token);
-          connection.commit();
-          return true;
-        });
+    bank.externalJdbc.execute((Connection connection) -> {
+      connection.setAutoCommit(false);
+      JdbcGuard.create().check(connection, id, token);
+      connection.commit();
+      return true;
+    });
   }
 
   @ParameterizedTest
@@ -130,11 +129,10 @@ class LockRowTest {
                               bank.deposit(id, 1);
                               event.run();
                             }));
-        depositThen.accept(
-            () -> {
-              var unused = other.lock(id).acquireAsync(WAIT).thenCompose(Lease::closeAsync);
-              await().until(() -> other.lock(id).inspect().queue().size() == 1);
-            });
+        depositThen.accept(() -> {
+          var unused = other.lock(id).acquireAsync(WAIT).thenCompose(Lease::closeAsync);
+          await().until(() -> other.lock(id).inspect().queue().size() == 1);
+        });
         assertThatThrownBy(() -> depositThen.accept(() -> network.takeOver(bank, id)))
             .isInstanceOf(FencedRollbackException.class);
         assertThat(bank.committedBalance(id)).isOne();
@@ -250,11 +248,10 @@ class LockRowTest {
       try (Bank bank = setup.start()) {
         bank.openAccount("a");
         refused.accept(bank);
-        admin.execute(
-            (Connection connection) -> {
-              JdbcGuard.create().createTable(connection);
-              return true;
-            });
+        admin.execute((Connection connection) -> {
+          JdbcGuard.create().createTable(connection);
+          return true;
+        });
         refused.accept(bank);
         assertThat(bank.committedBalance("a")).isZero();
 
@@ -355,18 +352,16 @@ class LockRowTest {
     second.execute(Bank.TABLE);
     second.update("INSERT INTO account VALUES ('a', 0)");
     if (hasLockTablesOfItsOwn) {
-      second.execute(
-          (Connection connection) -> {
-            JdbcLocks.createTables(connection);
-            return true;
-          });
+      second.execute((Connection connection) -> {
+        JdbcLocks.createTables(connection);
+        return true;
+      });
     }
     Bank.Setup setup =
         setup(Database.POSTGRESQL.create(), Access.JDBC)
-            .wrapped(
-                pool ->
-                    new LazyConnectionDataSourceProxy(
-                        new RoutingTest.Router(pool, second.getDataSource())));
+            .wrapped(pool ->
+                new LazyConnectionDataSourceProxy(
+                    new RoutingTest.Router(pool, second.getDataSource())));
     try (Bank bank = setup.start()) {
       bank.openAccount("a");
       bank.calls.programmatic(

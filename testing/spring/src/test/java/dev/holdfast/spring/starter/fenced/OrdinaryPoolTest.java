@@ -31,14 +31,13 @@ class OrdinaryPoolTest {
       bank.externalJdbc.update("UPDATE account SET balance = 1");
       bank.calls.programmatic(id, () -> assertThat(bank.balance(id)).isOne());
       bank.lockFencingRows(id, "FOR UPDATE NOWAIT");
-      assertThatThrownBy(
-              () ->
-                  bank.calls.programmatic(
-                      id,
-                      () -> {
-                        bank.add(id, 100);
-                        throw new IllegalArgumentException();
-                      }))
+      assertThatThrownBy(() ->
+              bank.calls.programmatic(
+                  id,
+                  () -> {
+                    bank.add(id, 100);
+                    throw new IllegalArgumentException();
+                  }))
           .isInstanceOf(IllegalArgumentException.class);
       bank.lockFencingRows(id, "FOR UPDATE NOWAIT");
       bank.transaction(() -> bank.add(id, 1));

@@ -85,29 +85,27 @@ class PausedHolderTest {
       awaitAll(holder, "reached ");
       holder.pause();
       List<CompletableFuture<Void>> successors = new ArrayList<>();
-      forEachCall(
-          (bank, id) ->
-              successors.add(
-                  CompletableFuture.runAsync(
-                      () -> bank.calls.transactional(id, () -> bank.deposit(id, 10)),
-                      task -> new Thread(task).start())));
+      forEachCall((bank, id) ->
+          successors.add(
+              CompletableFuture.runAsync(
+                  () -> bank.calls.transactional(id, () -> bank.deposit(id, 10)),
+                  task -> new Thread(task).start())));
       assertThat(CompletableFuture.allOf(successors.toArray(CompletableFuture[]::new)))
           .succeedsWithin(TTL.multipliedBy(2));
 
       holder.resume();
       holder.closeInput();
       awaitAll(holder, "ended ");
-      forEachCall(
-          (bank, id) -> {
-            // A failed commit is reported with Spring's exception.
-            String outcome =
-                id.endsWith(PausePoint.AFTER_LEASE_CHECK.name())
-                    ? " org.springframework."
-                    : " rolled back";
-            assertThat(holder.lines()).anyMatch(line -> line.startsWith("ended " + id + outcome));
-            assertThat(bank.committedBalance(id)).as(id).isEqualTo(10);
-            assertThat(bank.hasGuardTable()).isFalse();
-          });
+      forEachCall((bank, id) -> {
+        // A failed commit is reported with Spring's exception.
+        String outcome =
+            id.endsWith(PausePoint.AFTER_LEASE_CHECK.name())
+                ? " org.springframework."
+                : " rolled back";
+        assertThat(holder.lines()).anyMatch(line -> line.startsWith("ended " + id + outcome));
+        assertThat(bank.committedBalance(id)).as(id).isEqualTo(10);
+        assertThat(bank.hasGuardTable()).isFalse();
+      });
     } finally {
       banks.forEach(Bank::close);
     }
@@ -141,41 +139,38 @@ class PausedHolderTest {
     holder.pause();
     Set<String> acquired = ConcurrentHashMap.newKeySet();
     Map<String, CompletableFuture<Void>> successors = new HashMap<>();
-    forEachCall(
-        (bank, id) ->
-            successors.put(
-                id,
-                CompletableFuture.runAsync(
-                    () ->
-                        bank.calls.programmatic(
-                            id,
-                            () -> {
-                              acquired.add(id);
-                              bank.transaction(() -> bank.deposit(id, 10));
-                            }),
-                    task -> new Thread(task).start())));
+    forEachCall((bank, id) ->
+        successors.put(
+            id,
+            CompletableFuture.runAsync(
+                () ->
+                    bank.calls.programmatic(
+                        id,
+                        () -> {
+                          acquired.add(id);
+                          bank.transaction(() -> bank.deposit(id, 10));
+                        }),
+                task -> new Thread(task).start())));
     await().atMost(TIMEOUT).until(() -> acquired.size() == successors.size());
-    successors.forEach(
-        (id, successor) -> {
-          if (id.endsWith(PausePoint.BEFORE_TRANSACTION.name())
-              || id.endsWith(PausePoint.BEFORE_WRITE.name())) {
-            assertThat(successor).as(id).succeedsWithin(TIMEOUT);
-          } else {
-            assertThat(successor).as(id).isNotDone();
-          }
-        });
+    successors.forEach((id, successor) -> {
+      if (id.endsWith(PausePoint.BEFORE_TRANSACTION.name())
+          || id.endsWith(PausePoint.BEFORE_WRITE.name())) {
+        assertThat(successor).as(id).succeedsWithin(TIMEOUT);
+      } else {
+        assertThat(successor).as(id).isNotDone();
+      }
+    });
 
     holder.resume();
     holder.closeInput();
     awaitAll(holder, "ended ");
-    forEachCall(
-        (bank, id) -> {
-          boolean committed = id.endsWith(PausePoint.AFTER_LEASE_CHECK.name());
-          assertThat(holder.lines())
-              .contains("ended " + id + (committed ? " committed" : " rolled back"));
-          assertThat(successors.get(id)).as(id).succeedsWithin(TIMEOUT);
-          assertThat(bank.committedBalance(id)).as(id).isEqualTo(committed ? 11 : 10);
-        });
+    forEachCall((bank, id) -> {
+      boolean committed = id.endsWith(PausePoint.AFTER_LEASE_CHECK.name());
+      assertThat(holder.lines())
+          .contains("ended " + id + (committed ? " committed" : " rolled back"));
+      assertThat(successors.get(id)).as(id).succeedsWithin(TIMEOUT);
+      assertThat(bank.committedBalance(id)).as(id).isEqualTo(committed ? 11 : 10);
+    });
   }
 
   private void awaitAll(LineProcess holder, String prefix) {

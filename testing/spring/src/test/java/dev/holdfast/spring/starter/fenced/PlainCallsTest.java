@@ -74,10 +74,9 @@ class PlainCallsTest {
             } else {
               other.raiseTokens(Bank.lease().fencingToken());
             }
-            assertThatCode(
-                    () ->
-                        onAnotherThread(
-                            () -> database.call(other.lock("a"), WAIT, it -> deposit(it, "a"))))
+            assertThatCode(() ->
+                    onAnotherThread(
+                        () -> database.call(other.lock("a"), WAIT, it -> deposit(it, "a"))))
                 .doesNotThrowAnyException();
           };
       assertThatThrownBy(
@@ -90,11 +89,10 @@ class PlainCallsTest {
   @Test
   void nestedCallThatWouldWaitForTheOuterLock_isRefused() {
     start(Database.POSTGRESQL, Store.MEMORY);
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    locks.lock("a"),
-                    outer -> database.run(locks.lock("a"), Duration.ofHours(1), it -> {})))
+    assertThatThrownBy(() ->
+            database.run(
+                locks.lock("a"),
+                outer -> database.run(locks.lock("a"), Duration.ofHours(1), it -> {})))
         .hasMessageContaining("the call around it holds");
     assertThat(Site.rows(bank.externalJdbc)).isEqualTo(Map.of("a", 0, "b", 0));
   }
@@ -103,15 +101,14 @@ class PlainCallsTest {
   void nestedCallAfterTheOuterLockIsLost_doesNotCommit_andTheEarlierCommitIsReported() {
     start(Database.POSTGRESQL, Store.MEMORY);
     FencedDatabase onBean = FencedDatabase.of(bank.jdbc.getDataSource());
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    locks.lock("a"),
-                    outer -> {
-                      onBean.run(locks.lock("b"), it -> deposit(it, "b"));
-                      bank.recordHigherToken("a");
-                      onBean.run(locks.lock("b"), it -> deposit(it, "b"));
-                    }))
+    assertThatThrownBy(() ->
+            database.run(
+                locks.lock("a"),
+                outer -> {
+                  onBean.run(locks.lock("b"), it -> deposit(it, "b"));
+                  bank.recordHigherToken("a");
+                  onBean.run(locks.lock("b"), it -> deposit(it, "b"));
+                }))
         .isInstanceOf(PartlyCommittedException.class);
     assertThat(Site.rows(bank.externalJdbc)).isEqualTo(Map.of("a", 0, "b", 1));
   }
@@ -120,16 +117,15 @@ class PlainCallsTest {
   void fencedMethodThatLosesItsLock_rollsBack_andReportsTheCommitOfItsPlainCall() {
     start(Database.POSTGRESQL, Store.MEMORY);
     FencedDatabase onBean = FencedDatabase.of(bank.jdbc.getDataSource());
-    assertThatThrownBy(
-            () ->
-                bank.calls.transactional(
-                    "c",
-                    () -> {
-                      bank.deposit("a", 1);
-                      assertThatCode(() -> onBean.run(Bank.lease(), it -> deposit(it, "b")))
-                          .doesNotThrowAnyException();
-                      bank.recordHigherToken("c");
-                    }))
+    assertThatThrownBy(() ->
+            bank.calls.transactional(
+                "c",
+                () -> {
+                  bank.deposit("a", 1);
+                  assertThatCode(() -> onBean.run(Bank.lease(), it -> deposit(it, "b")))
+                      .doesNotThrowAnyException();
+                  bank.recordHigherToken("c");
+                }))
         .isInstanceOf(PartialCommitException.class);
     assertThat(Site.rows(bank.externalJdbc)).isEqualTo(Map.of("a", 0, "b", 1));
   }
@@ -157,18 +153,16 @@ class PlainCallsTest {
     assertThatThrownBy(
             () -> database.run(locks.lock("a"), twoChunks.apply(() -> bank.recordHigherToken("a"))))
         .isInstanceOf(PartlyCommittedException.class);
-    assertThatThrownBy(
-            () ->
-                bank.calls.programmatic(
-                    "b",
-                    () ->
-                        bank.jdbc.execute(
-                            (Connection it) -> {
-                              it.setAutoCommit(false);
-                              twoChunks.apply(() -> bank.recordHigherToken("b")).run(it);
-                              it.commit();
-                              return true;
-                            })))
+    assertThatThrownBy(() ->
+            bank.calls.programmatic(
+                "b",
+                () ->
+                    bank.jdbc.execute((Connection it) -> {
+                      it.setAutoCommit(false);
+                      twoChunks.apply(() -> bank.recordHigherToken("b")).run(it);
+                      it.commit();
+                      return true;
+                    })))
         .isInstanceOf(PartialCommitException.class);
     assertThat(Site.rows(bank.externalJdbc)).isEqualTo(Map.of("a", 3, "b", 1));
   }
@@ -176,10 +170,9 @@ class PlainCallsTest {
   @Test
   void fencedMethodInsideAPlainCall_isRefused() {
     start(Database.H2, Store.MEMORY);
-    assertThatThrownBy(
-            () ->
-                database.run(
-                    locks.lock("a"), it -> bank.calls.transactional("b", () -> bank.add("b", 1))))
+    assertThatThrownBy(() ->
+            database.run(
+                locks.lock("a"), it -> bank.calls.transactional("b", () -> bank.add("b", 1))))
         .hasMessageContaining("inside a FencedDatabase call");
     assertThat(bank.committedBalance("b")).isZero();
   }
@@ -210,14 +203,13 @@ class PlainCallsTest {
     start(Database.MARIADB, Store.MEMORY);
     FencedDatabase joining =
         FencedDatabase.of(new TransactionAwareDataSourceProxy(bank.jdbc.getDataSource()));
-    bank.transaction(
-        () -> {
-          bank.add("b", 1);
-          assertThatThrownBy(() -> joining.run(locks.lock("a"), it -> deposit(it, "a")))
-              .isInstanceOf(IllegalStateException.class)
-              .hasMessageContaining("open transaction");
-          assertThat(bank.committedBalance("b")).isZero();
-        });
+    bank.transaction(() -> {
+      bank.add("b", 1);
+      assertThatThrownBy(() -> joining.run(locks.lock("a"), it -> deposit(it, "a")))
+          .isInstanceOf(IllegalStateException.class)
+          .hasMessageContaining("open transaction");
+      assertThat(bank.committedBalance("b")).isZero();
+    });
     assertThat(Site.rows(bank.externalJdbc)).isEqualTo(Map.of("a", 0, "b", 1));
   }
 

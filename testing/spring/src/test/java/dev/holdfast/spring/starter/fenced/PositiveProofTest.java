@@ -400,9 +400,8 @@ class PositiveProofTest {
                     () -> statement.execute("UPDATE account SET balance = 5 WHERE id = 'a'"));
             new Thread(blocked).start();
             // A stream returns a before it fails at b.
-            assertThatThrownBy(
-                    () ->
-                        victim.queryForList("SELECT * FROM account ORDER BY id LOCK IN SHARE MODE"))
+            assertThatThrownBy(() ->
+                    victim.queryForList("SELECT * FROM account ORDER BY id LOCK IN SHARE MODE"))
                 .hasMessageContaining("Deadlock");
             assertThat(blocked).succeedsWithin(Duration.ofSeconds(30));
           }
@@ -533,10 +532,8 @@ class PositiveProofTest {
       assertThat(output).contains("DriverManagerDataSource has no fencing proxy");
       String id = bank.openAccount();
       bank.recordHigherToken(id);
-      assertThatThrownBy(
-              () ->
-                  bank.calls.programmatic(
-                      id, () -> template.update("UPDATE account SET balance = 5")))
+      assertThatThrownBy(() ->
+              bank.calls.programmatic(id, () -> template.update("UPDATE account SET balance = 5")))
           .isInstanceOf(FencedRollbackException.class);
       assertThat(bank.committedBalance(id)).isZero();
     }

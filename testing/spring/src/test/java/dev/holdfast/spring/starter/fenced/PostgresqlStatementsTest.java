@@ -53,18 +53,16 @@ class PostgresqlStatementsTest {
   @Test
   void queryThatWrites_isFenced_andPureQueryDoesNotCountAsCommit() {
     bank.calls.programmatic(id, () -> bank.jdbc.queryForList("SELECT deposit(?)", id));
-    assertThatThrownBy(
-            () ->
-                bank.calls.programmatic(
-                    id,
-                    () -> {
-                      bank.jdbc.queryForList("SELECT md5(?)", id);
-                      bank.transaction(
-                          () -> {
-                            bank.jdbc.queryForList("SELECT deposit(?)", id);
-                            bank.recordHigherToken(id);
-                          });
-                    }))
+    assertThatThrownBy(() ->
+            bank.calls.programmatic(
+                id,
+                () -> {
+                  bank.jdbc.queryForList("SELECT md5(?)", id);
+                  bank.transaction(() -> {
+                    bank.jdbc.queryForList("SELECT deposit(?)", id);
+                    bank.recordHigherToken(id);
+                  });
+                }))
         .isInstanceOf(FencedRollbackException.class);
     assertThat(bank.committedBalance(id)).isOne();
   }

@@ -54,13 +54,12 @@ class PruningTest {
       calls.programmatic("job", () -> assertRefused(bean));
       context
           .getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              transaction -> {
-                assertRefused(joining);
-                jdbc.update("DELETE FROM holdfast_guard");
-                assertRefused(joining);
-                transaction.setRollbackOnly();
-              });
+          .executeWithoutResult(transaction -> {
+            assertRefused(joining);
+            jdbc.update("DELETE FROM holdfast_guard");
+            assertRefused(joining);
+            transaction.setRollbackOnly();
+          });
 
       calls.unfenced("job", () -> assertThat(prune(bean)).isOne());
       assertThat(admin.queryForList("SELECT token FROM holdfast_guard")).isEmpty();

@@ -201,9 +201,8 @@ class ReplicaTest {
     Bank.Setup setup =
         new Bank.Setup(Database.MARIADB.create(), Access.JDBC)
             .with("holdfast.fencing.max-wait=100ms")
-            .wrapped(
-                pool ->
-                    route(Routing.READ_ONLY_DATA_SOURCE, pool, writableReplica.getDataSource()));
+            .wrapped(pool ->
+                route(Routing.READ_ONLY_DATA_SOURCE, pool, writableReplica.getDataSource()));
     try (Bank bank = setup.start()) {
       assertThatThrownBy(() -> bank.calls.readOnly("a", () -> bank.balance("a")))
           .isInstanceOf(LockNotAcquiredException.class);

@@ -104,16 +104,15 @@ class ReportedOutcomeTest {
         new Bank.Setup(url, Access.JDBC)
             .store(storeFromDataSource ? "" : url)
             .with("holdfast.jdbc.table-prefix=locks")
-            .wrapped(
-                pool -> {
-                  ((SpyDataSource) ((HikariDataSource) pool).getDataSource()).listener =
-                      (sql, connection) -> {
-                        if (sql.contains("locks_resource r WHERE")) {
-                          throw new IllegalStateException("The firewall refuses it");
-                        }
-                      };
-                  return pool;
-                });
+            .wrapped(pool -> {
+              ((SpyDataSource) ((HikariDataSource) pool).getDataSource()).listener =
+                  (sql, connection) -> {
+                    if (sql.contains("locks_resource r WHERE")) {
+                      throw new IllegalStateException("The firewall refuses it");
+                    }
+                  };
+              return pool;
+            });
     (storeFromDataSource ? setup.with("holdfast.store=jdbc") : setup).start().close();
     assertThat(startup.lines()).singleElement().asString().contains("The firewall refuses it");
   }
@@ -131,24 +130,22 @@ class ReportedOutcomeTest {
                   .execute("COMMIT");
       String first = bank.openAccount();
       String second = bank.openAccount();
-      assertThatThrownBy(
-              () ->
-                  bank.calls.transactional(
-                      first,
-                      () -> {
-                        bank.add(first, 1);
-                        commitBeneath.run();
-                        bank.recordHigherToken(first);
-                      }))
+      assertThatThrownBy(() ->
+              bank.calls.transactional(
+                  first,
+                  () -> {
+                    bank.add(first, 1);
+                    commitBeneath.run();
+                    bank.recordHigherToken(first);
+                  }))
           .isInstanceOf(PartialCommitException.class);
-      assertThatThrownBy(
-              () ->
-                  bank.calls.transactional(
-                      second,
-                      () -> {
-                        bank.deposit(second, 1, () -> bank.recordHigherToken(second));
-                        commitBeneath.run();
-                      }))
+      assertThatThrownBy(() ->
+              bank.calls.transactional(
+                  second,
+                  () -> {
+                    bank.deposit(second, 1, () -> bank.recordHigherToken(second));
+                    commitBeneath.run();
+                  }))
           .isInstanceOf(FencedRollbackException.class);
       assertThat(bank.committedBalance(first)).isOne();
       assertThat(bank.committedBalance(second)).isZero();

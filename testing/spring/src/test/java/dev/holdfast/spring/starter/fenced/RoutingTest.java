@@ -63,10 +63,8 @@ class RoutingTest {
     secondDatabase.execute(Bank.TABLE);
     secondDatabase.update("INSERT INTO account VALUES ('a', 0)");
     return new Bank.Setup(firstUrl, access)
-        .wrapped(
-            pool ->
-                new LazyConnectionDataSourceProxy(
-                    new Router(pool, secondDatabase.getDataSource())));
+        .wrapped(pool ->
+            new LazyConnectionDataSourceProxy(new Router(pool, secondDatabase.getDataSource())));
   }
 
   private int secondBalance() {
@@ -128,13 +126,12 @@ class RoutingTest {
   void routerWithoutADefault_starts_andCreatesTheTableAtFirstUse() {
     Bank.Setup setup =
         lazyRouter(Access.JDBC)
-            .wrapped(
-                pool -> {
-                  Router router = new Router(pool, secondDatabase.getDataSource());
-                  router.setLenientFallback(false);
-                  TENANT.set("unknown");
-                  return router;
-                });
+            .wrapped(pool -> {
+              Router router = new Router(pool, secondDatabase.getDataSource());
+              router.setLenientFallback(false);
+              TENANT.set("unknown");
+              return router;
+            });
     try (Bank bank = setup.start()) {
       TENANT.set("second");
       bank.calls.transactional("a", () -> bank.deposit("a", 1));
@@ -236,10 +233,9 @@ class RoutingTest {
             bank.recordHigherToken(id);
             bank.jdbc.execute("SELECT pay()");
           };
-      assertThatThrownBy(
-              () ->
-                  bank.calls.programmatic(
-                      id, () -> bank.transaction(Propagation.SUPPORTS, true, staleWrite)))
+      assertThatThrownBy(() ->
+              bank.calls.programmatic(
+                  id, () -> bank.transaction(Propagation.SUPPORTS, true, staleWrite)))
           .isInstanceOf(FencedRollbackException.class);
       assertThat(bank.committedBalance(id)).isZero();
     }
@@ -271,18 +267,17 @@ class RoutingTest {
     String schema = secondDatabase.queryForObject("SELECT current_schema()", String.class);
     Bank.Setup setup =
         lazyRouter(Access.JDBC)
-            .wrapped(
-                pool ->
-                    new DelegatingDataSource(pool) {
-                      @Override
-                      public Connection getConnection() throws SQLException {
-                        Connection connection = super.getConnection();
-                        if (TENANT.get() != null) {
-                          connection.setSchema(schema);
-                        }
-                        return connection;
-                      }
-                    });
+            .wrapped(pool ->
+                new DelegatingDataSource(pool) {
+                  @Override
+                  public Connection getConnection() throws SQLException {
+                    Connection connection = super.getConnection();
+                    if (TENANT.get() != null) {
+                      connection.setSchema(schema);
+                    }
+                    return connection;
+                  }
+                });
     try (Bank bank = setup.start()) {
       Runnable deposit = () -> bank.deposit("a", 1);
       if (when == SchemaSwitch.ON_CHECKOUT) {

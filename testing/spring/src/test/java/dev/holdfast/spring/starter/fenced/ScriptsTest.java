@@ -69,15 +69,14 @@ class ScriptsTest {
   void script_commitsOnlyWithACurrentToken(Database database, String script) {
     use(database);
     bank.calls.transactional(id, () -> bank.jdbc.execute(expand(script)));
-    assertThatThrownBy(
-            () ->
-                bank.calls.transactional(
-                    id,
-                    () -> {
-                      assertThat(bank.balance(id)).isOne();
-                      bank.recordHigherToken(id);
-                      bank.jdbc.execute(expand(script));
-                    }))
+    assertThatThrownBy(() ->
+            bank.calls.transactional(
+                id,
+                () -> {
+                  assertThat(bank.balance(id)).isOne();
+                  bank.recordHigherToken(id);
+                  bank.jdbc.execute(expand(script));
+                }))
         .isInstanceOf(FencedRollbackException.class);
     assertThat(bank.committedBalance(id)).isOne();
   }
@@ -225,14 +224,13 @@ class ScriptsTest {
           bank.transaction(() -> bank.add(id, 1));
           bank.loseLock();
           bank.jdbc.execute(reset);
-          bank.jdbc.execute(
-              (Connection connection) -> {
-                connection.setAutoCommit(false);
-                connection.createStatement().execute(reset);
-                connection.commit();
-                connection.setAutoCommit(true);
-                return true;
-              });
+          bank.jdbc.execute((Connection connection) -> {
+            connection.setAutoCommit(false);
+            connection.createStatement().execute(reset);
+            connection.commit();
+            connection.setAutoCommit(true);
+            return true;
+          });
         });
     assertThat(bank.committedBalance(id)).isOne();
     bank.assertNothingLeaks();

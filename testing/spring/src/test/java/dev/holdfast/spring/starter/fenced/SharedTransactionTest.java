@@ -79,11 +79,10 @@ class SharedTransactionTest {
               ? PartialCommitException.class
               : FencedRollbackException.class;
 
-      wrapper.inScope(
-          () -> {
-            bank.add(id, 1);
-            assertThatThrownBy(() -> bank.calls.programmatic(id, work)).isInstanceOf(expected);
-          });
+      wrapper.inScope(() -> {
+        bank.add(id, 1);
+        assertThatThrownBy(() -> bank.calls.programmatic(id, work)).isInstanceOf(expected);
+      });
 
       assertThat(bank.committedBalance(id)).isOne();
     }
@@ -172,11 +171,10 @@ class SharedTransactionTest {
             new Bank.Setup(url, Access.JDBC).wrapped(pool -> wrapper.dataSource()).start()) {
       String id = bank.openAccount();
 
-      wrapper.inScope(
-          () -> {
-            bank.add(id, 1);
-            bank.calls.programmatic(id, () -> bank.jdbc.execute(work));
-          });
+      wrapper.inScope(() -> {
+        bank.add(id, 1);
+        bank.calls.programmatic(id, () -> bank.jdbc.execute(work));
+      });
 
       assertThat(bank.committedBalance(id)).isEqualTo(2);
     }

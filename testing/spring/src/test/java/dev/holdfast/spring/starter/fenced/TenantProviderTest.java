@@ -119,14 +119,13 @@ class TenantProviderTest {
       bank.calls.transactional(id, deposit);
       assertThat(bank.activeConnections()).as("leaked with the lock held").isZero();
 
-      assertThatThrownBy(
-              () ->
-                  bank.calls.transactional(
-                      id,
-                      () -> {
-                        deposit.run();
-                        bank.loseLock();
-                      }))
+      assertThatThrownBy(() ->
+              bank.calls.transactional(
+                  id,
+                  () -> {
+                    deposit.run();
+                    bank.loseLock();
+                  }))
           .isInstanceOf(FencedRollbackException.class);
       assertThat(bank.activeConnections()).as("leaked after a loss in the call").isZero();
 

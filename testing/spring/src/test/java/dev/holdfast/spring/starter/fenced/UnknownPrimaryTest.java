@@ -150,15 +150,14 @@ class UnknownPrimaryTest {
             assertThatThrownBy(() -> wrapper.inScope(failedDeposit))
                 .isInstanceOf(ProgramRun.PlannedException.class);
             site.admin(Target.REPLICA)
-                .execute(
-                    (Connection connection) -> {
-                      connection.setAutoCommit(false);
-                      JdbcGuard.create().check(connection, "a", Bank.lease().fencingToken() - 1);
-                      site.admin(Target.REPLICA)
-                          .update("UPDATE account SET balance = 100 WHERE id = 'a'");
-                      connection.setAutoCommit(true);
-                      return true;
-                    });
+                .execute((Connection connection) -> {
+                  connection.setAutoCommit(false);
+                  JdbcGuard.create().check(connection, "a", Bank.lease().fencingToken() - 1);
+                  site.admin(Target.REPLICA)
+                      .update("UPDATE account SET balance = 100 WHERE id = 'a'");
+                  connection.setAutoCommit(true);
+                  return true;
+                });
           };
       assertThatThrownBy(
               () -> bank.calls.programmatic("a", () -> bank.deposit("a", 1, predecessorCommits)))
@@ -210,10 +209,9 @@ class UnknownPrimaryTest {
         Bank bank =
             Bank.Setup.on(site, Target.PRIMARY)
                 .with(Bank.SHORT_WAIT)
-                .wrapped(
-                    pool ->
-                        new RouterWithoutDefault(
-                            pool, new DriverManagerDataSource(site.url(Target.REPLICA))))
+                .wrapped(pool ->
+                    new RouterWithoutDefault(
+                        pool, new DriverManagerDataSource(site.url(Target.REPLICA))))
                 .start()) {
       site.admin(Target.PRIMARY).execute("CREATE PROCEDURE report() SELECT balance FROM account");
       replica.pause();
@@ -285,10 +283,9 @@ class UnknownPrimaryTest {
       try (Bank bank =
           Bank.Setup.on(site, Target.PRIMARY)
               .with("holdfast.jdbc.initialize-schema=never")
-              .wrapped(
-                  pool ->
-                      new RoutingTest.Router(
-                          primary, new DriverManagerDataSource(site.url(Target.REPLICA))))
+              .wrapped(pool ->
+                  new RoutingTest.Router(
+                      primary, new DriverManagerDataSource(site.url(Target.REPLICA))))
               .start()) {
         RoutingTest.TENANT.set("second");
         assertThatThrownBy(() -> bank.calls.programmatic("a", () -> bank.balance("a")))

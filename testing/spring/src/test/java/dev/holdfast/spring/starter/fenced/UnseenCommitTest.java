@@ -53,9 +53,8 @@ class UnseenCommitTest {
             switch (way) {
               case "function" -> kept.execute("SELECT pay()");
               case "driver" ->
-                  kept.execute(
-                      (Connection it) ->
-                          on((Connection) it.unwrap(PGConnection.class)).update(UPDATE));
+                  kept.execute((Connection it) ->
+                      on((Connection) it.unwrap(PGConnection.class)).update(UPDATE));
               default -> kept.update(UPDATE);
             }
           };
@@ -74,11 +73,10 @@ class UnseenCommitTest {
       bank.spy.listener = (step, connection) -> driver.set(connection);
       Runnable work =
           () -> {
-            bank.transaction(
-                () -> {
-                  bank.jdbc.execute("SELECT pay()");
-                  on(driver.get()).execute("COMMIT");
-                });
+            bank.transaction(() -> {
+              bank.jdbc.execute("SELECT pay()");
+              on(driver.get()).execute("COMMIT");
+            });
             bank.loseLock();
             bank.add(id, 1);
           };

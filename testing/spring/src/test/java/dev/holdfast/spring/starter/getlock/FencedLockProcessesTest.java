@@ -107,18 +107,15 @@ class FencedLockProcessesTest {
     @CiCases("SIGSTOP")
     void staleHolder_rollsBack_unlessItCommitsBeforeItsSuccessorReads(Loss loss) {
       sellTwice(loss, true)
-          .forEach(
-              (sale, outcome) -> {
-                boolean sold = outcome.equals("sold");
-                assertThat(shop.stored(sale.id())).as("%s", sale).isEqualTo(sold ? 2 : 1);
-                if (sale.stall() == Stall.AT_COMMIT) {
-                  assertThat(outcome).as("%s", sale).isEqualTo("sold");
-                } else if (!sold) {
-                  assertThat(outcome)
-                      .as("%s", sale)
-                      .contains(FencedRollbackException.class.getName());
-                }
-              });
+          .forEach((sale, outcome) -> {
+            boolean sold = outcome.equals("sold");
+            assertThat(shop.stored(sale.id())).as("%s", sale).isEqualTo(sold ? 2 : 1);
+            if (sale.stall() == Stall.AT_COMMIT) {
+              assertThat(outcome).as("%s", sale).isEqualTo("sold");
+            } else if (!sold) {
+              assertThat(outcome).as("%s", sale).contains(FencedRollbackException.class.getName());
+            }
+          });
     }
 
     /** Shows that the stalls are those that lose updates. */
@@ -126,13 +123,12 @@ class FencedLockProcessesTest {
     @Tag("full")
     void withoutFenced_aStallAfterTheCheck_losesAnUpdate() {
       sellTwice(Loss.REVOCATION, false)
-          .forEach(
-              (sale, outcome) -> {
-                if (sale.stall() == Stall.AT_COMMIT) {
-                  assertThat(outcome).as("%s", sale).isEqualTo("sold");
-                  assertThat(shop.stored(sale.id())).as("%s", sale).isEqualTo(1);
-                }
-              });
+          .forEach((sale, outcome) -> {
+            if (sale.stall() == Stall.AT_COMMIT) {
+              assertThat(outcome).as("%s", sale).isEqualTo("sold");
+              assertThat(shop.stored(sale.id())).as("%s", sale).isEqualTo(1);
+            }
+          });
     }
 
     /** Returns the outcomes of the holder's sales. Those of the successor must all succeed. */
@@ -154,10 +150,9 @@ class FencedLockProcessesTest {
         await("each successor has ended, or waits for a row")
             .atMost(TIMEOUT)
             .pollInterval(Duration.ofMillis(200))
-            .until(
-                () ->
-                    successors.stream().filter(it -> !it.isDone()).count()
-                        == Database.jdbc(url).queryForObject(countWaiters, Long.class));
+            .until(() ->
+                successors.stream().filter(it -> !it.isDone()).count()
+                    == Database.jdbc(url).queryForObject(countWaiters, Long.class));
       } finally {
         holder.resume();
         sales.forEach(it -> holder.send(StalledSellerMain.RESUME));

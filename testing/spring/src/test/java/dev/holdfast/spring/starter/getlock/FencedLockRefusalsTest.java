@@ -45,14 +45,12 @@ class FencedLockRefusalsTest {
     try (Shop shop = new Shop(Database.MYSQL.create(), access, store, Shop.FENCING)) {
       String id = shop.fenced(true).newProduct();
 
-      assertThatThrownBy(
-              () ->
-                  shop.transaction(
-                      () -> {
-                        shop.read(id);
-                        onAnotherThread(() -> shop.transaction(() -> shop.sellUnderLock(id)));
-                        shop.withLock(id, FencedLockRefusalsTest::mustNotRun);
-                      }))
+      assertThatThrownBy(() ->
+              shop.transaction(() -> {
+                shop.read(id);
+                onAnotherThread(() -> shop.transaction(() -> shop.sellUnderLock(id)));
+                shop.withLock(id, FencedLockRefusalsTest::mustNotRun);
+              }))
           .isInstanceOf(LockedDeclarationException.class)
           .hasMessageContainingAll("snapshot", "first statement", READ_COMMITTED);
 
@@ -80,11 +78,10 @@ class FencedLockRefusalsTest {
       fromFourThreads(
           40,
           () ->
-              shop.transaction(
-                  () -> {
-                    shop.read(id);
-                    shop.sellUnderLock(id);
-                  }));
+              shop.transaction(() -> {
+                shop.read(id);
+                shop.sellUnderLock(id);
+              }));
 
       assertThat(shop.stored(id)).isEqualTo(40);
       assertThat(warnings.lines()).isEmpty();

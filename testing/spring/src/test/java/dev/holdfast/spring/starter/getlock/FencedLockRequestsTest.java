@@ -102,12 +102,11 @@ class FencedLockRequestsTest {
   @EnumSource
   @CiCases("REVOCATION")
   void lossDuringTheRequest_failsOnlyThatRequest(Loss loss) throws Exception {
-    request(
-        () -> {
-          sellWithoutUnlock(loss);
-          lose(loss);
-          assertThatThrownBy(this::sell).isInstanceOf(PartialCommitException.class);
-        });
+    request(() -> {
+      sellWithoutUnlock(loss);
+      lose(loss);
+      assertThatThrownBy(this::sell).isInstanceOf(PartialCommitException.class);
+    });
 
     assertLaterRequestsSell();
   }

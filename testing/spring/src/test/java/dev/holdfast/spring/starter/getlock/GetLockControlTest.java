@@ -46,11 +46,10 @@ class GetLockControlTest {
             }
           }
         };
-    shop.transaction(
-        () -> {
-          sale.call();
-          onAnotherThread(() -> shop.transaction(sale));
-        });
+    shop.transaction(() -> {
+      sale.call();
+      onAnotherThread(() -> shop.transaction(sale));
+    });
     return sales.get();
   }
 }

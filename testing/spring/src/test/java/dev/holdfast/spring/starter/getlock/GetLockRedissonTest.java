@@ -76,14 +76,13 @@ class GetLockRedissonTest {
   @ParameterizedTest
   @ValueSource(longs = {-1, 600})
   void getLock_excludesRedisson_untilTheCommit(long leaseTime) {
-    shop.transaction(
-        () -> {
-          ours.lock(leaseTime, SECONDS);
-          assertThat(isFree(theirs)).isFalse();
-          shop.sell(id);
-          ours.unlock();
-          assertThat(isFree(theirs)).isFalse();
-        });
+    shop.transaction(() -> {
+      ours.lock(leaseTime, SECONDS);
+      assertThat(isFree(theirs)).isFalse();
+      shop.sell(id);
+      ours.unlock();
+      assertThat(isFree(theirs)).isFalse();
+    });
     assertThat(shop.stored(id)).isEqualTo(1);
     assertThat(isFree(theirs)).isTrue();
   }
@@ -91,11 +90,10 @@ class GetLockRedissonTest {
   @Test
   void keptLock_excludesRedisson_beyondItsLeaseTime() {
     shop.transaction(() -> shop.sellUnderLock(id)); // Loads classes and opens the session.
-    shop.transaction(
-        () -> {
-          StoreContract.holdBriefly(ours);
-          assertThat(theirs.tryLock(StoreContract.LEASE_TIME.toSeconds() + 1, SECONDS)).isFalse();
-        });
+    shop.transaction(() -> {
+      StoreContract.holdBriefly(ours);
+      assertThat(theirs.tryLock(StoreContract.LEASE_TIME.toSeconds() + 1, SECONDS)).isFalse();
+    });
     assertThat(isFree(theirs)).isTrue();
   }
 

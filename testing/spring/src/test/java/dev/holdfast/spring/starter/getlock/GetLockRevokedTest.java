@@ -115,49 +115,42 @@ class GetLockRevokedTest {
 
     @Test
     void betweenUnlockAndCommit() {
-      assertStoresNothing(
-          () ->
-              shop.transaction(
-                  () -> {
-                    shop.sellUnderLock(id);
-                    revoke();
-                  }));
+      assertStoresNothing(() ->
+          shop.transaction(() -> {
+            shop.sellUnderLock(id);
+            revoke();
+          }));
     }
 
     @Test
     void withTheUnlockSkipped_asRedissonsIdiomDoes() {
-      assertStoresNothing(
-          () ->
-              shop.transaction(
-                  () -> {
-                    lock.lock();
-                    sellAndRevoke();
-                    assertThat(lock.isHeldByCurrentThread()).isFalse();
-                  }));
+      assertStoresNothing(() ->
+          shop.transaction(() -> {
+            lock.lock();
+            sellAndRevoke();
+            assertThat(lock.isHeldByCurrentThread()).isFalse();
+          }));
     }
 
     @Test
     void withTheFailureOfTheUnlockCaught() {
-      assertStoresNothing(
-          () ->
-              shop.transaction(
-                  () -> {
-                    lock.lock();
-                    sellAndRevoke();
-                    assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
-                  }));
+      assertStoresNothing(() ->
+          shop.transaction(() -> {
+            lock.lock();
+            sellAndRevoke();
+            assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
+          }));
     }
 
     @Test
     void beforeAFencedMethod() {
-      assertStoresNothing(
-          () ->
-              shop.withLock(
-                  id,
-                  () -> {
-                    revoke();
-                    fenced(shop, () -> shop.sell(id));
-                  }));
+      assertStoresNothing(() ->
+          shop.withLock(
+              id,
+              () -> {
+                revoke();
+                fenced(shop, () -> shop.sell(id));
+              }));
     }
 
     @Test
@@ -207,10 +200,9 @@ class GetLockRevokedTest {
     private void revoke(RevokeMode mode) {
       LockClient operator = other.bean(LockClient.class);
       long token = operator.lock(id).inspect().holders().get(0).fencingToken();
-      onAnotherThread(
-          () ->
-              assertThat(operator.revoke(id, token, mode, Duration.ofSeconds(60)))
-                  .isEqualTo(RevokeOutcome.RELEASED));
+      onAnotherThread(() ->
+          assertThat(operator.revoke(id, token, mode, Duration.ofSeconds(60)))
+              .isEqualTo(RevokeOutcome.RELEASED));
     }
   }
 }

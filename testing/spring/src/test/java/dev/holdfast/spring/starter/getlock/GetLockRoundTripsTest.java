@@ -84,11 +84,10 @@ class GetLockRoundTripsTest {
     HoldfastLock lock = shop.holdfast.getLock("timed");
     Runnable work =
         () ->
-            shop.transaction(
-                () -> {
-                  lock.lock(60, SECONDS);
-                  lock.unlock();
-                });
+            shop.transaction(() -> {
+              lock.lock(60, SECONDS);
+              lock.unlock();
+            });
     work.run(); // Opens the session and loads the scripts.
     assertThat(commands(() -> IntStream.range(0, ROUNDS).forEach(i -> work.run())))
         .isEqualTo(2 * ROUNDS);

@@ -45,15 +45,14 @@ class GetLockSnapshotTest {
       String id = shop.newProduct();
 
       Throwable failure =
-          catchThrowable(
-              () ->
-                  shop.transaction(
-                      repeatableRead(database),
-                      () -> {
-                        shop.read(id);
-                        onAnotherThread(() -> shop.transaction(() -> shop.sellUnderLock(id)));
-                        shop.sellUnderLock(id);
-                      }));
+          catchThrowable(() ->
+              shop.transaction(
+                  repeatableRead(database),
+                  () -> {
+                    shop.read(id);
+                    onAnotherThread(() -> shop.transaction(() -> shop.sellUnderLock(id)));
+                    shop.sellUnderLock(id);
+                  }));
 
       // PostgreSQL refuses the stale write. MySQL lets it replace the other thread's.
       if (database.isPostgresql()) {

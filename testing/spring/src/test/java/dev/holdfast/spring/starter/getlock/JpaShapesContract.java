@@ -29,26 +29,23 @@ abstract class JpaShapesContract extends ShapesContract {
   @BeforeAll
   void addOtherProducts() {
     others = IntStream.range(0, MANY).mapToObj(i -> "other-" + i).toList();
-    shop.transaction(
-        () -> {
-          for (String other : others) {
-            ShopProduct product = new ShopProduct();
-            product.id = other;
-            shop.entities().persist(product);
-          }
-        });
+    shop.transaction(() -> {
+      for (String other : others) {
+        ShopProduct product = new ShopProduct();
+        product.id = other;
+        shop.entities().persist(product);
+      }
+    });
   }
 
   @ParameterizedTest
   @EnumSource
   void afterAReadWithOpenInView(Order order) {
-    assertStoresAll(
-        () ->
-            shop.openInView(
-                () -> {
-                  shop.read(id);
-                  order.run(shop, id, () -> shop.sell(id));
-                }));
+    assertStoresAll(() ->
+        shop.openInView(() -> {
+          shop.read(id);
+          order.run(shop, id, () -> shop.sell(id));
+        }));
   }
 
   @ParameterizedTest
@@ -57,26 +54,24 @@ abstract class JpaShapesContract extends ShapesContract {
     assertStoresAll(
         2,
         () ->
-            shop.openInView(
-                () -> {
-                  loadMany();
-                  order.run(shop, id, () -> shop.sell(id));
-                  order.run(shop, id, () -> shop.sell(id));
-                }));
+            shop.openInView(() -> {
+              loadMany();
+              order.run(shop, id, () -> shop.sell(id));
+              order.run(shop, id, () -> shop.sell(id));
+            }));
   }
 
   @ParameterizedTest
   @EnumSource
   void secondLockWithManyEntities_rereadsOneWhenItIsFound(Order order) {
-    afterFirstLockAndARivalsSale(
-        loaded ->
-            order.run(
-                shop,
-                id,
-                () -> {
-                  assertThat(loaded.sold).as("before its use, so the reread is deferred").isZero();
-                  shop.sell(id);
-                }));
+    afterFirstLockAndARivalsSale(loaded ->
+        order.run(
+            shop,
+            id,
+            () -> {
+              assertThat(loaded.sold).as("before its use, so the reread is deferred").isZero();
+              shop.sell(id);
+            }));
     assertThat(shop.stored(id)).isEqualTo(2);
     assertThat(warnings.lines()).isEmpty();
   }
@@ -85,22 +80,20 @@ abstract class JpaShapesContract extends ShapesContract {
   @ParameterizedTest
   @EnumSource
   void secondLockWithManyEntities_refusesAStaleChangeThroughAnOldReference(Order order) {
-    afterFirstLockAndARivalsSale(
-        loaded ->
-            assertThatThrownBy(() -> order.run(shop, id, () -> loaded.sold += 10))
-                .isInstanceOf(OptimisticLockingFailureException.class));
+    afterFirstLockAndARivalsSale(loaded ->
+        assertThatThrownBy(() -> order.run(shop, id, () -> loaded.sold += 10))
+            .isInstanceOf(OptimisticLockingFailureException.class));
     assertThat(shop.stored(id)).isEqualTo(1);
   }
 
   private void afterFirstLockAndARivalsSale(Consumer<ShopProduct> rest) {
-    shop.openInView(
-        () -> {
-          loadMany();
-          ShopProduct loaded = shop.entities().find(ShopProduct.class, id);
-          shop.withLock("first", () -> {});
-          onAnotherThread(() -> shop.transaction(() -> shop.sellUnderLock(id)));
-          rest.accept(loaded);
-        });
+    shop.openInView(() -> {
+      loadMany();
+      ShopProduct loaded = shop.entities().find(ShopProduct.class, id);
+      shop.withLock("first", () -> {});
+      onAnotherThread(() -> shop.transaction(() -> shop.sellUnderLock(id)));
+      rest.accept(loaded);
+    });
   }
 
   private void loadMany() {

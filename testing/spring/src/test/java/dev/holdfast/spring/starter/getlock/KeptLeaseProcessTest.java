@@ -34,13 +34,12 @@ class KeptLeaseProcessTest {
       try (Shop shop = new Shop(arguments[0], Access.MYBATIS, properties)) {
         shop.transaction(() -> shop.withLock("warm-up", () -> {}));
         HoldfastLock lock = shop.holdfast.getLock("kept");
-        shop.transaction(
-            () -> {
-              lock.lock(LEASE_TIME.toSeconds(), SECONDS);
-              lock.unlock();
-              System.out.println("unlocked");
-              assertThat(System.in.read()).isPositive();
-            });
+        shop.transaction(() -> {
+          lock.lock(LEASE_TIME.toSeconds(), SECONDS);
+          lock.unlock();
+          System.out.println("unlocked");
+          assertThat(System.in.read()).isPositive();
+        });
         System.out.println("result: committed");
       } catch (LockLostException lost) {
         System.out.println("result: " + lost.getMessage());

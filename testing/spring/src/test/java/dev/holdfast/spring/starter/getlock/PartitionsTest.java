@@ -79,14 +79,13 @@ class PartitionsTest {
     PartitionWorker stale =
         partition -> {
           try {
-            first.transaction(
-                () ->
-                    first.sell(
-                        id,
-                        () -> {
-                          hasRead.complete(partition.lease());
-                          successorSold.await();
-                        }));
+            first.transaction(() ->
+                first.sell(
+                    id,
+                    () -> {
+                      hasRead.complete(partition.lease());
+                      successorSold.await();
+                    }));
             staleSold.complete(true);
           } catch (RuntimeException failure) {
             // MyBatis wraps the rejection of a statement.
@@ -105,12 +104,11 @@ class PartitionsTest {
         .bean(LockClient.class)
         .revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
     group(second, id, fenced)
-        .start(
-            partition -> {
-              second.transaction(() -> second.sell(id));
-              successorSold.countDown();
-              partition.sleep(Duration.ofDays(1));
-            });
+        .start(partition -> {
+          second.transaction(() -> second.sell(id));
+          successorSold.countDown();
+          partition.sleep(Duration.ofDays(1));
+        });
     return new Sales(staleSold.get(TIMEOUT.toSeconds(), SECONDS) ? 2 : 1, first.stored(id));
   }
 

@@ -73,11 +73,10 @@ final class RandomProgram {
   void run(boolean mayOpenAView) {
     if (mayOpenAView && random.nextBoolean()) {
       trace.append("view ");
-      shop.openInView(
-          () -> {
-            products.forEach(shop::read);
-            steps();
-          });
+      shop.openInView(() -> {
+        products.forEach(shop::read);
+        steps();
+      });
     } else {
       steps();
     }
@@ -170,12 +169,11 @@ final class RandomProgram {
             });
     Hold hold = new Hold(names, lock, random.nextInt(8) == 0);
     trace.append(kind).append(hold.expires ? "Briefly" : "").append(numbers(names));
-    Shop.run(
-        () -> {
-          if (lock.tryLock(WAIT_MILLIS, hold.expires ? SHORT_LEASE_MILLIS : -1, MILLISECONDS)) {
-            stepsUnder(hold);
-          }
-        });
+    Shop.run(() -> {
+      if (lock.tryLock(WAIT_MILLIS, hold.expires ? SHORT_LEASE_MILLIS : -1, MILLISECONDS)) {
+        stepsUnder(hold);
+      }
+    });
   }
 
   private void stepsUnder(Hold hold) {

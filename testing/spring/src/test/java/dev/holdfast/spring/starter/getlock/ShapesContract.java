@@ -144,23 +144,21 @@ abstract class ShapesContract {
     assertStoresAll(
         2,
         () ->
-            shop.transaction(
-                () -> {
-                  shop.sellUnderLock(id);
-                  shop.sellUnderLock(id);
-                }));
+            shop.transaction(() -> {
+              shop.sellUnderLock(id);
+              shop.sellUnderLock(id);
+            }));
   }
 
   @Test
   void afterAReadAtReadCommitted() {
-    assertStoresAll(
-        () ->
-            shop.transaction(
-                Isolation.READ_COMMITTED,
-                () -> {
-                  shop.read(id);
-                  shop.sellUnderLock(id);
-                }));
+    assertStoresAll(() ->
+        shop.transaction(
+            Isolation.READ_COMMITTED,
+            () -> {
+              shop.read(id);
+              shop.sellUnderLock(id);
+            }));
   }
 
   @Test

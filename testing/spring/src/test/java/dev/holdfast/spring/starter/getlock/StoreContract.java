@@ -90,16 +90,15 @@ abstract class StoreContract {
   }
 
   void assertKeptUntilTheCommit(HoldfastLock lock, Lock... excluded) {
-    shop.transaction(
-        () -> {
-          lock.lock();
-          assertThat(lock.isHeldByCurrentThread()).isTrue();
-          shop.sell(id);
-          lock.unlock();
-          assertThat(lock.isHeldByCurrentThread()).isFalse();
-          assertThat(lock.isLocked()).isTrue();
-          assertThat(excluded).noneMatch(Threads::isFree);
-        });
+    shop.transaction(() -> {
+      lock.lock();
+      assertThat(lock.isHeldByCurrentThread()).isTrue();
+      shop.sell(id);
+      lock.unlock();
+      assertThat(lock.isHeldByCurrentThread()).isFalse();
+      assertThat(lock.isLocked()).isTrue();
+      assertThat(excluded).noneMatch(Threads::isFree);
+    });
     assertThat(shop.stored(id)).isEqualTo(1);
     assertThat(lock.isLocked()).isFalse();
     assertThat(excluded).allMatch(Threads::isFree);
@@ -107,13 +106,11 @@ abstract class StoreContract {
 
   @Test
   void rollback_releases() {
-    assertThatThrownBy(
-            () ->
-                shop.transaction(
-                    () -> {
-                      shop.sellUnderLock(id);
-                      throw new ArithmeticException();
-                    }))
+    assertThatThrownBy(() ->
+            shop.transaction(() -> {
+              shop.sellUnderLock(id);
+              throw new ArithmeticException();
+            }))
         .isInstanceOf(ArithmeticException.class);
     assertThat(shop.stored(id)).isZero();
     assertThat(isFree(rival.lock(id))).isTrue();
@@ -163,12 +160,11 @@ abstract class StoreContract {
   void assertOutlastsItsLeaseTime(DistributedLock excluded, Runnable use) {
     // Loads classes and opens the session, which must not use up the short lease.
     shop.transaction(() -> shop.sellUnderLock(id));
-    shop.transaction(
-        () -> {
-          use.run();
-          assertThat(excluded.tryAcquire(LEASE_TIME.plusMillis(500))).isEmpty();
-          shop.sell(id);
-        });
+    shop.transaction(() -> {
+      use.run();
+      assertThat(excluded.tryAcquire(LEASE_TIME.plusMillis(500))).isEmpty();
+      shop.sell(id);
+    });
     assertThat(shop.stored(id)).isEqualTo(2);
     assertThat(isFree(excluded)).isTrue();
   }
@@ -293,14 +289,13 @@ abstract class StoreContract {
 
     @Test
     void fairAndReadLocks_areRefused_andLeaveTheTransactionUsable() {
-      shop.transaction(
-          () -> {
-            assertThatThrownBy(() -> shop.holdfast.getFairLock(id).lock())
-                .isInstanceOf(StoreRefusedException.class);
-            assertThatThrownBy(() -> shop.holdfast.getReadWriteLock(id).readLock().lock())
-                .isInstanceOf(UnsupportedOperationException.class);
-            shop.sellUnderLock(id);
-          });
+      shop.transaction(() -> {
+        assertThatThrownBy(() -> shop.holdfast.getFairLock(id).lock())
+            .isInstanceOf(StoreRefusedException.class);
+        assertThatThrownBy(() -> shop.holdfast.getReadWriteLock(id).readLock().lock())
+            .isInstanceOf(UnsupportedOperationException.class);
+        shop.sellUnderLock(id);
+      });
       assertThat(shop.stored(id)).isEqualTo(1);
       assertThat(isFree(rival.lock(id))).isTrue();
     }

@@ -29,13 +29,12 @@ final class Threads {
   /** Whether another thread can acquire the lock without waiting. */
   static boolean isFree(Lock lock) {
     boolean[] acquired = {false};
-    onAnotherThread(
-        () -> {
-          if (lock.tryLock()) {
-            acquired[0] = true;
-            lock.unlock();
-          }
-        });
+    onAnotherThread(() -> {
+      if (lock.tryLock()) {
+        acquired[0] = true;
+        lock.unlock();
+      }
+    });
     return acquired[0];
   }
 

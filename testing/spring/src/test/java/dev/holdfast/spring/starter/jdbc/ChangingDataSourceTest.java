@@ -71,14 +71,13 @@ class ChangingDataSourceTest {
     UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
     HikariDataSource pool = pool(database);
     with(pool)
-        .run(
-            context -> {
-              rotate(database);
-              HikariConfig.class
-                  .getMethod("setCredentials", Class.forName(CREDENTIALS))
-                  .invoke(pool, credentials(database));
-              assertReconnects(context, database, database);
-            });
+        .run(context -> {
+          rotate(database);
+          HikariConfig.class
+              .getMethod("setCredentials", Class.forName(CREDENTIALS))
+              .invoke(pool, credentials(database));
+          assertReconnects(context, database, database);
+        });
   }
 
   @Test
@@ -118,12 +117,11 @@ class ChangingDataSourceTest {
     pool.setPassword(null);
     pool.addDataSourceProperty("password", PASSWORD);
     with(pool)
-        .run(
-            context -> {
-              rotate(database);
-              pool.getDataSourceProperties().put("password", ROTATED);
-              assertReconnects(context, database, database);
-            });
+        .run(context -> {
+          rotate(database);
+          pool.getDataSourceProperties().put("password", ROTATED);
+          assertReconnects(context, database, database);
+        });
   }
 
   @ParameterizedTest
@@ -132,18 +130,17 @@ class ChangingDataSourceTest {
     UserSchema database = UserSchema.create(program);
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     with(source)
-        .run(
-            context -> {
-              try (Lease lease = context.getBean(LockClient.class).lock("a").acquire(TIMEOUT)) {
-                rotate(database);
-                HikariDataSource next = pool(database);
-                next.setJdbcUrl(database.url().replace("127.0.0.1", "localhost"));
-                source.setTargetDataSource(next);
-                terminateConnections(database);
-                await().atMost(TIMEOUT).ignoreExceptions().until(() -> lockOther(context) > 0);
-                assertThat(lease.isHeld()).isTrue();
-              }
-            });
+        .run(context -> {
+          try (Lease lease = context.getBean(LockClient.class).lock("a").acquire(TIMEOUT)) {
+            rotate(database);
+            HikariDataSource next = pool(database);
+            next.setJdbcUrl(database.url().replace("127.0.0.1", "localhost"));
+            source.setTargetDataSource(next);
+            terminateConnections(database);
+            await().atMost(TIMEOUT).ignoreExceptions().until(() -> lockOther(context) > 0);
+            assertThat(lease.isHeld()).isTrue();
+          }
+        });
   }
 
   @ParameterizedTest
@@ -157,12 +154,11 @@ class ChangingDataSourceTest {
         .withBean(scope)
         .withBean(Supplier.class, () -> pools)
         .withUserConfiguration(Refreshed.class)
-        .run(
-            context -> {
-              rotate(database);
-              scope.getMethod("refreshAll").invoke(context.getBean(scope));
-              assertReconnects(context, database, database);
-            });
+        .run(context -> {
+          rotate(database);
+          scope.getMethod("refreshAll").invoke(context.getBean(scope));
+          assertReconnects(context, database, database);
+        });
   }
 
   @ParameterizedTest
@@ -183,34 +179,30 @@ class ChangingDataSourceTest {
       }
       HikariDataSource pool = pool(database);
       with(pool)
-          .run(
-              context -> {
-                try (Lease lease = context.getBean(LockClient.class).lock("a").acquire(TIMEOUT)) {
-                  // The floor is a row of the session table, but no user of the tables.
-                  context.getBean(LockClient.class).raiseTokens(4_000_000_000_000_000_000L);
-                  switch (setting) {
-                    case "sql" -> pool.setConnectionInitSql("SET search_path = " + other.name());
-                    case "property" -> pool.addDataSourceProperty("currentSchema", other.name());
-                    case "server" -> pool.setJdbcUrl(other.url());
-                    default -> pool.setCatalog(other.name());
-                  }
-                  assertReconnects(context, database, database);
-                  assertThat(lease.isHeld()).isTrue();
-                  assertThat(log.lines().toString())
-                      .contains("Locks stay")
-                      .doesNotContain("locks move from");
-                }
-                assertReconnects(context, database, other);
-                String sessions =
-                    "SELECT id FROM %s.holdfast_session WHERE id <> 'floor'"
-                        .formatted(database.name());
-                await()
-                    .atMost(TIMEOUT)
-                    .until(() -> database.admin().queryForList(sessions).isEmpty());
-                LockClient client = context.getBean(LockClient.class);
-                assertThat(client.store()).contains(":" + other.server().port());
-                assertThat(client.location()).contains(":" + other.server().port(), other.name());
-              });
+          .run(context -> {
+            try (Lease lease = context.getBean(LockClient.class).lock("a").acquire(TIMEOUT)) {
+              // The floor is a row of the session table, but no user of the tables.
+              context.getBean(LockClient.class).raiseTokens(4_000_000_000_000_000_000L);
+              switch (setting) {
+                case "sql" -> pool.setConnectionInitSql("SET search_path = " + other.name());
+                case "property" -> pool.addDataSourceProperty("currentSchema", other.name());
+                case "server" -> pool.setJdbcUrl(other.url());
+                default -> pool.setCatalog(other.name());
+              }
+              assertReconnects(context, database, database);
+              assertThat(lease.isHeld()).isTrue();
+              assertThat(log.lines().toString())
+                  .contains("Locks stay")
+                  .doesNotContain("locks move from");
+            }
+            assertReconnects(context, database, other);
+            String sessions =
+                "SELECT id FROM %s.holdfast_session WHERE id <> 'floor'".formatted(database.name());
+            await().atMost(TIMEOUT).until(() -> database.admin().queryForList(sessions).isEmpty());
+            LockClient client = context.getBean(LockClient.class);
+            assertThat(client.store()).contains(":" + other.server().port());
+            assertThat(client.location()).contains(":" + other.server().port(), other.name());
+          });
     }
     assertThat(log.lines().toString()).contains("locks move from").doesNotContain("s3cr3t");
   }
@@ -222,26 +214,23 @@ class ChangingDataSourceTest {
     runner(other).run(context -> assertThat(context).hasNotFailed());
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     with(source)
-        .run(
-            context -> {
-              try (Lease lease = context.getBean(LockClient.class).lock("a").acquire(TIMEOUT)) {
-                source.setTargetDataSource(pool(other));
-                rotate(database);
-                terminateConnections(database);
-                await()
-                    .atMost(TIMEOUT)
-                    .untilAsserted(
-                        () ->
-                            assertThatThrownBy(() -> lockOther(context))
-                                .hasMessageContainingAll(
-                                    "cannot check", other.name(), "holdfast.url"));
-                String rows = "SELECT fence FROM " + other.name() + ".holdfast_resource";
-                assertThat(other.admin().queryForList(rows)).isEmpty();
-                source.setTargetDataSource(pool(database));
-                assertReconnects(context, database, database);
-                assertThat(lease.isHeld()).isTrue();
-              }
-            });
+        .run(context -> {
+          try (Lease lease = context.getBean(LockClient.class).lock("a").acquire(TIMEOUT)) {
+            source.setTargetDataSource(pool(other));
+            rotate(database);
+            terminateConnections(database);
+            await()
+                .atMost(TIMEOUT)
+                .untilAsserted(() ->
+                    assertThatThrownBy(() -> lockOther(context))
+                        .hasMessageContainingAll("cannot check", other.name(), "holdfast.url"));
+            String rows = "SELECT fence FROM " + other.name() + ".holdfast_resource";
+            assertThat(other.admin().queryForList(rows)).isEmpty();
+            source.setTargetDataSource(pool(database));
+            assertReconnects(context, database, database);
+            assertThat(lease.isHeld()).isTrue();
+          }
+        });
   }
 
   @ParameterizedTest
@@ -251,20 +240,17 @@ class ChangingDataSourceTest {
     UserSchema other = UserSchema.create(program);
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     with(source)
-        .run(
-            holder ->
-                with(source)
-                    .run(
-                        idle -> {
-                          LockClient locks = holder.getBean(LockClient.class);
-                          try (Lease lease = locks.lock("a").acquire(TIMEOUT)) {
-                            source.setTargetDataSource(pool(other));
-                            assertReconnects(idle, database, database);
-                            assertThat(idle.getBean(LockClient.class).lock("a").tryLock())
-                                .isFalse();
-                            assertThat(lease.isHeld()).isTrue();
-                          }
-                        }));
+        .run(holder ->
+            with(source)
+                .run(idle -> {
+                  LockClient locks = holder.getBean(LockClient.class);
+                  try (Lease lease = locks.lock("a").acquire(TIMEOUT)) {
+                    source.setTargetDataSource(pool(other));
+                    assertReconnects(idle, database, database);
+                    assertThat(idle.getBean(LockClient.class).lock("a").tryLock()).isFalse();
+                    assertThat(lease.isHeld()).isTrue();
+                  }
+                }));
     assertThat(other.tables()).isEmpty();
   }
 
@@ -280,20 +266,17 @@ class ChangingDataSourceTest {
             : "SELECT id FROM information_schema.processlist WHERE user = ?";
     String kill = database.isPostgres() ? "SELECT pg_terminate_backend(%s, 30000)" : "KILL %s";
     with(source)
-        .run(
-            first -> {
-              var ids = database.admin().queryForList(connections, Long.class, database.name());
-              with(source)
-                  .run(
-                      idle -> {
-                        source.setTargetDataSource(pool(other));
-                        ids.forEach(id -> database.admin().execute(kill.formatted(id)));
-                        try (Lease lease =
-                            first.getBean(LockClient.class).lock("a").acquire(TIMEOUT)) {
-                          assertThat(idle.getBean(LockClient.class).lock("a").tryLock()).isFalse();
-                        }
-                      });
-            });
+        .run(first -> {
+          var ids = database.admin().queryForList(connections, Long.class, database.name());
+          with(source)
+              .run(idle -> {
+                source.setTargetDataSource(pool(other));
+                ids.forEach(id -> database.admin().execute(kill.formatted(id)));
+                try (Lease lease = first.getBean(LockClient.class).lock("a").acquire(TIMEOUT)) {
+                  assertThat(idle.getBean(LockClient.class).lock("a").tryLock()).isFalse();
+                }
+              });
+        });
   }
 
   @Test
@@ -318,19 +301,16 @@ class ChangingDataSourceTest {
       UserSchema other = sameSchemaOn(second, database);
       runner(database)
           .withPropertyValues("holdfast.session.ttl=4s")
-          .run(
-              holder ->
-                  with(source)
-                      .withPropertyValues("holdfast.session.ttl=4s")
-                      .run(
-                          idle -> {
-                            Lease lease =
-                                holder.getBean(LockClient.class).lock("b").acquire(TIMEOUT);
-                            source.setTargetDataSource(pool(other));
-                            rotate(database);
-                            assertReconnects(idle, database, other);
-                            assertThat(lease.isHeld()).isFalse();
-                          }));
+          .run(holder ->
+              with(source)
+                  .withPropertyValues("holdfast.session.ttl=4s")
+                  .run(idle -> {
+                    Lease lease = holder.getBean(LockClient.class).lock("b").acquire(TIMEOUT);
+                    source.setTargetDataSource(pool(other));
+                    rotate(database);
+                    assertReconnects(idle, database, other);
+                    assertThat(lease.isHeld()).isFalse();
+                  }));
     }
   }
 
@@ -344,17 +324,15 @@ class ChangingDataSourceTest {
     source.setUser(database.name());
     source.setPassword(PASSWORD);
     with(source)
-        .run(
-            context -> {
-              source.setCurrentSchema(other.name());
-              terminateConnections(database);
-              await()
-                  .atMost(TIMEOUT)
-                  .untilAsserted(
-                      () ->
-                          assertThatThrownBy(() -> lockOnce(context))
-                              .hasMessageContainingAll("cannot check", other.name()));
-            });
+        .run(context -> {
+          source.setCurrentSchema(other.name());
+          terminateConnections(database);
+          await()
+              .atMost(TIMEOUT)
+              .untilAsserted(() ->
+                  assertThatThrownBy(() -> lockOnce(context))
+                      .hasMessageContainingAll("cannot check", other.name()));
+        });
     assertThat(other.tables()).isEmpty();
   }
 
@@ -366,17 +344,15 @@ class ChangingDataSourceTest {
     other.admin().execute("ALTER TABLE " + other.name() + ".holdfast_session ENGINE = MyISAM");
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     with(source)
-        .run(
-            context -> {
-              source.setTargetDataSource(pool(other));
-              terminateConnections(database);
-              await()
-                  .atMost(TIMEOUT)
-                  .untilAsserted(
-                      () ->
-                          assertThatThrownBy(() -> lockOnce(context))
-                              .hasMessageContaining("not transactional"));
-            });
+        .run(context -> {
+          source.setTargetDataSource(pool(other));
+          terminateConnections(database);
+          await()
+              .atMost(TIMEOUT)
+              .untilAsserted(() ->
+                  assertThatThrownBy(() -> lockOnce(context))
+                      .hasMessageContaining("not transactional"));
+        });
   }
 
   @Test
@@ -384,19 +360,17 @@ class ChangingDataSourceTest {
     UserSchema database = UserSchema.create(DatabaseProgram.POSTGRESQL);
     DelegatingDataSource source = new DelegatingDataSource(pool(database));
     with(source)
-        .run(
-            context -> {
-              source.setTargetDataSource(new DataSourcesTest.Connector(database));
-              terminateConnections(database);
-              await()
-                  .atMost(TIMEOUT)
-                  .untilAsserted(
-                      () ->
-                          assertThatThrownBy(() -> lockOnce(context))
-                              .hasMessageContainingAll("cannot read", "@HoldfastDataSource"));
-              source.setTargetDataSource(pool(database));
-              assertReconnects(context, database, database);
-            });
+        .run(context -> {
+          source.setTargetDataSource(new DataSourcesTest.Connector(database));
+          terminateConnections(database);
+          await()
+              .atMost(TIMEOUT)
+              .untilAsserted(() ->
+                  assertThatThrownBy(() -> lockOnce(context))
+                      .hasMessageContainingAll("cannot read", "@HoldfastDataSource"));
+          source.setTargetDataSource(pool(database));
+          assertReconnects(context, database, database);
+        });
   }
 
   private static UserSchema sameSchemaOn(DatabaseServer server, UserSchema original) {
@@ -407,11 +381,10 @@ class ChangingDataSourceTest {
   }
 
   private void assertFollowsRotation(ApplicationContextRunner runner, UserSchema database) {
-    runner.run(
-        context -> {
-          rotate(database);
-          assertReconnects(context, database, database);
-        });
+    runner.run(context -> {
+      rotate(database);
+      assertReconnects(context, database, database);
+    });
   }
 
   private static void assertReconnects(ApplicationContext context, UserSchema from, UserSchema to) {

@@ -96,13 +96,12 @@ class DataSourcesTest {
         .withPropertyValues(
             "spring.datasource.type=" + pool, "spring.datasource." + setting.formatted(schema))
         .withBean(FencedService.class)
-        .run(
-            context -> {
-              assertThat(context.getBean(DataSource.class)).isInstanceOf(FencedDataSource.class);
-              assertThat(lockOnce(context))
-                  .matches(token -> database.hasRecorded(token, schema + ".holdfast_resource"));
-              assertThat(database.tables()).isEmpty();
-            });
+        .run(context -> {
+          assertThat(context.getBean(DataSource.class)).isInstanceOf(FencedDataSource.class);
+          assertThat(lockOnce(context))
+              .matches(token -> database.hasRecorded(token, schema + ".holdfast_resource"));
+          assertThat(database.tables()).isEmpty();
+        });
   }
 
   @Test
@@ -195,10 +194,9 @@ class DataSourcesTest {
     adapter.setUsername("");
     adapter.setSchema(schema);
     withDataSource(adapter)
-        .run(
-            context ->
-                assertThat(lockOnce(context))
-                    .matches(token -> database.hasRecorded(token, schema + ".holdfast_resource")));
+        .run(context ->
+            assertThat(lockOnce(context))
+                .matches(token -> database.hasRecorded(token, schema + ".holdfast_resource")));
   }
 
   @Test
@@ -228,39 +226,36 @@ class DataSourcesTest {
   void client_reconnectsWithARotatedPassword_whileThePoolIsEmpty() {
     runner(database)
         .withPropertyValues("spring.datasource.hikari.maximum-pool-size=1")
-        .run(
-            context -> {
-              HikariDataSource pool = context.getBean(HikariDataSource.class);
-              try (Connection only = pool.getConnection()) {
-                database.admin().execute("ALTER USER " + database.name() + " PASSWORD 'rotated'");
-                pool.getHikariConfigMXBean().setPassword("rotated");
-                String terminate =
-                    "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity"
-                        + " WHERE usename = ? AND application_name = 'Holdfast holdfast'";
-                assertThat(database.admin().queryForList(terminate, database.name())).hasSize(3);
-                await()
-                    .atMost(Duration.ofSeconds(30))
-                    .ignoreExceptions()
-                    .until(() -> database.hasRecorded(lockOnce(context)));
-                assertThat(only.isValid(10)).isTrue();
-              }
-            });
+        .run(context -> {
+          HikariDataSource pool = context.getBean(HikariDataSource.class);
+          try (Connection only = pool.getConnection()) {
+            database.admin().execute("ALTER USER " + database.name() + " PASSWORD 'rotated'");
+            pool.getHikariConfigMXBean().setPassword("rotated");
+            String terminate =
+                "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity"
+                    + " WHERE usename = ? AND application_name = 'Holdfast holdfast'";
+            assertThat(database.admin().queryForList(terminate, database.name())).hasSize(3);
+            await()
+                .atMost(Duration.ofSeconds(30))
+                .ignoreExceptions()
+                .until(() -> database.hasRecorded(lockOnce(context)));
+            assertThat(only.isValid(10)).isTrue();
+          }
+        });
   }
 
   @Test
   void unknownDataSource_mustBeMarked() {
     withDataSource(new Connector(database))
-        .run(
-            context ->
-                assertThat(analysis(context))
-                    .contains(Connector.class.getName(), "@HoldfastDataSource"));
+        .run(context ->
+            assertThat(analysis(context))
+                .contains(Connector.class.getName(), "@HoldfastDataSource"));
     withMarked(runner(), new Connector(database))
         .withBean(FencedService.class)
-        .run(
-            context -> {
-              assertThat(context.getBean(HikariDataSource.class).getJdbcUrl()).contains(":h2:");
-              assertThat(lockOnce(context)).matches(token -> database.hasRecorded(token));
-            });
+        .run(context -> {
+          assertThat(context.getBean(HikariDataSource.class).getJdbcUrl()).contains(":h2:");
+          assertThat(lockOnce(context)).matches(token -> database.hasRecorded(token));
+        });
   }
 
   @Test
@@ -269,9 +264,8 @@ class DataSourcesTest {
         runner()
             .withBean("orders", DataSource.class, HikariDataSource::new)
             .withBean("reports", DataSource.class, HikariDataSource::new);
-    two.run(
-        context ->
-            assertThat(analysis(context)).contains("orders", "reports", "@HoldfastDataSource"));
+    two.run(context ->
+        assertThat(analysis(context)).contains("orders", "reports", "@HoldfastDataSource"));
     assertLocks(two.withBean("main", DataSource.class, this::pool, it -> it.setPrimary(true)));
     HikariDataSource marked = pool();
     assertLocks(withMarked(two, marked));

@@ -157,19 +157,18 @@ class LateWorkTest {
   private void assertJobCompletes(
       ApplicationContextRunner runner, BiConsumer<ApplicationContext, Runnable> submit) {
     Thread closer = Thread.currentThread();
-    runner.run(
-        context -> {
-          Ledger ledger = context.getBean(Ledger.class);
-          var started = new CountDownLatch(1);
-          submit.accept(
-              context,
-              () -> {
-                started.countDown();
-                await().atMost(60, SECONDS).until(() -> isAwaitingTasks(closer));
-                addAll(ledger);
-              });
-          started.await();
-        });
+    runner.run(context -> {
+      Ledger ledger = context.getBean(Ledger.class);
+      var started = new CountDownLatch(1);
+      submit.accept(
+          context,
+          () -> {
+            started.countDown();
+            await().atMost(60, SECONDS).until(() -> isAwaitingTasks(closer));
+            addAll(ledger);
+          });
+      started.await();
+    });
     assertAllRowsWritten();
   }
 

@@ -152,12 +152,10 @@ class MigrationAdviceTest {
   private static int bookAtOnce(
       JdbcTemplate jdbc, Consumer<Runnable> first, Consumer<Runnable> second) {
     Runnable book = () -> jdbc.update("INSERT INTO booking VALUES (1)");
-    first.accept(
-        () -> {
-          CompletableFuture.runAsync(() -> second.accept(book), it -> new Thread(it).start())
-              .join();
-          book.run();
-        });
+    first.accept(() -> {
+      CompletableFuture.runAsync(() -> second.accept(book), it -> new Thread(it).start()).join();
+      book.run();
+    });
     return jdbc.update("DELETE FROM booking");
   }
 
@@ -253,10 +251,8 @@ class MigrationAdviceTest {
   @Test
   void jobThatAScheduledMethodCalls_runsOnce() throws InterruptedException {
     var returned = new CountDownLatch(3);
-    startThreeInstances(
-        it ->
-            it.registerBean(
-                Delegator.class, () -> new Delegator(it.getBean(Exports.class), returned)));
+    startThreeInstances(it ->
+        it.registerBean(Delegator.class, () -> new Delegator(it.getBean(Exports.class), returned)));
     assertThat(returned.await(1, TimeUnit.MINUTES)).isTrue();
     assertThat(runs).hasValue(1);
   }

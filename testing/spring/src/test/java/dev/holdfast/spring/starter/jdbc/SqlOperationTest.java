@@ -92,19 +92,18 @@ class SqlOperationTest {
   @Test
   void shutdown_keepsThePoolOpenForHolders_andClosesAllConnections() {
     SqlContexts.runner(database)
-        .run(
-            context -> {
-              JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
-              LockClient client = context.getBean(LockClient.class);
-              Thread closer = new Thread(context::close);
-              try (Lease lease = client.lock("a").acquire(TIMEOUT)) {
-                closer.start();
-                await().atMost(TIMEOUT).until(() -> isShuttingDown(client));
-                jdbc.execute("CREATE TABLE written_during_shutdown (id int)");
-                assertThat(lease.isHeld()).isTrue();
-              }
-              closer.join(TIMEOUT.toMillis());
-            });
+        .run(context -> {
+          JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+          LockClient client = context.getBean(LockClient.class);
+          Thread closer = new Thread(context::close);
+          try (Lease lease = client.lock("a").acquire(TIMEOUT)) {
+            closer.start();
+            await().atMost(TIMEOUT).until(() -> isShuttingDown(client));
+            jdbc.execute("CREATE TABLE written_during_shutdown (id int)");
+            assertThat(lease.isHeld()).isTrue();
+          }
+          closer.join(TIMEOUT.toMillis());
+        });
     assertThat(database.tables()).contains("written_during_shutdown");
     JdbcTemplate admin = database.admin();
     assertThat(admin.queryForList("SELECT id FROM " + database.name() + ".holdfast_session"))

@@ -38,10 +38,9 @@ class SqlStartupTest {
   void missingTables_failStartup_ifTheyMayNotBeCreated(String mode) {
     runner(database)
         .withPropertyValues("holdfast.jdbc.initialize-schema=" + mode)
-        .run(
-            context ->
-                assertThat(analysis(context))
-                    .contains("holdfast_session does not exist", "dev/holdfast/jdbc/flyway"));
+        .run(context ->
+            assertThat(analysis(context))
+                .contains("holdfast_session does not exist", "dev/holdfast/jdbc/flyway"));
     assertThat(database.tables()).isEmpty();
   }
 
@@ -54,11 +53,10 @@ class SqlStartupTest {
       role.admin().execute("REVOKE " + revoked + " ON SCHEMA public FROM PUBLIC");
       for (String advice : List.of("may create them", "existing lock tables")) {
         runner(role)
-            .run(
-                context ->
-                    assertThat(analysis(context))
-                        .contains(
-                            advice + ", set prefix=shop.holdfast", "holdfast.jdbc.table-prefix="));
+            .run(context ->
+                assertThat(analysis(context))
+                    .contains(
+                        advice + ", set prefix=shop.holdfast", "holdfast.jdbc.table-prefix="));
         runner(role)
             .withPropertyValues("holdfast.jdbc.table-prefix=shop.holdfast")
             .run(context -> assertThat(lockOnce(context)).isPositive());
@@ -104,12 +102,11 @@ class SqlStartupTest {
     String table = database.name() + ".shop_resource";
     runner(database)
         .withPropertyValues("holdfast.jdbc.table-prefix=shop", "holdfast.jdbc.listen=false")
-        .run(
-            context -> {
-              assertThat(lockOnce(context)).matches(token -> database.hasRecorded(token, table));
-              String connections = "SELECT pid FROM pg_stat_activity WHERE usename = ?";
-              assertThat(database.admin().queryForList(connections, database.name())).hasSize(2);
-            });
+        .run(context -> {
+          assertThat(lockOnce(context)).matches(token -> database.hasRecorded(token, table));
+          String connections = "SELECT pid FROM pg_stat_activity WHERE usename = ?";
+          assertThat(database.admin().queryForList(connections, database.name())).hasSize(2);
+        });
     for (String invalid :
         List.of("table-prefix=a;b", "timeout=1ms", "listen-url=redis://:s3cr3t@a")) {
       runner(database)
@@ -126,19 +123,17 @@ class SqlStartupTest {
           runner().withPropertyValues("spring.datasource.url=" + server.jdbcUrl());
       runner
           .withPropertyValues("holdfast.fail-fast=true")
-          .run(
-              context ->
-                  assertThat(analysis(context))
-                      .contains(":" + server.port(), "spring.datasource", "fail-fast=false"));
-      runner.run(
-          context -> {
-            LockClient client = context.getBean(LockClient.class);
-            assertThat(LockHealth.of(client).up()).isFalse();
-            server.restart();
-            await().atMost(Duration.ofSeconds(30)).until(() -> LockHealth.of(client).up());
-            assertThat(lockOnce(context))
-                .matches(token -> new UserSchema(server, "public").hasRecorded(token));
-          });
+          .run(context ->
+              assertThat(analysis(context))
+                  .contains(":" + server.port(), "spring.datasource", "fail-fast=false"));
+      runner.run(context -> {
+        LockClient client = context.getBean(LockClient.class);
+        assertThat(LockHealth.of(client).up()).isFalse();
+        server.restart();
+        await().atMost(Duration.ofSeconds(30)).until(() -> LockHealth.of(client).up());
+        assertThat(lockOnce(context))
+            .matches(token -> new UserSchema(server, "public").hasRecorded(token));
+      });
     }
   }
 

@@ -105,14 +105,13 @@ abstract class SqlStoreContract {
     LockClient locks = context.getBean(LockClient.class);
     context
         .getBean(TransactionTemplate.class)
-        .execute(
-            transaction -> {
-              CompletableFuture<Lease> lease = locks.lock("counter").acquireAsync(TIMEOUT);
-              lease.join();
-              long total = jdbc.queryForObject("SELECT total FROM counter", Long.class);
-              jdbc.update("UPDATE counter SET total = ?", total + 1);
-              return lease.join();
-            })
+        .execute(transaction -> {
+          CompletableFuture<Lease> lease = locks.lock("counter").acquireAsync(TIMEOUT);
+          lease.join();
+          long total = jdbc.queryForObject("SELECT total FROM counter", Long.class);
+          jdbc.update("UPDATE counter SET total = ?", total + 1);
+          return lease.join();
+        })
         .close();
   }
 
@@ -181,10 +180,9 @@ abstract class SqlStoreContract {
   void userWithoutDdlPrivilege_isToldWhatToDo_andNeedsOnlyTablePrivileges() throws Exception {
     database.revokeDdl();
     SqlContexts.runner(database)
-        .run(
-            context ->
-                assertThat(SqlContexts.analysis(context))
-                    .contains("denied", "initialize-schema", "Flyway", "Liquibase"));
+        .run(context ->
+            assertThat(SqlContexts.analysis(context))
+                .contains("denied", "initialize-schema", "Flyway", "Liquibase"));
     try (Connection connection = DriverManager.getConnection(database.server().jdbcUrl())) {
       if (database.isPostgres()) {
         connection.setSchema(database.name());
@@ -200,20 +198,19 @@ abstract class SqlStoreContract {
   @Test
   void loggedAddress_leadsAnotherUserToTheSameLock() {
     SqlContexts.runner(database)
-        .run(
-            context -> {
-              String address =
-                  log.lines().get(0).replaceFirst(".* keeps locks in (\\S+), layout .*", "$1");
-              // The administrator's default schema is not that of the application.
-              String user = database.isPostgres() ? "holdfast" : "root";
-              try (Lease lease = context.getBean(LockClient.class).lock("report").acquire(TIMEOUT);
-                  LockClient other = LockClient.connect(address.replace("//", "//" + user + "@"))) {
-                assertThat(other.lock("report").tryLock()).isFalse();
-                lease.close();
-                assertThat(other.lock("report").acquire(TIMEOUT).fencingToken())
-                    .matches(token -> database.hasRecorded(token));
-              }
-            });
+        .run(context -> {
+          String address =
+              log.lines().get(0).replaceFirst(".* keeps locks in (\\S+), layout .*", "$1");
+          // The administrator's default schema is not that of the application.
+          String user = database.isPostgres() ? "holdfast" : "root";
+          try (Lease lease = context.getBean(LockClient.class).lock("report").acquire(TIMEOUT);
+              LockClient other = LockClient.connect(address.replace("//", "//" + user + "@"))) {
+            assertThat(other.lock("report").tryLock()).isFalse();
+            lease.close();
+            assertThat(other.lock("report").acquire(TIMEOUT).fencingToken())
+                .matches(token -> database.hasRecorded(token));
+          }
+        });
   }
 
   @ParameterizedTest
@@ -226,14 +223,13 @@ abstract class SqlStoreContract {
             "holdfast.jdbc.initialize-schema=never",
             "holdfast.store=" + (byAddress ? "" : "jdbc"),
             "holdfast.url=" + (byAddress ? addressWithLogin() : ""))
-        .run(
-            context -> {
-              String drop = "DROP TABLE %1$s.holdfast_session, %1$s.holdfast_resource";
-              database.admin().execute(drop.formatted(database.name()));
-              assertThatThrownBy(() -> SqlContexts.lockOnce(context))
-                  .hasMessageContainingAll("does not exist", "holdfast.jdbc.initialize-schema")
-                  .hasMessageNotContaining("createTables");
-            });
+        .run(context -> {
+          String drop = "DROP TABLE %1$s.holdfast_session, %1$s.holdfast_resource";
+          database.admin().execute(drop.formatted(database.name()));
+          assertThatThrownBy(() -> SqlContexts.lockOnce(context))
+              .hasMessageContainingAll("does not exist", "holdfast.jdbc.initialize-schema")
+              .hasMessageNotContaining("createTables");
+        });
   }
 
   private String addressWithLogin() {

@@ -340,11 +340,10 @@ class TransactionAdviceTest {
   private CompletableFuture<Void> start(Set<Trait> traits, Consumer<Point> observer) {
     AdvisedApplication application = application(traits);
     return CompletableFuture.runAsync(() -> application.call(traits, observer), threads)
-        .exceptionally(
-            failure -> {
-              failures.add(NestedExceptionUtils.getMostSpecificCause(failure).toString());
-              return null;
-            });
+        .exceptionally(failure -> {
+          failures.add(NestedExceptionUtils.getMostSpecificCause(failure).toString());
+          return null;
+        });
   }
 
   private AdvisedApplication application(Set<Trait> traits) {

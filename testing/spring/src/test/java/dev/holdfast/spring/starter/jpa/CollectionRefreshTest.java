@@ -77,12 +77,11 @@ class CollectionRefreshTest extends ShopFixture {
   void refreshedCollections_areWrittenWhenTheMethodChangesThem() {
     Wallet wallet = loadedWallet();
     shop.execute(ADD_LINE, ADD_TAG);
-    service.locked(
-        () -> {
-          wallet.lines.removeIf(line -> line.amount == 3);
-          wallet.add(4);
-          wallet.tags.remove("theirs");
-        });
+    service.locked(() -> {
+      wallet.lines.removeIf(line -> line.amount == 3);
+      wallet.add(4);
+      wallet.tags.remove("theirs");
+    });
     assertThat(amounts()).containsExactly("1", "2", "4");
     assertThat(shop.queryColumn("SELECT tags FROM wallet_tags"))
         .containsExactlyInAnyOrder("a", "b");

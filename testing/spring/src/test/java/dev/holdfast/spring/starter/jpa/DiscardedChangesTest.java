@@ -248,11 +248,10 @@ class DiscardedChangesTest extends ShopFixture {
   @EnumSource
   void changeThatIsFlushedUnderTheLock_passes(Change change) {
     var before = rows();
-    service.withoutTransaction(
-        () -> {
-          make(change);
-          shop.transaction(() -> {});
-        });
+    service.withoutTransaction(() -> {
+      make(change);
+      shop.transaction(() -> {});
+    });
     assertThat(rows()).isNotEqualTo(before).isEqualTo(rowsAfterATransaction());
   }
 
@@ -274,23 +273,21 @@ class DiscardedChangesTest extends ShopFixture {
   @Test
   void updateStatement_whoseValueTheColumnRounds_passes() {
     Instant now = Instant.parse("2020-01-01T00:00:00.123456789Z");
-    service.withoutTransaction(
-        () -> {
-          var wallet = wallet();
-          shop.externalJdbc.update("UPDATE wallet SET touched = ?", now);
-          wallet.touched = now;
-        });
+    service.withoutTransaction(() -> {
+      var wallet = wallet();
+      shop.externalJdbc.update("UPDATE wallet SET touched = ?", now);
+      wallet.touched = now;
+    });
     assertThat(rows()).isEqualTo(rowsAfterATransaction());
   }
 
   @Test
   void innerLocksRefresh_isNoChangeOfTheOuterCall() {
     wallet().address.street = "Low";
-    service.withoutTransaction(
-        () -> {
-          shop.execute("UPDATE wallet SET city = 'Bath'");
-          service.programmaticWith("", unused -> {});
-        });
+    service.withoutTransaction(() -> {
+      shop.execute("UPDATE wallet SET city = 'Bath'");
+      service.programmaticWith("", unused -> {});
+    });
     shop.transaction(() -> {});
     assertThat(shop.queryColumn("SELECT street || city FROM wallet")).containsExactly("LowBath");
   }
@@ -318,14 +315,9 @@ class DiscardedChangesTest extends ShopFixture {
   void changeToOneOfManyEntities_isDiscarded() {
     shop.execute("INSERT INTO owner (id, name) SELECT x, '' FROM SYSTEM_RANGE(4, 500)");
     var before = rows();
-    assertFails(
-        () ->
-            entities
-                    .createQuery("from owner order by id", Owner.class)
-                    .getResultList()
-                    .get(499)
-                    .name =
-                "last");
+    assertFails(() ->
+        entities.createQuery("from owner order by id", Owner.class).getResultList().get(499).name =
+            "last");
     assertThat(rowsAfterATransaction()).isEqualTo(before);
   }
 

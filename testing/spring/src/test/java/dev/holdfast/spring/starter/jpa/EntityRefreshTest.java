@@ -118,11 +118,10 @@ class EntityRefreshTest extends ShopFixture {
   void versionedEntity_getsTheNewVersion() {
     Ledger ledger = ledger();
     shop.execute("UPDATE ledger SET total = 20, version = 1");
-    service.locked(
-        () -> {
-          assertThat(entities.getLockMode(ledger)).isNotEqualTo(LockModeType.PESSIMISTIC_WRITE);
-          ledger.total++;
-        });
+    service.locked(() -> {
+      assertThat(entities.getLockMode(ledger)).isNotEqualTo(LockModeType.PESSIMISTIC_WRITE);
+      ledger.total++;
+    });
     assertThat(shop.queryColumn("SELECT total || '/' || version FROM ledger"))
         .containsExactly("21/2");
   }
@@ -143,13 +142,12 @@ class EntityRefreshTest extends ShopFixture {
 
   @Test
   void optimisticallyLockedEntity_isRefusedIfItsVersionHasChanged() {
-    shop.transaction(
-        () -> {
-          entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC);
-          shop.execute("UPDATE ledger SET version = 1");
-          assertRefused("is locked optimistically");
-          shop.execute("UPDATE ledger SET version = 0");
-        });
+    shop.transaction(() -> {
+      entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC);
+      shop.execute("UPDATE ledger SET version = 1");
+      assertRefused("is locked optimistically");
+      shop.execute("UPDATE ledger SET version = 0");
+    });
   }
 
   @Test
@@ -158,11 +156,10 @@ class EntityRefreshTest extends ShopFixture {
     Hibernate.initialize(wallet.tags);
     Hibernate.initialize(wallet.owner);
     shop.execute("DELETE FROM wallet", "DELETE FROM owner");
-    lockedWithoutWrites(
-        () -> {
-          assertThat(wallet()).isNull();
-          assertThat(entities.find(Owner.class, 1)).isNull();
-        });
+    lockedWithoutWrites(() -> {
+      assertThat(wallet()).isNull();
+      assertThat(entities.find(Owner.class, 1)).isNull();
+    });
   }
 
   @Test
@@ -264,11 +261,10 @@ class EntityRefreshTest extends ShopFixture {
   @Test
   void valueRoundedByItsColumn_isNotAConflict() {
     Wallet wallet = wallet();
-    service.locked(
-        () -> {
-          wallet.touched = Instant.ofEpochSecond(1, 123_456_789);
-          wallet.fee = new BigDecimal("1.005");
-        });
+    service.locked(() -> {
+      wallet.touched = Instant.ofEpochSecond(1, 123_456_789);
+      wallet.fee = new BigDecimal("1.005");
+    });
     wallet.touched = Instant.ofEpochSecond(2);
     wallet.fee = new BigDecimal("2.00");
     service.locked(() -> {});
@@ -278,17 +274,16 @@ class EntityRefreshTest extends ShopFixture {
   @Test
   void joinedTransaction_keepsItsPendingInsertAndDelete() {
     shop.closeView();
-    shop.transaction(
-        () -> {
-          Wallet wallet = wallet();
-          Owner added = new Owner();
-          added.id = 4;
-          entities.persist(added);
-          wallet.owner = added;
-          entities.remove(entities.find(Owner.class, 3));
-          shop.execute("UPDATE wallet SET balance = 20");
-          lockedWithoutWrites(() -> wallet.balance++);
-        });
+    shop.transaction(() -> {
+      Wallet wallet = wallet();
+      Owner added = new Owner();
+      added.id = 4;
+      entities.persist(added);
+      wallet.owner = added;
+      entities.remove(entities.find(Owner.class, 3));
+      shop.execute("UPDATE wallet SET balance = 20");
+      lockedWithoutWrites(() -> wallet.balance++);
+    });
     assertThat(shop.queryColumn("SELECT id FROM owner")).containsExactlyInAnyOrder("1", "2", "4");
     assertThat(shop.queryColumn("SELECT balance || '/' || owner_id FROM wallet"))
         .containsExactly("21/4");
@@ -296,39 +291,36 @@ class EntityRefreshTest extends ShopFixture {
 
   @Test
   void joinedTransaction_keepsItsFlushedChangesUncommitted() {
-    shop.transaction(
-        () -> {
-          wallet().balance = 15;
-          entities.flush();
-          service.locked(() -> wallet().balance++);
-          assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(10);
-        });
+    shop.transaction(() -> {
+      wallet().balance = 15;
+      entities.flush();
+      service.locked(() -> wallet().balance++);
+      assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(10);
+    });
     assertThat(shop.queryInt("SELECT balance FROM wallet")).isEqualTo(16);
   }
 
   @Test
   void joinedReadOnlyTransaction_seesCurrentState() {
     shop.closeView();
-    shop.readOnlyTransaction(
-        () -> {
-          Ledger ledger = ledger();
-          Hibernate.initialize(ledger.notes);
-          shop.execute(
-              "UPDATE ledger SET total = 20, version = 1",
-              "INSERT INTO note (id, ledger_id) VALUES (1, 1)");
-          lockedWithoutWrites(() -> assertThat(ledger.total).isEqualTo(20));
-          assertThat(ledger.notes).hasSize(1);
-        });
+    shop.readOnlyTransaction(() -> {
+      Ledger ledger = ledger();
+      Hibernate.initialize(ledger.notes);
+      shop.execute(
+          "UPDATE ledger SET total = 20, version = 1",
+          "INSERT INTO note (id, ledger_id) VALUES (1, 1)");
+      lockedWithoutWrites(() -> assertThat(ledger.total).isEqualTo(20));
+      assertThat(ledger.notes).hasSize(1);
+    });
   }
 
   @Test
   void pendingDelete_isRefusedIfTheVersionHasChanged() {
-    shop.transaction(
-        () -> {
-          entities.remove(ledger());
-          shop.execute("UPDATE ledger SET version = 1");
-          assertRefused("Ledger", "has version 1");
-          entities.clear();
-        });
+    shop.transaction(() -> {
+      entities.remove(ledger());
+      shop.execute("UPDATE ledger SET version = 1");
+      assertRefused("Ledger", "has version 1");
+      entities.clear();
+    });
   }
 }

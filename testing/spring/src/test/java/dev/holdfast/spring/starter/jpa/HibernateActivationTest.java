@@ -97,39 +97,36 @@ class HibernateActivationTest {
 
   @Test
   void beanCreatedAfterStartup_keepsComputedValues_despiteACachedPlan() {
-    runner.run(
-        context -> {
-          EntityManager entities =
-              SharedEntityManagerCreator.createSharedEntityManager(
-                  context.getBean(EntityManagerFactory.class));
-          transactions(context).executeWithoutResult(status -> entities.persist(new Item()));
-          assertThat(compute(entities).amount).isEqualTo(7);
-          Service service = context.getAutowireCapableBeanFactory().createBean(Service.class);
-          transactions(context)
-              .executeWithoutResult(
-                  status -> {
-                    Item item = compute(entities);
-                    service.run();
-                    assertThat(item.amount).isEqualTo(7);
-                  });
-          assertObserved(context, true);
-        });
+    runner.run(context -> {
+      EntityManager entities =
+          SharedEntityManagerCreator.createSharedEntityManager(
+              context.getBean(EntityManagerFactory.class));
+      transactions(context).executeWithoutResult(status -> entities.persist(new Item()));
+      assertThat(compute(entities).amount).isEqualTo(7);
+      Service service = context.getAutowireCapableBeanFactory().createBean(Service.class);
+      transactions(context)
+          .executeWithoutResult(status -> {
+            Item item = compute(entities);
+            service.run();
+            assertThat(item.amount).isEqualTo(7);
+          });
+      assertObserved(context, true);
+    });
   }
 
   @Test
   void lockWithoutAnnotation_startsTheObservation() {
-    runner.run(
-        context -> {
-          var manager = new JpaTransactionManager(context.getBean(EntityManagerFactory.class));
-          var transaction = manager.getTransaction(null);
-          try {
-            var unused =
-                Locks.acquireForTransaction(context.getBean(LockClient.class), "a", Duration.ZERO);
-          } finally {
-            manager.rollback(transaction);
-          }
-          assertObserved(context, true);
-        });
+    runner.run(context -> {
+      var manager = new JpaTransactionManager(context.getBean(EntityManagerFactory.class));
+      var transaction = manager.getTransaction(null);
+      try {
+        var unused =
+            Locks.acquireForTransaction(context.getBean(LockClient.class), "a", Duration.ZERO);
+      } finally {
+        manager.rollback(transaction);
+      }
+      assertObserved(context, true);
+    });
   }
 
   @Test
@@ -144,18 +141,17 @@ class HibernateActivationTest {
 
   @Test
   void activationAfterTheBuild_keepsTheFactorysInterpreter() {
-    runner.run(
-        context -> {
-          var factory = context.getBean(EntityManagerFactory.class);
-          var engine = factory.unwrap(SessionFactoryImplementor.class).getQueryEngine();
-          Object finalField = engine.getNativeQueryInterpreter();
-          assertObserved(context, false);
+    runner.run(context -> {
+      var factory = context.getBean(EntityManagerFactory.class);
+      var engine = factory.unwrap(SessionFactoryImplementor.class).getQueryEngine();
+      Object finalField = engine.getNativeQueryInterpreter();
+      assertObserved(context, false);
 
-          context.getAutowireCapableBeanFactory().createBean(Service.class);
+      context.getAutowireCapableBeanFactory().createBean(Service.class);
 
-          assertObserved(context, true);
-          assertThat(engine.getNativeQueryInterpreter()).isSameAs(finalField);
-        });
+      assertObserved(context, true);
+      assertThat(engine.getNativeQueryInterpreter()).isSameAs(finalField);
+    });
   }
 
   @ParameterizedTest

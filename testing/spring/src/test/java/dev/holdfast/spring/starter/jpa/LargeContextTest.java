@@ -116,10 +116,9 @@ class LargeContextTest extends ShopFixture {
   @Test
   void queriedEntity_isRefreshed() {
     staleOwners();
-    service.locked(
-        () ->
-            entities.createQuery("from owner where id = 9", Owner.class).getSingleResult().name +=
-                "+mine");
+    service.locked(() ->
+        entities.createQuery("from owner where id = 9", Owner.class).getSingleResult().name +=
+            "+mine");
     assertThat(shop.queryColumn("SELECT name FROM owner WHERE id = 9"))
         .containsExactly("theirs+mine");
   }

@@ -75,24 +75,22 @@ class RefreshCostTest extends ShopFixture {
 
   @Test
   void reentrantCall_needsNoQuery_butAnotherLockDoes() {
-    service.locked(
-        () -> {
-          entities.find(Owner.class, 1);
-          assertThat(shop.statementsOf(() -> service.locked(() -> {}))).isEmpty();
-          assertThat(queriesOfACall()).hasSize(1);
-        });
+    service.locked(() -> {
+      entities.find(Owner.class, 1);
+      assertThat(shop.statementsOf(() -> service.locked(() -> {}))).isEmpty();
+      assertThat(queriesOfACall()).hasSize(1);
+    });
   }
 
   @Test
   void methodThatSuspendsTransaction_needsNoQuery() {
     shop.pool.setMaximumPoolSize(2);
     try {
-      shop.transaction(
-          () -> {
-            entities.find(Owner.class, 1);
-            assertThat(shop.statementsOf(() -> service.requiresNew(() -> {}))).isEmpty();
-            assertThat(shop.statementsOf(() -> service.notSupported(() -> {}))).isEmpty();
-          });
+      shop.transaction(() -> {
+        entities.find(Owner.class, 1);
+        assertThat(shop.statementsOf(() -> service.requiresNew(() -> {}))).isEmpty();
+        assertThat(shop.statementsOf(() -> service.notSupported(() -> {}))).isEmpty();
+      });
     } finally {
       shop.pool.setMaximumPoolSize(1);
       shop.pool.getHikariPoolMXBean().softEvictConnections();

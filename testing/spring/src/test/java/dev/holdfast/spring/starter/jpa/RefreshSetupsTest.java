@@ -150,12 +150,11 @@ class RefreshSetupsTest {
     try (Shop shop = new Shop(Shop.inMemoryUrl(), true, Map.of(), List.of(Audited.class))) {
       logger.setFilter(record -> !events.add(record.getMessage()));
       shop.execute("INSERT INTO audited (id, count) VALUES (1, 0)");
-      shop.transaction(
-          () -> {
-            Audited audited = shop.entities.find(Audited.class, 1);
-            audited.beforeUpdate = () -> shop.service.withoutTransaction(() -> events.add("ran"));
-            audited.count++;
-          });
+      shop.transaction(() -> {
+        Audited audited = shop.entities.find(Audited.class, 1);
+        audited.beforeUpdate = () -> shop.service.withoutTransaction(() -> events.add("ran"));
+        audited.count++;
+      });
       assertThat(shop.queryInt("SELECT count FROM audited")).isEqualTo(1);
     } finally {
       logger.setFilter(null);
@@ -172,11 +171,10 @@ class RefreshSetupsTest {
       try (EntityManager own = shop.factory.createEntityManager()) {
         Owner owner = own.find(Owner.class, 1);
         shop.execute("UPDATE owner SET name = 'b'");
-        shop.transaction(
-            () -> {
-              own.joinTransaction();
-              shop.service.locked(() -> owner.name += "c");
-            });
+        shop.transaction(() -> {
+          own.joinTransaction();
+          shop.service.locked(() -> owner.name += "c");
+        });
       }
       assertThat(shop.queryColumn("SELECT name FROM owner")).containsExactly("bc");
     }

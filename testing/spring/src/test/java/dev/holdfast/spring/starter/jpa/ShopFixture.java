@@ -63,12 +63,11 @@ abstract class ShopFixture {
 
   void assertRefused(String... messageParts) {
     List<String> sent =
-        shop.statementsOf(
-            () ->
-                assertThatThrownBy(() -> service.locked(() -> fail("the method ran")))
-                    .isInstanceOf(OptimisticLockingFailureException.class)
-                    .hasMessageContaining("Service.locked(Runnable) was not run")
-                    .hasMessageContainingAll(messageParts));
+        shop.statementsOf(() ->
+            assertThatThrownBy(() -> service.locked(() -> fail("the method ran")))
+                .isInstanceOf(OptimisticLockingFailureException.class)
+                .hasMessageContaining("Service.locked(Runnable) was not run")
+                .hasMessageContainingAll(messageParts));
     assertThat(sent).allMatch(sql -> sql.startsWith("select"));
   }
 

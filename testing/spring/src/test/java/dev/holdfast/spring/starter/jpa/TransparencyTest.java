@@ -163,12 +163,11 @@ class TransparencyTest {
 
   private <T> T findAsTenant(Class<T> type, Consumer<T> initializer) {
     List<T> found = new ArrayList<>();
-    shop.transaction(
-        () -> {
-          setTenant();
-          found.add(entities.find(type, 1));
-          initializer.accept(found.get(0));
-        });
+    shop.transaction(() -> {
+      setTenant();
+      found.add(entities.find(type, 1));
+      initializer.accept(found.get(0));
+    });
     return found.get(0);
   }
 
@@ -203,13 +202,12 @@ class TransparencyTest {
   @EnumSource(names = "WITHOUT_LOCK", mode = EnumSource.Mode.EXCLUDE)
   void streamedEntityWithoutATable_doesNotPreventTheRefreshOfOthers(Call call) {
     Product product = entities.find(Product.class, 1);
-    shop.transaction(
-        () -> {
-          var query = entities.createNativeQuery("SELECT 1 AS id, 2 AS total", Summary.class);
-          try (var rows = query.getResultStream()) {
-            assertThat(rows.iterator().next()).isInstanceOf(Summary.class);
-          }
-        });
+    shop.transaction(() -> {
+      var query = entities.createNativeQuery("SELECT 1 AS id, 2 AS total", Summary.class);
+      try (var rows = query.getResultStream()) {
+        assertThat(rows.iterator().next()).isInstanceOf(Summary.class);
+      }
+    });
     shop.execute("UPDATE product SET stock = 8");
     call(call, product, it -> it.stock++);
     assertThat(product(1)).isEqualTo("100 9 f");
@@ -328,11 +326,10 @@ class TransparencyTest {
   void entityUnderRowLevelSecurity_isRefreshedWhenTheMethodFindsIt() {
     invoiceUnder(POLICIES.get(0));
     shop.execute("UPDATE invoice SET amount = 20");
-    shop.service.locked(
-        () -> {
-          setTenant();
-          entities.find(Invoice.class, 1).amount++;
-        });
+    shop.service.locked(() -> {
+      setTenant();
+      entities.find(Invoice.class, 1).amount++;
+    });
     assertThat(shop.queryInt("SELECT amount FROM invoice")).isEqualTo(21);
   }
 

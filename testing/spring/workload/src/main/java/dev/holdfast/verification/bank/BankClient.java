@@ -53,12 +53,11 @@ final class BankClient {
     return new Call(
         id,
         send(instance, "POST", path)
-            .handle(
-                (response, failure) -> {
-                  Outcome outcome = failure == null ? classify(response) : Outcome.NO_RESPONSE;
-                  outcomes.put(id, outcome);
-                  return outcome;
-                }));
+            .handle((response, failure) -> {
+              Outcome outcome = failure == null ? classify(response) : Outcome.NO_RESPONSE;
+              outcomes.put(id, outcome);
+              return outcome;
+            }));
   }
 
   private static Outcome classify(HttpResponse<String> response) {

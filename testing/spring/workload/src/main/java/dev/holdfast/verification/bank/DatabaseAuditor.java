@@ -128,15 +128,14 @@ final class DatabaseAuditor implements AutoCloseable {
     outcomes.forEach(
         (id, outcome) -> ids.computeIfAbsent(outcome, key -> new ArrayList<>()).add(id));
     List<String> lines = new ArrayList<>(List.of("transfers  committed  outcome"));
-    ids.forEach(
-        (outcome, transfers) ->
-            lines.add(
-                "%9s  %9s  %s%s"
-                    .formatted(
-                        transfers.size(),
-                        transfers.stream().filter(rowCounts::containsKey).count(),
-                        outcome.isAcknowledged() || outcome.isRolledBack() ? "" : "unknown: ",
-                        outcome)));
+    ids.forEach((outcome, transfers) ->
+        lines.add(
+            "%9s  %9s  %s%s"
+                .formatted(
+                    transfers.size(),
+                    transfers.stream().filter(rowCounts::containsKey).count(),
+                    outcome.isAcknowledged() || outcome.isRolledBack() ? "" : "unknown: ",
+                    outcome)));
     return lines;
   }
 

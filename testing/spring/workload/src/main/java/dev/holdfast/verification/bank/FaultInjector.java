@@ -120,17 +120,16 @@ final class FaultInjector {
       calls.add(stalledTransfer(victim, i, breakpoint));
     }
     boolean reached =
-        Poll.eventually(
-            () -> {
-              // Resend a transfer that failed before its breakpoint, for example on a connection
-              // that was cut earlier.
-              for (int i = 0; i < count; i++) {
-                if (calls.get(i).isDone()) {
-                  calls.set(i, stalledTransfer(victim, i, breakpoint));
-                }
-              }
-              return calls.stream().allMatch(call -> victim.isAtBreakpoint(call.id()));
-            });
+        Poll.eventually(() -> {
+          // Resend a transfer that failed before its breakpoint, for example on a connection
+          // that was cut earlier.
+          for (int i = 0; i < count; i++) {
+            if (calls.get(i).isDone()) {
+              calls.set(i, stalledTransfer(victim, i, breakpoint));
+            }
+          }
+          return calls.stream().allMatch(call -> victim.isAtBreakpoint(call.id()));
+        });
     if (!reached) {
       // The transfers never reached their breakpoint, so this fault tests nothing.
       violations.add("VACUOUS: the " + description + " missed its transactions");

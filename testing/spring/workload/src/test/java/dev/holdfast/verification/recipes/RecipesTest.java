@@ -156,11 +156,10 @@ class RecipesTest {
 
   @Test
   void oppositeTransfers_allComplete() throws Exception {
-    runConcurrently(
-        (app, i) -> {
-          app.bean(AccountTransfers.class).transfer(1, 2, 3);
-          app.bean(AccountTransfers.class).transfer(2, 1, 2);
-        });
+    runConcurrently((app, i) -> {
+      app.bean(AccountTransfers.class).transfer(1, 2, 3);
+      app.bean(AccountTransfers.class).transfer(2, 1, 2);
+    });
 
     assertThat(balances()).containsExactly(BALANCE - CALLS, BALANCE + CALLS);
   }
@@ -175,11 +174,10 @@ class RecipesTest {
       jdbc.execute("ALTER TABLE purchase DROP FOREIGN KEY payer");
     }
     blue.bean(TransactionTemplate.class)
-        .executeWithoutResult(
-            status -> {
-              blue.bean(NestedCharges.class).charge(1, 100);
-              status.setRollbackOnly();
-            });
+        .executeWithoutResult(status -> {
+          blue.bean(NestedCharges.class).charge(1, 100);
+          status.setRollbackOnly();
+        });
 
     assertThat(balances()).containsExactly(BALANCE - CALLS, BALANCE);
     assertThat(customers()).hasSize(CALLS);
@@ -196,10 +194,8 @@ class RecipesTest {
 
   @Test
   void separateTransactions_underACallerThatHasRead_loseNoUpdate() throws Exception {
-    runConcurrently(
-        (app, i) ->
-            afterReadingTheAccount(
-                app, () -> app.bean(NestedCharges.class).chargeSeparately(1, 1)));
+    runConcurrently((app, i) ->
+        afterReadingTheAccount(app, () -> app.bean(NestedCharges.class).chargeSeparately(1, 1)));
 
     assertThat(balances()).containsExactly(BALANCE - CALLS, BALANCE);
   }
@@ -321,11 +317,10 @@ class RecipesTest {
 
   private static void afterReadingTheAccount(Instance app, Runnable work) {
     app.bean(TransactionTemplate.class)
-        .executeWithoutResult(
-            status -> {
-              assertThat(app.bean(AccountRepository.class).findById(1L)).isPresent();
-              work.run();
-            });
+        .executeWithoutResult(status -> {
+          assertThat(app.bean(AccountRepository.class).findById(1L)).isPresent();
+          work.run();
+        });
   }
 
   private static Runnable purchase(Instance app, long customer) {
@@ -346,11 +341,10 @@ class RecipesTest {
   }
 
   private void runConcurrently(BiConsumer<Instance, Integer> call) throws Exception {
-    callConcurrently(
-        (app, i) -> {
-          call.accept(app, i);
-          return true;
-        });
+    callConcurrently((app, i) -> {
+      call.accept(app, i);
+      return true;
+    });
   }
 
   private List<Long> balances() {

@@ -48,37 +48,30 @@ final class LoggedRequest {
   }
 
   void logGrant(HeldLease held) {
-    perLockRequests.forEach(
-        perLock ->
-            log.granted(perLock.name(), perLock.requestNumber(), held.token(perLock.name())));
+    perLockRequests.forEach(perLock ->
+        log.granted(perLock.name(), perLock.requestNumber(), held.token(perLock.name())));
   }
 
   boolean checkAndLogHeld(HeldLease held, BooleanSupplier isHeld) {
     return perLockRequests.stream()
-        .allMatch(
-            perLock ->
-                log.isHeld(
-                    perLock.name(), perLock.requestNumber(), held.token(perLock.name()), isHeld));
+        .allMatch(perLock ->
+            log.isHeld(
+                perLock.name(), perLock.requestNumber(), held.token(perLock.name()), isHeld));
   }
 
   void logWork(HeldLease held, long deadlineNanos) {
-    perLockRequests.forEach(
-        perLock ->
-            log.worked(
-                perLock.name(),
-                perLock.requestNumber(),
-                held.token(perLock.name()),
-                deadlineNanos));
+    perLockRequests.forEach(perLock ->
+        log.worked(
+            perLock.name(), perLock.requestNumber(), held.token(perLock.name()), deadlineNanos));
   }
 
   void logRelease(HeldLease held, long releaseNanos, ReleaseStatus outcome) {
-    perLockRequests.forEach(
-        perLock ->
-            log.released(
-                perLock.name(),
-                perLock.requestNumber(),
-                held.token(perLock.name()),
-                releaseNanos,
-                outcome));
+    perLockRequests.forEach(perLock ->
+        log.released(
+            perLock.name(),
+            perLock.requestNumber(),
+            held.token(perLock.name()),
+            releaseNanos,
+            outcome));
   }
 }

@@ -191,16 +191,15 @@ class AdviceSidesTest extends AdviceFixture {
     Stacks stacks = new Stacks();
     lenient(Features.class, Resilience4j.class, Service.class)
         .withBean(Stacks.class, () -> stacks)
-        .run(
-            context -> {
-              Service service = context.getBean(Service.class);
-              service.spring();
-              service.springRetry();
-              service.resilience4j().join();
-              new TransactionTemplate(context.getBean(JdbcTransactionManager.class))
-                  .executeWithoutResult(status -> context.publishEvent("event"));
-              await().atMost(Duration.ofMinutes(1)).until(() -> stacks.all.size() == 6);
-            });
+        .run(context -> {
+          Service service = context.getBean(Service.class);
+          service.spring();
+          service.springRetry();
+          service.resilience4j().join();
+          new TransactionTemplate(context.getBean(JdbcTransactionManager.class))
+              .executeWithoutResult(status -> context.publishEvent("event"));
+          await().atMost(Duration.ofMinutes(1)).until(() -> stacks.all.size() == 6);
+        });
     assertThat(log.lines()).singleElement().asString().contains("@TimeLimiter");
 
     List<String[]> rows =
@@ -210,20 +209,15 @@ class AdviceSidesTest extends AdviceFixture {
             .map(it -> it.split("\\|", -1))
             .toList();
     assertThat(rows).allMatch(row -> FRAMES.keySet().stream().anyMatch(row[1]::contains));
-    FRAMES.forEach(
-        (label, frame) -> {
-          String side =
-              rows.stream()
-                  .filter(row -> row[1].contains(label))
-                  .findFirst()
-                  .orElseThrow()[2]
-                  .strip();
-          assertThat(stacks.all)
-              .as(label)
-              .filteredOn(it -> it.contains(frame))
-              .allMatch(it -> it.contains("LockedInterceptor"))
-              .map(it -> it.indexOf(frame) < it.indexOf("LockedInterceptor") ? "inside" : "outside")
-              .containsOnly(side);
-        });
+    FRAMES.forEach((label, frame) -> {
+      String side =
+          rows.stream().filter(row -> row[1].contains(label)).findFirst().orElseThrow()[2].strip();
+      assertThat(stacks.all)
+          .as(label)
+          .filteredOn(it -> it.contains(frame))
+          .allMatch(it -> it.contains("LockedInterceptor"))
+          .map(it -> it.indexOf(frame) < it.indexOf("LockedInterceptor") ? "inside" : "outside")
+          .containsOnly(side);
+    });
   }
 }

@@ -201,23 +201,21 @@ class FrameworkRetryTest extends AdviceFixture {
     lenient(Scheduling.class, job)
         .withAllowCircularReferences(true)
         .withBean(ThreadPoolTaskScheduler.class, () -> scheduler)
-        .run(
-            context -> {
-              assertThat(context).hasNotFailed();
-              assertThat(failure.get()).hasMessage("no report");
-            });
+        .run(context -> {
+          assertThat(context).hasNotFailed();
+          assertThat(failure.get()).hasMessage("no report");
+        });
     assertThat(log.lines()).anySatisfy(it -> assertThat(it).contains("Job.run()", "RetryTemplate"));
   }
 
   @Test
   void failureUnderAMinimumHold_isNotReportedAsABusyLock() {
     lenient(Cooldown.class)
-        .run(
-            context -> {
-              assertThatThrownBy(() -> call(context, this::failTwice)).hasMessage("attempt 1");
-              assertThatThrownBy(() -> call(context, this::failTwice))
-                  .isInstanceOf(LockNotAcquiredException.class);
-            });
+        .run(context -> {
+          assertThatThrownBy(() -> call(context, this::failTwice)).hasMessage("attempt 1");
+          assertThatThrownBy(() -> call(context, this::failTwice))
+              .isInstanceOf(LockNotAcquiredException.class);
+        });
   }
 
   @Test
@@ -238,13 +236,12 @@ class FrameworkRetryTest extends AdviceFixture {
   @Test
   void retrySkippedForAnotherHolder_logsTheFailure() {
     strict(ExceptLoss.class, Backoff.class)
-        .run(
-            context -> {
-              var other = new CompletableFuture<Lease>();
-              context.getBean(Backoff.class).action = () -> other.complete(occupy(context));
-              call(context, this::failTwice);
-              other.join().close();
-            });
+        .run(context -> {
+          var other = new CompletableFuture<Lease>();
+          context.getBean(Backoff.class).action = () -> other.complete(occupy(context));
+          call(context, this::failTwice);
+          other.join().close();
+        });
     assertThat(attempts).hasValue(1);
     assertThat(log.lines()).singleElement().asString().contains("ExceptLoss.run", "failed");
   }
@@ -253,12 +250,11 @@ class FrameworkRetryTest extends AdviceFixture {
   @ValueSource(classes = {Bare.class, OnClass.class, AutoCommit.class})
   void policyThatCanRepeatACommit_warnsOnce_andFailsAStrictStartup(Class<?> bean) {
     lenient(bean)
-        .run(
-            context -> {
-              assertThat(log.lines()).hasSize(1);
-              writeAndLoseOnce(context);
-              assertThat(rows(context)).isEqualTo(2);
-            });
+        .run(context -> {
+          assertThat(log.lines()).hasSize(1);
+          writeAndLoseOnce(context);
+          assertThat(rows(context)).isEqualTo(2);
+        });
     assertThat(log.lines())
         .singleElement()
         .asString()
@@ -270,22 +266,19 @@ class FrameworkRetryTest extends AdviceFixture {
   void lazyBean_isCheckedWhenItIsCreated() {
     strict()
         .withBean(Bare.class, Bare::new, it -> it.setLazyInit(true))
-        .run(
-            context ->
-                assertThatThrownBy(() -> context.getBean(Bare.class))
-                    .hasMessageContaining("excludes"));
+        .run(context ->
+            assertThatThrownBy(() -> context.getBean(Bare.class)).hasMessageContaining("excludes"));
   }
 
   @ParameterizedTest
   @ValueSource(classes = {ExceptLoss.class, ExceptPartial.class, BusyOnly.class})
   void policyWithoutTheLoss_writesOnce(Class<?> bean) {
     strict(bean)
-        .run(
-            context -> {
-              assertThatThrownBy(() -> writeAndLoseOnce(context))
-                  .isInstanceOfAny(LockLostException.class, PartialCommitException.class);
-              assertThat(rows(context)).isOne();
-            });
+        .run(context -> {
+          assertThatThrownBy(() -> writeAndLoseOnce(context))
+              .isInstanceOfAny(LockLostException.class, PartialCommitException.class);
+          assertThat(rows(context)).isOne();
+        });
     assertThat(log.lines()).isEmpty();
   }
 
@@ -300,12 +293,11 @@ class FrameworkRetryTest extends AdviceFixture {
   @Test
   void fencedTransaction_retriesABusyLockAndARollback() {
     strict(OneTransaction.class, Backoff.class)
-        .run(
-            context -> {
-              context.getBean(Backoff.class).action = occupy(context)::close;
-              writeAndLoseOnce(context);
-              assertThat(rows(context)).isOne();
-            });
+        .run(context -> {
+          context.getBean(Backoff.class).action = occupy(context)::close;
+          writeAndLoseOnce(context);
+          assertThat(rows(context)).isOne();
+        });
     assertThat(attempts).hasValue(2);
     assertThat(log.lines()).isEmpty();
   }
@@ -313,20 +305,19 @@ class FrameworkRetryTest extends AdviceFixture {
   @Test
   void partialCommitThatStartupCannotForesee_isReportedBeforeItsRetry() {
     strict(OneTransaction.class)
-        .run(
-            context -> {
-              var separate = new TransactionTemplate(context.getBean(JdbcTransactionManager.class));
-              separate.setPropagationBehavior(Propagation.REQUIRES_NEW.value());
-              Runnable work =
-                  () -> {
-                    separate.executeWithoutResult(status -> insert(context));
-                    insert(context);
-                    loseOnce(context);
-                  };
-              assertThatThrownBy(() -> call(context, work))
-                  .isInstanceOf(LockedDeclarationException.class);
-              assertThat(rows(context)).isOne();
-            });
+        .run(context -> {
+          var separate = new TransactionTemplate(context.getBean(JdbcTransactionManager.class));
+          separate.setPropagationBehavior(Propagation.REQUIRES_NEW.value());
+          Runnable work =
+              () -> {
+                separate.executeWithoutResult(status -> insert(context));
+                insert(context);
+                loseOnce(context);
+              };
+          assertThatThrownBy(() -> call(context, work))
+              .isInstanceOf(LockedDeclarationException.class);
+          assertThat(rows(context)).isOne();
+        });
     assertThat(log.lines()).singleElement().asString().contains("PartialCommitException");
   }
 

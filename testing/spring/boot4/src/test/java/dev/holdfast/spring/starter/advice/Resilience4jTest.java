@@ -95,24 +95,22 @@ class Resilience4jTest extends AdviceFixture {
   @Test
   void aspectInsideAReactiveLock_runs() {
     strict(Resilience4j.class, Orders.class)
-        .run(
-            context ->
-                assertThat(context.getBean(Orders.class).quote().block()).isEqualTo("quoted"));
+        .run(context ->
+            assertThat(context.getBean(Orders.class).quote().block()).isEqualTo("quoted"));
   }
 
   @Test
   void adviceThatFailsInsideTheLock_isReported() {
     lenient(Resilience4j.class, Mistakes.class)
-        .run(
-            context -> {
-              Mistakes bean = context.getBean(Mistakes.class);
-              assertThatThrownBy(bean.limited(new CompletableFuture<>())::join)
-                  .hasCauseInstanceOf(TimeoutException.class);
-              try (Lease duringTheWork = occupy(context)) {
-                assertThatThrownBy(bean::retried).isInstanceOf(LockNotAcquiredException.class);
-                assertThatThrownBy(bean::guarded).isInstanceOf(LockNotAcquiredException.class);
-              }
-            });
+        .run(context -> {
+          Mistakes bean = context.getBean(Mistakes.class);
+          assertThatThrownBy(bean.limited(new CompletableFuture<>())::join)
+              .hasCauseInstanceOf(TimeoutException.class);
+          try (Lease duringTheWork = occupy(context)) {
+            assertThatThrownBy(bean::retried).isInstanceOf(LockNotAcquiredException.class);
+            assertThatThrownBy(bean::guarded).isInstanceOf(LockNotAcquiredException.class);
+          }
+        });
     assertThat(log.lines())
         .satisfiesExactlyInAnyOrder(
             it -> assertThat(it).contains("Mistakes.retried", "@Retry"),
@@ -125,41 +123,38 @@ class Resilience4jTest extends AdviceFixture {
   @Test
   void sameAdviceOnTheCaller_works() {
     strict(Resilience4j.class, Orders.class, Caller.class)
-        .run(
-            context -> {
-              Caller caller = context.getBean(Caller.class);
-              Lease busy = occupy(context);
-              context
-                  .getBean(RetryRegistry.class)
-                  .retry("busy")
-                  .getEventPublisher()
-                  .onRetry(event -> busy.close());
-              assertThat(caller.retried()).isEqualTo("ran");
+        .run(context -> {
+          Caller caller = context.getBean(Caller.class);
+          Lease busy = occupy(context);
+          context
+              .getBean(RetryRegistry.class)
+              .retry("busy")
+              .getEventPublisher()
+              .onRetry(event -> busy.close());
+          assertThat(caller.retried()).isEqualTo("ran");
 
-              var work = new CompletableFuture<String>();
-              assertThatThrownBy(caller.limited(work)::join)
-                  .hasCauseInstanceOf(TimeoutException.class);
-              assertThat(caller.guarded()).isEqualTo("busy");
-              work.complete("shipped");
-              occupy(context).close();
-            });
+          var work = new CompletableFuture<String>();
+          assertThatThrownBy(caller.limited(work)::join).hasCauseInstanceOf(TimeoutException.class);
+          assertThat(caller.guarded()).isEqualTo("busy");
+          work.complete("shipped");
+          occupy(context).close();
+        });
     assertThat(log.lines()).isEmpty();
   }
 
   @Test
   void catchAllFallback_doesNotHideAFencedRollback() {
     strict(Resilience4j.class, Orders.class)
-        .run(
-            context -> {
-              Runnable work =
-                  () -> {
-                    insert(context);
-                    loseLock(context);
-                  };
-              assertThatThrownBy(() -> context.getBean(Orders.class).book(work))
-                  .isInstanceOf(FencedRollbackException.class);
-              assertThat(rows(context)).isZero();
-            });
+        .run(context -> {
+          Runnable work =
+              () -> {
+                insert(context);
+                loseLock(context);
+              };
+          assertThatThrownBy(() -> context.getBean(Orders.class).book(work))
+              .isInstanceOf(FencedRollbackException.class);
+          assertThat(rows(context)).isZero();
+        });
   }
 
   @Test

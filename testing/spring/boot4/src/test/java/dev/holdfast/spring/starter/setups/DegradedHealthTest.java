@@ -166,11 +166,10 @@ class DegradedHealthTest {
       assertThat(client.diagnose())
           .filteredOn(finding -> finding.status() == StoreFinding.Status.FAILED)
           .isNotEmpty()
-          .allSatisfy(
-              finding -> {
-                assertThat(finding.detail()).contains("NOREPLICAS", "min-replicas-to-write");
-                assertThat(finding.remedy()).doesNotContain("permission");
-              });
+          .allSatisfy(finding -> {
+            assertThat(finding.detail()).contains("NOREPLICAS", "min-replicas-to-write");
+            assertThat(finding.remedy()).doesNotContain("permission");
+          });
 
       configure(redis, "min-replicas-to-write", "0");
       waiter.join().close();

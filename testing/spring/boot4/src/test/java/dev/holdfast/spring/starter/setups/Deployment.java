@@ -110,11 +110,10 @@ final class Deployment implements AutoCloseable {
   void awaitUnlessBlocked(BooleanSupplier progress) {
     long end = System.nanoTime() + SECONDS.toNanos(1);
     eventually()
-        .until(
-            () ->
-                progress.getAsBoolean()
-                    || database.hasRowWaiter()
-                    || (setup.store() == Store.SQL && System.nanoTime() - end > 0));
+        .until(() ->
+            progress.getAsBoolean()
+                || database.hasRowWaiter()
+                || (setup.store() == Store.SQL && System.nanoTime() - end > 0));
   }
 
   /** Ends the faults of a scenario. */
@@ -127,13 +126,12 @@ final class Deployment implements AutoCloseable {
     // Some pools take a connection back asynchronously.
     eventually()
         .atMost(Duration.ofSeconds(10))
-        .untilAsserted(
-            () -> {
-              assertThat(first.borrowedConnections() + second.borrowedConnections())
-                  .as("leaked connections")
-                  .isZero();
-              assertThat(database.openTransactions()).as("open transactions").isEmpty();
-            });
+        .untilAsserted(() -> {
+          assertThat(first.borrowedConnections() + second.borrowedConnections())
+              .as("leaked connections")
+              .isZero();
+          assertThat(database.openTransactions()).as("open transactions").isEmpty();
+        });
   }
 
   @Override

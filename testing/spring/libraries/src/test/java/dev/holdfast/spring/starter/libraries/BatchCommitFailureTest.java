@@ -158,13 +158,12 @@ class BatchCommitFailureTest {
     jobs.run(
         builder,
         item ->
-            lock.accept(
-                () -> {
-                  store(item);
-                  if (item == LAST_OF_SECOND_CHUNK) {
-                    revokeBeforeCommit(Locks.currentLease().orElseThrow());
-                  }
-                }));
+            lock.accept(() -> {
+              store(item);
+              if (item == LAST_OF_SECOND_CHUNK) {
+                revokeBeforeCommit(Locks.currentLease().orElseThrow());
+              }
+            }));
 
     assertThat(storedStatus() + " " + storedItems()).isEqualTo(status + " " + stored);
   }

@@ -180,11 +180,10 @@ class BatchRecipeTest {
       assertThat(invoices()).hasSize(10);
 
       eventually()
-          .untilAsserted(
-              () -> {
-                second.launch(day);
-                assertThat(executions()).containsExactly("FAILED", "COMPLETED");
-              });
+          .untilAsserted(() -> {
+            second.launch(day);
+            assertThat(executions()).containsExactly("FAILED", "COMPLETED");
+          });
       assertThat(invoices()).isEqualTo(SALES);
     }
 
@@ -214,11 +213,10 @@ class BatchRecipeTest {
 
       first.launch(
           day,
-          inSecondChunk(
-              () -> {
-                deployment.concurrently(1, unused -> second.launch(day));
-                meanwhile.set(executions());
-              }));
+          inSecondChunk(() -> {
+            deployment.concurrently(1, unused -> second.launch(day));
+            meanwhile.set(executions());
+          }));
 
       assertThat(meanwhile.get()).containsExactly("STARTED");
       assertThat(executions()).containsExactly("COMPLETED");

@@ -182,14 +182,13 @@ class CursorTest {
       fetching.setFetchSize(2);
 
       List<Long> seen =
-          jobs.fenced(
-              () ->
-                  fetching.query(
-                      IDS,
-                      (row, index) -> {
-                        creditSlowly(row.getLong(1));
-                        return row.getLong(1);
-                      }));
+          jobs.fenced(() ->
+              fetching.query(
+                  IDS,
+                  (row, index) -> {
+                    creditSlowly(row.getLong(1));
+                    return row.getLong(1);
+                  }));
 
       assertThat(seen).isEqualTo(ids);
       assertThat(ids).map(database::balance).containsOnly(1L);
@@ -211,17 +210,15 @@ class CursorTest {
     @Test
     void foundRows_withoutATransaction_countsThePrecedingQuery() throws Exception {
       long total =
-          jobs.fenced(
-              () -> {
-                try (Connection connection = jobs.source().getConnection()) {
-                  JdbcTemplate jdbc =
-                      new JdbcTemplate(new SingleConnectionDataSource(connection, true));
-                  assertThat(
-                          jdbc.queryForList("SELECT SQL_CALC_FOUND_ROWS id FROM account LIMIT 2"))
-                      .hasSize(2);
-                  return jdbc.queryForObject("SELECT FOUND_ROWS()", Long.class);
-                }
-              });
+          jobs.fenced(() -> {
+            try (Connection connection = jobs.source().getConnection()) {
+              JdbcTemplate jdbc =
+                  new JdbcTemplate(new SingleConnectionDataSource(connection, true));
+              assertThat(jdbc.queryForList("SELECT SQL_CALC_FOUND_ROWS id FROM account LIMIT 2"))
+                  .hasSize(2);
+              return jdbc.queryForObject("SELECT FOUND_ROWS()", Long.class);
+            }
+          });
 
       assertThat(total).isEqualTo(ROWS);
     }

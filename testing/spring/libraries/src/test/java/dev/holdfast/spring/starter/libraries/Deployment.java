@@ -162,11 +162,10 @@ final class Deployment implements AutoCloseable {
     Duration patience = store == Store.SQL ? Duration.ofSeconds(1) : TIMEOUT;
     long start = System.nanoTime();
     eventually()
-        .until(
-            () ->
-                failure.isDone()
-                    || database.hasRowWaiter()
-                    || System.nanoTime() - start > patience.toNanos());
+        .until(() ->
+            failure.isDone()
+                || database.hasRowWaiter()
+                || System.nanoTime() - start > patience.toNanos());
     return failure;
   }
 

@@ -96,11 +96,10 @@ class DynamicBank {
     List<String> properties =
         new ArrayList<>(
             List.of("enabled=true", "strict=true", "primary=primary", "hikari.min-idle=1"));
-    urls.forEach(
-        (key, url) -> {
-          properties.add("datasource." + key + ".url=" + url);
-          properties.add("datasource." + key + ".type=com.zaxxer.hikari.HikariDataSource");
-        });
+    urls.forEach((key, url) -> {
+      properties.add("datasource." + key + ".url=" + url);
+      properties.add("datasource." + key + ".type=com.zaxxer.hikari.HikariDataSource");
+    });
     return deployment.start(
         DynamicBank.class, properties.stream().map(prefix::concat).toArray(String[]::new));
   }

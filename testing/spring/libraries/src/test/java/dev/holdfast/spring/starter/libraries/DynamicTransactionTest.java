@@ -131,10 +131,9 @@ class DynamicTransactionTest {
       RuntimeException failure = new IllegalArgumentException("The account is closed");
       Consumer<Balances> work =
           transfer(from, to)
-              .andThen(
-                  balances -> {
-                    throw failure;
-                  });
+              .andThen(balances -> {
+                throw failure;
+              });
 
       assertThatThrownBy(() -> first.inTransaction(placement, access, from, work))
           .isSameAs(failure);
@@ -211,11 +210,10 @@ class DynamicTransactionTest {
       Runnable next = () -> second.inTransaction(Placement.CALLER, access, id, deposit(id, 1));
       AtomicReference<CompletableFuture<Throwable>> successor = new AtomicReference<>();
 
-      first.inCallersTransaction(
-          () -> {
-            first.fenced(access, id, deposit(id, 100));
-            successor.set(deployment.runUntilBlocked(next));
-          });
+      first.inCallersTransaction(() -> {
+        first.fenced(access, id, deposit(id, 100));
+        successor.set(deployment.runUntilBlocked(next));
+      });
 
       eventually().until(successor.get()::isDone);
       assertBalanceAgrees(id, new Failures(null, successor.get().join()));
@@ -234,16 +232,15 @@ class DynamicTransactionTest {
           () -> {
             first.read(id);
             FutureTask<Void> meanwhile =
-                new FutureTask<>(
-                    () -> {
-                      if (prunes) {
-                        database.pruneGuardTable();
-                      }
-                      if (deposits) {
-                        other.run();
-                      }
-                      return null;
-                    });
+                new FutureTask<>(() -> {
+                  if (prunes) {
+                    database.pruneGuardTable();
+                  }
+                  if (deposits) {
+                    other.run();
+                  }
+                  return null;
+                });
             new Thread(meanwhile).start();
             assertThat(meanwhile).succeedsWithin(Duration.ofMinutes(1));
             first.fenced(access, id, deposit(id, 100));

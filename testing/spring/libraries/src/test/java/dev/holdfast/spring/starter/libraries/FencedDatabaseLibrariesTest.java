@@ -62,20 +62,18 @@ class FencedDatabaseLibrariesTest {
     switch (library) {
       case JOOQ ->
           DSL.using(connection)
-              .transaction(
-                  inner -> {
-                    long balance = inner.dsl().fetchSingle(READ).get(0, Long.class);
-                    pause.run();
-                    inner.dsl().execute(WRITE + "?", balance + amount);
-                  });
+              .transaction(inner -> {
+                long balance = inner.dsl().fetchSingle(READ).get(0, Long.class);
+                pause.run();
+                inner.dsl().execute(WRITE + "?", balance + amount);
+              });
       case JDBI -> {
         try (Handle handle = Jdbi.open(connection)) {
-          handle.useTransaction(
-              inner -> {
-                long balance = inner.select(READ).mapTo(long.class).one();
-                pause.run();
-                inner.execute(WRITE + "?", balance + amount);
-              });
+          handle.useTransaction(inner -> {
+            long balance = inner.select(READ).mapTo(long.class).one();
+            pause.run();
+            inner.execute(WRITE + "?", balance + amount);
+          });
         }
       }
       case MYBATIS -> {
@@ -112,21 +110,20 @@ class FencedDatabaseLibrariesTest {
       for (Library library : Library.values()) {
         long before = rows.balance(account);
         FutureTask<Boolean> successor =
-            new FutureTask<>(
-                () -> {
-                  // The store forgets the holder, which is not notified.
-                  if (store == Store.SQL) {
-                    rows.jdbc.update("DELETE FROM holdfast_session");
-                  } else {
-                    try (var redis = servers.redis().raw()) {
-                      redis.command("FLUSHALL");
-                    }
-                  }
-                  try (LockClient next = LockClient.connect(address)) {
-                    database.run(next.lock("a"), WAIT, it -> deposit(library, it, 1, () -> {}));
-                  }
-                  return true;
-                });
+            new FutureTask<>(() -> {
+              // The store forgets the holder, which is not notified.
+              if (store == Store.SQL) {
+                rows.jdbc.update("DELETE FROM holdfast_session");
+              } else {
+                try (var redis = servers.redis().raw()) {
+                  redis.command("FLUSHALL");
+                }
+              }
+              try (LockClient next = LockClient.connect(address)) {
+                database.run(next.lock("a"), WAIT, it -> deposit(library, it, 1, () -> {}));
+              }
+              return true;
+            });
         Runnable pause =
             () -> {
               new Thread(successor).start();

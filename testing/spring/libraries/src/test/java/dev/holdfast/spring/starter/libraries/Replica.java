@@ -26,10 +26,9 @@ final class Replica extends DatabaseReplica {
     JdbcTemplate copy = SuiteServers.connect(database.url(server()));
     eventually()
         .ignoreExceptionsInstanceOf(DataAccessException.class)
-        .until(
-            () ->
-                !error().isEmpty()
-                    || !copy.queryForList("SELECT 1 FROM account WHERE id = ?", marker).isEmpty());
+        .until(() ->
+            !error().isEmpty()
+                || !copy.queryForList("SELECT 1 FROM account WHERE id = ?", marker).isEmpty());
     assertThat(error()).as("the replica's error").isEmpty();
   }
 
