@@ -98,24 +98,24 @@
     <reactor.version>3.7.19</reactor.version>
     <!-- 1.86.0 breaks jetcd 0.8.7 beside us: its grpc-netty needs a class that Netty 4.1 lacks. -->
     <grpc.version>1.85.1</grpc.version>
-    <zookeeper.version>3.9.7</zookeeper.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
     <picocli.version>4.7.7</picocli.version>
     <embedded-redis.version>1.4.4</embedded-redis.version>
-    <redisson.version>4.8.0</redisson.version>
+    <redisson.version>4.9.0</redisson.version>
     <!-- That of Spring Boot 3.5: it is optional for the guards. -->
     <spring.version>6.2.19</spring.version>
     <!-- The two lines of Spring Boot that we support, each in its own starter. -->
     <spring-boot3.version>3.5.16</spring-boot3.version>
-    <spring-boot4.version>4.2.0</spring-boot4.version>
+    <spring-boot4.version>4.2.1</spring-boot4.version>
     <!-- For modules that use Spring 7 without Spring Boot. -->
-    <spring7.version>7.1.0</spring7.version>
+    <spring7.version>7.1.1</spring7.version>
     <!-- That of Spring Boot 3.5. -->
     <micrometer.version>1.15.12</micrometer.version>
     <!-- The lowest line with generic registries, and the one before; see docs/decisions. -->
-    <spring-integration.version>7.0.8</spring-integration.version>
+    <spring-integration.version>7.0.9</spring-integration.version>
     <spring-integration6.version>6.5.10</spring-integration6.version>
     <!-- That of Spring Boot 4.2. -->
-    <spring-integration.newest.version>7.2.0</spring-integration.newest.version>
+    <spring-integration.newest.version>7.2.1</spring-integration.newest.version>
     <!-- The lowest ShedLock we support, and the newest that we have tried. -->
     <shedlock.version>6.6.1</shedlock.version>
     <shedlock.newest.version>7.12.0</shedlock.newest.version>
@@ -123,22 +123,22 @@
     <!-- Databases that the guards and the SQL store are tested with. -->
     <postgresql.version>42.7.15</postgresql.version>
     <mariadb.version>3.5.11</mariadb.version>
-    <mysql.version>9.7.0</mysql.version>
-    <h2.version>2.3.232</h2.version>
-    <sqlite.version>3.53.4.0</sqlite.version>
-    <hikari.version>5.1.0</hikari.version>
+    <mysql.version>26.10.0</mysql.version>
+    <h2.version>2.6.260</h2.version>
+    <sqlite.version>3.55.0.0</sqlite.version>
+    <hikari.version>7.1.0</hikari.version>
     <slf4j.version>2.0.20</slf4j.version>
 
     <!-- Test libraries. -->
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <jqwik.version>1.9.3</jqwik.version>
-    <jackson.version>2.21.10</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <curator.version>5.9.0</curator.version>
     <archunit.version>1.5.1</archunit.version>
-    <mybatis.version>3.5.20</mybatis.version>
+    <mybatis.version>3.6.0</mybatis.version>
     <mybatis-spring-boot3.version>3.0.5</mybatis-spring-boot3.version>
     <mybatis-spring-boot4.version>4.1.0</mybatis-spring-boot4.version>
     <mybatis-slice-boot3.version>3.0.5</mybatis-slice-boot3.version>

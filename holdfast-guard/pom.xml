@@ -98,7 +98,7 @@
     <dependency>
       <groupId>org.apache.tomcat</groupId>
       <artifactId>tomcat-jdbc</artifactId>
-      <version>10.1.55</version>
+      <version>11.0.30</version>
       <scope>test</scope>
     </dependency>
     <dependency>

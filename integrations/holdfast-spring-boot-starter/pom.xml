@@ -19,7 +19,7 @@
   <properties>
     <automatic.module.name>dev.holdfast.spring.boot4</automatic.module.name>
     <!-- Not the newest: Gradle would upgrade an application to the version in the published POM. -->
-    <spring-boot.version>4.1.3</spring-boot.version>
+    <spring-boot.version>4.1.4</spring-boot.version>
   </properties>
 
   <dependencyManagement>

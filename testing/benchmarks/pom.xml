@@ -23,8 +23,8 @@
     <!-- Redisson and Lettuce side by side: they ask for different versions of a few libraries. -->
     <convergence.skip>true</convergence.skip>
     <!-- One Netty for both. -->
-    <netty.version>4.2.18.Final</netty.version>
-    <lettuce.version>7.7.0.RELEASE</lettuce.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <jetcd.version>0.8.7</jetcd.version>
     <spring-integration.version>${spring-integration.newest.version}</spring-integration.version>
     <shedlock.version>${shedlock.newest.version}</shedlock.version>

@@ -20,11 +20,11 @@
     <automatic.module.name>dev.holdfast.verification</automatic.module.name>
     <waits.skip>true</waits.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <japicmp.version>0.27.0</japicmp.version>
+    <japicmp.version>1.1.0</japicmp.version>
     <redisson3.version>3.27.2</redisson3.version>
     <redisson-jackson.version>2.16.1</redisson-jackson.version>
     <redisson-netty.version>4.2.22.Final</redisson-netty.version>
-    <redisson-yaml.version>2.6</redisson-yaml.version>
+    <redisson-yaml.version>2.7</redisson-yaml.version>
     <!-- It is built last and alone, and its tests wait most of the time. -->
     <test.forks>3</test.forks>
   </properties>
@@ -408,7 +408,7 @@
                 <artifactItem>
                   <groupId>org.hibernate.orm</groupId>
                   <artifactId>hibernate-core</artifactId>
-                  <version>6.6.53.Final</version>
+                  <version>6.6.59.Final</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>org.mybatis</groupId>
@@ -428,12 +428,12 @@
                 <artifactItem>
                   <groupId>org.apache.tomcat</groupId>
                   <artifactId>tomcat-jdbc</artifactId>
-                  <version>10.1.55</version>
+                  <version>11.0.30</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>org.apache.commons</groupId>
                   <artifactId>commons-dbcp2</artifactId>
-                  <version>2.13.0</version>
+                  <version>2.14.0</version>
                 </artifactItem>
                 <artifactItem>
                   <groupId>io.r2dbc</groupId>

@@ -95,13 +95,13 @@
     <dependency>
       <groupId>com.mchange</groupId>
       <artifactId>c3p0</artifactId>
-      <version>0.11.2</version>
+      <version>0.15.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.agroal</groupId>
       <artifactId>agroal-pool</artifactId>
-      <version>2.8</version>
+      <version>3.2.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -113,7 +113,7 @@
     <dependency>
       <groupId>net.ttddyy</groupId>
       <artifactId>datasource-proxy</artifactId>
-      <version>1.11.0</version>
+      <version>1.11.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -125,13 +125,12 @@
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-context</artifactId>
-      <version>5.0.5</version>
+      <version>5.1.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.jooq</groupId>
       <artifactId>jooq</artifactId>
-      <version>3.19.40</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -160,7 +159,7 @@
                 <artifactItem>
                   <groupId>org.hibernate.orm</groupId>
                   <artifactId>hibernate-core</artifactId>
-                  <version>6.6.53.Final</version>
+                  <version>6.6.59.Final</version>
                 </artifactItem>
               </artifactItems>
             </configuration>

@@ -77,19 +77,19 @@
     <dependency>
       <groupId>com.baomidou</groupId>
       <artifactId>dynamic-datasource-spring-boot3-starter</artifactId>
-      <version>4.3.1</version>
+      <version>4.6.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.apache.shardingsphere</groupId>
       <artifactId>shardingsphere-jdbc</artifactId>
-      <version>5.5.2</version>
+      <version>5.5.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.apache.seata</groupId>
       <artifactId>seata-all</artifactId>
-      <version>2.5.0</version>
+      <version>2.7.0</version>
       <scope>test</scope>
       <exclusions>
         <!-- It would replace the versions that Lettuce and ShardingSphere need. -->
@@ -109,7 +109,7 @@
     <dependency>
       <groupId>com.typesafe</groupId>
       <artifactId>config</artifactId>
-      <version>1.4.1</version>
+      <version>1.4.10</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -126,21 +126,19 @@
     <dependency>
       <groupId>org.jooq</groupId>
       <artifactId>jooq</artifactId>
-      <!-- The last line that runs on Java 17. -->
-      <version>3.19.40</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.jdbi</groupId>
       <artifactId>jdbi3-core</artifactId>
-      <version>3.49.5</version>
+      <version>3.56.0</version>
       <scope>test</scope>
     </dependency>
     <!-- Frameworks with event loops. -->
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
-      <version>5.1.2</version>
+      <version>5.2.5</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -167,7 +165,7 @@
     <dependency>
       <groupId>org.jboss.narayana.jta</groupId>
       <artifactId>narayana-jta</artifactId>
-      <version>7.2.2.Final</version>
+      <version>7.3.4.Final</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -202,13 +200,13 @@
     <dependency>
       <groupId>io.agroal</groupId>
       <artifactId>agroal-pool</artifactId>
-      <version>2.8</version>
+      <version>3.2.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.agroal</groupId>
       <artifactId>agroal-narayana</artifactId>
-      <version>2.8</version>
+      <version>3.2.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>

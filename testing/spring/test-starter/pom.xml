@@ -63,13 +63,6 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-jooq-test</artifactId>
       <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <!-- This version needs Java 21, and the slice works without it. -->
-          <groupId>org.jooq</groupId>
-          <artifactId>jooq</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.mybatis.spring.boot</groupId>

@@ -17,7 +17,7 @@
       <dependency>
         <groupId>io.lettuce</groupId>
         <artifactId>lettuce-core</artifactId>
-        <version>7.5.2.RELEASE</version>
+        <version>7.9.0.RELEASE</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
