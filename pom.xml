@@ -112,7 +112,7 @@
     <!-- That of Spring Boot 3.5. -->
     <micrometer.version>1.15.12</micrometer.version>
     <!-- The lowest line with generic registries, and the one before; see docs/decisions. -->
-    <spring-integration.version>7.0.9</spring-integration.version>
+    <spring-integration.version>7.0.8</spring-integration.version>
     <spring-integration6.version>6.5.10</spring-integration6.version>
     <!-- That of Spring Boot 4.2. -->
     <spring-integration.newest.version>7.2.1</spring-integration.newest.version>
@@ -150,6 +150,8 @@
     <google-java-format.version>2.0.0</google-java-format.version>
 
     <checks>${maven.multiModuleProjectDirectory}/dev/checks</checks>
+    <!-- InlineFormatString would move named SQL statements and configuration files into methods. -->
+    <errorprone>-Xplugin:ErrorProne -Xep:InlineFormatString:OFF</errorprone>
     <!-- Makes every warning of the compiler an error. -->
     <warnings>-Werror</warnings>
 
@@ -588,7 +590,7 @@
                   <id>default-compile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true ${errorprone.more}</arg>
+                      <arg>${errorprone} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true ${errorprone.more}</arg>
                       <arg>-Xdoclint:all/protected</arg>
                       <arg>-Xdoclint/package:${doclint.packages}</arg>
                     </compilerArgs>
@@ -599,7 +601,7 @@
                   <configuration>
                     <compilerArgs combine.children="append">
                       <!-- Tests hand in nulls on purpose. -->
-                      <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF</arg>
+                      <arg>${errorprone} -Xep:NullAway:OFF</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>

@@ -463,7 +463,6 @@
             <!-- For the build that GatesTest runs. -->
             <maven.home>${maven.home}</maven.home>
             <maven.repo.local>${settings.localRepository}</maven.repo.local>
-            <compiling.jdk>${java.specification.version}</compiling.jdk>
           </systemPropertyVariables>
         </configuration>
       </plugin>

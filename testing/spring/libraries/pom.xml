@@ -76,8 +76,8 @@
     </dependency>
     <dependency>
       <groupId>com.baomidou</groupId>
-      <artifactId>dynamic-datasource-spring-boot3-starter</artifactId>
-      <version>4.6.0</version>
+      <artifactId>dynamic-datasource-spring-boot4-starter</artifactId>
+      <version>4.5.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -215,6 +215,7 @@ public interface DistributedLock extends Lock {
    * @throws LockLostException as for {@link #lock()}
    * @throws StoreUnavailableException after about 30 to 60 seconds without contact with the store
    */
+  @SuppressWarnings("InterruptedInCatchBlock") // The finally block restores the status.
   default void lock(long leaseTime, TimeUnit unit) {
     boolean interrupted = false;
     try {

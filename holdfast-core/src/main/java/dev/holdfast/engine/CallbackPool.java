@@ -132,7 +132,7 @@ final class CallbackPool {
     if (scheduler == null) {
       startSupervisor();
     } else {
-      var unused = scheduler.schedule(this::startSupervisor, 0);
+      var _ = scheduler.schedule(this::startSupervisor, 0);
     }
   }
 
@@ -165,7 +165,7 @@ final class CallbackPool {
       mutex.unlock();
     }
     if (scheduler != null) {
-      var unused = scheduler.schedule(this::startSupervisor, RETRY_NANOS);
+      var _ = scheduler.schedule(this::startSupervisor, RETRY_NANOS);
     }
   }
 
@@ -328,7 +328,7 @@ final class CallbackPool {
     public void run() {
       for (boolean firstTask = true; runNext(firstTask); firstTask = false) {
         // Clear the interrupt status, so that it does not leak into the next task.
-        boolean unused = Thread.interrupted();
+        boolean _ = Thread.interrupted();
       }
     }
 

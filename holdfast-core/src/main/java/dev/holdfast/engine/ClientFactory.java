@@ -117,7 +117,7 @@ public final class ClientFactory {
       try {
         return new MovingStore(previousStore, provider.create(address, context), context);
       } catch (RuntimeException | Error invalid) {
-        var unused = previousStore.close();
+        var _ = previousStore.close();
         throw invalid;
       }
     };
@@ -202,7 +202,7 @@ public final class ClientFactory {
     }
     CompletableFuture<Void> closing = store.close().toCompletableFuture();
     try {
-      var unused = Blocking.await(closing, store.commandTimeout().toNanos(), context.time());
+      var _ = Blocking.await(closing, store.commandTimeout().toNanos(), context.time());
     } catch (RuntimeException closeFailure) {
       failure.addSuppressed(closeFailure);
     }
@@ -236,7 +236,7 @@ public final class ClientFactory {
           GrantCache.unsupportedMessage(store)
               + "; remove lockCache (in Spring Boot, holdfast.lock-cache)");
     }
-    var unused =
+    var _ =
         connecting.thenRun(() -> {
           if (!store.notifiesHolders()) {
             LOGGER.log(

@@ -94,7 +94,7 @@ final class ClientLifecycle {
           ShutdownHook.install(() -> shutdown(components.options().shutdownTimeout()));
       // The hook is removed only after termination, so that the JVM does not halt in the middle of
       // another thread's close().
-      var unused = terminated.thenRun(hook::remove);
+      var _ = terminated.thenRun(hook::remove);
     }
   }
 
@@ -315,7 +315,6 @@ final class ClientLifecycle {
       Blocking.await(components.context().logs().close(), MIN_DISCONNECT_TIMEOUT_NANOS, time);
       components.close();
       awaitThreads(untilNanos);
-      RecordLinkage.forgetTypes();
     } finally {
       terminated.complete(true);
     }

@@ -67,7 +67,7 @@ final class CredentialsFetcher implements CredentialsSource {
               }
             },
             TIMEOUT.toNanos());
-    var unused = result.whenComplete((credentials, failure) -> timeout.cancel());
+    var _ = result.whenComplete((credentials, failure) -> timeout.cancel());
     executor.execute(call);
   }
 

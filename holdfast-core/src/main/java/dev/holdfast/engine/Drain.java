@@ -187,6 +187,6 @@ final class Drain {
   }
 
   private static void release(EngineLease lease) {
-    var unused = lease.queue().release(lease);
+    var _ = lease.queue().release(lease);
   }
 }

@@ -131,7 +131,7 @@ final class AddressParser {
     if (strict) {
       rejectStrayCharacters(from, position);
       // Validated now, so that no StoreAddress prints a misplaced password as its hosts.
-      var unused = Endpoint.parseAll(hosts, 1);
+      var _ = Endpoint.parseAll(hosts, 1);
     }
     return hosts;
   }

@@ -54,6 +54,6 @@ public interface ClientHandle {
    * @param lease a lease that this lock has granted
    */
   default void discard(Lease lease) {
-    var unused = lease.closeAsync();
+    var _ = lease.closeAsync();
   }
 }

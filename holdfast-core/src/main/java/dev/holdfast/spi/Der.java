@@ -41,7 +41,7 @@ final class Der {
     } catch (BufferUnderflowException truncated) {
       return List.of();
     }
-    return values;
+    return List.copyOf(values);
   }
 
   private static int readLength(ByteBuffer in) {

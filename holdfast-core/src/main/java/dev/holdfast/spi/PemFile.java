@@ -47,7 +47,7 @@ public final class PemFile {
    * @throws IllegalArgumentException if the file is unreadable or has no certificate
    */
   public static void checkCertificates(String option, Path path) {
-    var unused = readCertificates(option, path);
+    var _ = readCertificates(option, path);
   }
 
   /**
@@ -58,7 +58,7 @@ public final class PemFile {
    * @throws IllegalArgumentException if the file is unreadable or has no such key
    */
   public static void checkKey(String option, Path path) {
-    var unused = readKey(option, path);
+    var _ = readKey(option, path);
   }
 
   /**

@@ -153,7 +153,7 @@ public final class SqlBatch {
       previous.next();
       String restore = assignment + previous.getLong(1);
       setting.execute(assignment + value);
-      try (SqlReset unused = () -> setting.execute(restore)) {
+      try (SqlReset _ = () -> setting.execute(restore)) {
         sendSteps();
       }
     }

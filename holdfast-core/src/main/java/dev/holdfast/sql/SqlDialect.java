@@ -76,6 +76,7 @@ public abstract class SqlDialect {
     return UnsupportedDialect.INSTANCE;
   }
 
+  @SuppressWarnings("ReferenceEquality")
   public final boolean isSupported() {
     return this != unsupported();
   }

@@ -40,7 +40,7 @@ class ActivityReportTest {
   @Test
   void holdAndWaitThatTheStoreDescribes_areNotReported() {
     time.get(client.lock("a").acquireAsync(WAIT));
-    var unused = other.lock("a").acquireAsync(WAIT);
+    var _ = other.lock("a").acquireAsync(WAIT);
 
     assertThat(reportsAfter(10)).isEmpty();
   }
@@ -59,7 +59,7 @@ class ActivityReportTest {
   @Test
   void manyContendedLocks_giveABoundedReport() {
     for (int i = 0; i < 2_000; i++) {
-      var unused = client.lock("n" + i / 2).acquireAsync(WAIT);
+      var _ = client.lock("n" + i / 2).acquireAsync(WAIT);
     }
 
     assertThat(reportsAfter(5))
@@ -76,7 +76,7 @@ class ActivityReportTest {
     for (int i = 0; i <= 200; i++) {
       threads.add(holdAndWait(List.of("cart" + i), "z", i + 1));
     }
-    var unused = other.lock("cart200").acquireAsync(WAIT);
+    var _ = other.lock("cart200").acquireAsync(WAIT);
 
     assertThat(reportsAfter(5))
         .singleElement()
@@ -97,7 +97,7 @@ class ActivityReportTest {
   @Test
   void tooManyWaitersOfOneLock_markTheReportAsTruncated() {
     for (int i = 0; i < 1_100; i++) {
-      var unused = client.lock("a").acquireAsync(WAIT);
+      var _ = client.lock("a").acquireAsync(WAIT);
     }
 
     assertThat(reportsAfter(5)).singleElement().asString().endsWith("truncated=1\n");
@@ -113,7 +113,7 @@ class ActivityReportTest {
     assertThat(reportsAfter(20))
         .singleElement()
         .asString()
-        .contains("hold=a tid=" + blocked.getId(), "wait=n7 tid=" + blocked.getId())
+        .contains("hold=a tid=" + blocked.threadId(), "wait=n7 tid=" + blocked.threadId())
         .hasLineCount(3);
     blocked.interrupt();
   }

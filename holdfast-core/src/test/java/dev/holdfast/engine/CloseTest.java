@@ -263,7 +263,7 @@ class CloseTest {
 
   @Test
   void lockOfAThreadThatEndsDuringTheClose_isReleased() throws Exception {
-    var unused = onHolder(() -> Hold.LOCK.take(client));
+    var _ = onHolder(() -> Hold.LOCK.take(client));
     FutureTask<?> closing = beginClose();
 
     holder.shutdown();
@@ -305,7 +305,7 @@ class CloseTest {
     onHolder(() -> kind.take(client));
     FutureTask<?> first =
         begin(() -> {
-          try (Lease unused = client.lock("first").acquire()) {
+          try (Lease _ = client.lock("first").acquire()) {
             client.close();
           }
           return true;

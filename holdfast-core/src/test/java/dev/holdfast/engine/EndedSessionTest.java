@@ -35,7 +35,7 @@ class EndedSessionTest {
     if (requested.getAndSet(true)) {
       return answer;
     }
-    var unused = answer.thenAccept(storeResponse::complete);
+    var _ = answer.thenAccept(storeResponse::complete);
     return delayedResponse;
   }
 

@@ -52,7 +52,7 @@ public final class InterceptedClients {
             .create(
                 StoreAddress.parse("memory://" + storeName),
                 new StoreContext("a", "host", 42, time, timer));
-    var unused = store.connect();
+    var _ = store.connect();
     Callbacks callbacks = new Callbacks(Runnable::run, Runnable::run, time, List.of(listeners));
     EngineContext context =
         new EngineContext(intercept(store, interceptor), time, timer, callbacks);

@@ -29,7 +29,7 @@ class UnresponsiveStoreTest {
         expectedFailureMillis,
         () -> {
           CompletableFuture<Void> call = new CompletableFuture<>();
-          var unused =
+          var _ =
               time.schedule(
                   () -> call.completeExceptionally(new TimeoutException()),
                   Duration.ofSeconds(2).toNanos());

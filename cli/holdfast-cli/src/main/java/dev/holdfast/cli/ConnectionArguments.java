@@ -39,7 +39,7 @@ final class ConnectionArguments {
     List<String> secrets = new ArrayList<>();
     options.keySet().stream().filter(SECRET_OPTION.asPredicate()).forEach(secrets::add);
     secrets.forEach(options::remove);
-    address.password().ifPresent(unused -> secrets.add("password"));
+    address.password().ifPresent(_ -> secrets.add("password"));
     // Another address, such as listenUrl, may have its own password. No suggested command needs
     // one.
     boolean nested = options.keySet().removeIf(name -> name.matches("(?i).*ur[il]"));

@@ -100,7 +100,7 @@ public final class ActivityMonitor {
           return publish(scan).thenCompose(bytes -> readIfDue(scan).thenApply(done -> bytes));
         },
         round);
-    var unused =
+    var _ =
         round.whenComplete((bytes, failure) -> {
           if (failure == null) {
             pauseNanos = Math.max(SECOND, bytes * SECOND / BYTES_WRITTEN_PER_SECOND);
@@ -164,7 +164,7 @@ public final class ActivityMonitor {
           .thenAcceptAsync(
               this::onReading,
               task -> {
-                var unused = context.waitTimer().schedule(task, 0);
+                var _ = context.waitTimer().schedule(task, 0);
               });
     }
     return CompletableFuture.completedFuture(null);

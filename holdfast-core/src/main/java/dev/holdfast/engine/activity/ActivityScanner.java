@@ -213,7 +213,7 @@ final class ActivityScanner {
         new Wait(
             loop.name(),
             party(spec, spec.options().note()),
-            spec.caller().getId(),
+            spec.caller().threadId(),
             spec.units() != LockView.ALL_UNITS,
             toMillis(loop.sinceNanos()),
             RETRY_REQUEST,
@@ -308,7 +308,7 @@ final class ActivityScanner {
             new Hold(
                 lease.queue().resource().name(),
                 party(spec, held.note()),
-                spec.caller().getId(),
+                spec.caller().threadId(),
                 !lease.exclusive(),
                 lease.token(),
                 lease.isThreadOwned()));
@@ -337,7 +337,7 @@ final class ActivityScanner {
     return new Wait(
         waiting.queue().resource().name(),
         party(spec, spec.options().note()),
-        waiting.blocksCaller() ? spec.caller().getId() : 0,
+        waiting.blocksCaller() ? spec.caller().threadId() : 0,
         spec.units() != LockView.ALL_UNITS,
         toMillis(sinceNanos),
         waiting.request(),

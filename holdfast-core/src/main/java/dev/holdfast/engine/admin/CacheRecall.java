@@ -108,7 +108,7 @@ final class CacheRecall {
   /** Each batch has its own session, which therefore needs no renewal. */
   private void recall(int shard, Set<ResourceId> locks) {
     Waiters waiters = new Waiters();
-    var unused =
+    var _ =
         await(
             store
                 .openSession(shard, client.sessionTtl(), waiters)

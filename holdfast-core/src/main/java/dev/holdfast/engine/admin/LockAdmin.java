@@ -95,7 +95,7 @@ public final class LockAdmin {
           "Tokens can be raised above a number from 1 to %d, not %d".formatted(highest, above));
     }
     client.checkOpen();
-    var unused =
+    var _ =
         await(() ->
             client.context().store().raiseSequences(Token.sequence(above)).thenApply(done -> 0));
     ownGrants.onRaised(Token.sequence(above));

@@ -89,7 +89,7 @@ final class RevokeOperation {
     }
     CompletableFuture<RevokeAnswer> first =
         RetryingQuery.run(client, Limit.ONLY_ON_NEW_CONNECTION, call);
-    var unused = first.whenComplete(this::onAnswer);
+    var _ = first.whenComplete(this::onAnswer);
     var unusedStop = result.whenComplete((outcome, failure) -> first.cancel(false));
   }
 
@@ -152,7 +152,7 @@ final class RevokeOperation {
       result.complete(RevokeOutcome.PENDING);
       return;
     }
-    var unused = context.scheduler().schedule(this::send, Math.min(pauseNanos, remainingNanos));
+    var _ = context.scheduler().schedule(this::send, Math.min(pauseNanos, remainingNanos));
     pauseNanos = Math.min(2 * pauseNanos, PAUSE_NANOS_MAX);
   }
 
@@ -161,7 +161,7 @@ final class RevokeOperation {
    * by its ID, and no other holder is affected.
    */
   private void release(RequestId holder) {
-    var unused =
+    var _ =
         client
             .session(resource)
             .thenCompose(session -> session.store().release(resource, holder))

@@ -38,11 +38,11 @@ final class Campaign {
   void start() {
     boolean started = false;
     try {
-      var unused = acquisition.start().thenAccept(this::onAcquisitionEnded);
+      var _ = acquisition.start().thenAccept(this::onAcquisitionEnded);
       started = true;
     } finally {
       if (!started) {
-        var unused = candidate.endCampaign(this, null);
+        var _ = candidate.endCampaign(this, null);
       }
     }
     if (candidate.isCancelled(this)) {
@@ -56,7 +56,7 @@ final class Campaign {
       onGranted(waiter);
       return;
     }
-    var unused = candidate.endCampaign(this, null);
+    var _ = candidate.endCampaign(this, null);
     acquisition.report();
     if (waiter.state() == Waiter.State.NOT_ACQUIRED) {
       elected.complete(Optional.empty());

@@ -79,7 +79,7 @@ final class LeaderPoller implements LeaderElection.Observation {
     if (closed) {
       return;
     }
-    var unused =
+    var _ =
         StoreQueries.anyHolderAsync(client, resource)
             .handle((view, failure) -> {
               context.callbacks().runEvent(() -> reportAndReschedule(view, failure));

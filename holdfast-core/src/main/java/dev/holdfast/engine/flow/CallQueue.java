@@ -89,7 +89,7 @@ public final class CallQueue {
                     failure instanceof NotSentException ? failure.getCause() : failure);
               }
             });
-    var unused = result.exceptionally(failure -> cancelAndReturnNull(call));
+    var _ = result.exceptionally(failure -> cancelAndReturnNull(call));
     submit(call);
     return result;
   }
@@ -211,7 +211,7 @@ public final class CallQueue {
       }
       send(call);
     }
-    var unused = scheduler.schedule(this::drain, 0);
+    var _ = scheduler.schedule(this::drain, 0);
   }
 
   private @Nullable QueuedCall<?> dequeueNext() {
@@ -271,7 +271,7 @@ public final class CallQueue {
       NotSentException notSent = new NotSentException(cause);
       List<Runnable> failures =
           dropped.stream().<Runnable>map(other -> () -> complete(other, null, notSent)).toList();
-      var unused = scheduler.schedule(() -> SlicedRunner.run(failures, scheduler), 0);
+      var _ = scheduler.schedule(() -> SlicedRunner.run(failures, scheduler), 0);
     }
     if (moreQueued) {
       drain();

@@ -62,7 +62,7 @@ public final class RateLimitedReads<T> {
     if (opensWindow) {
       endWindowLater(timer);
     }
-    var unused =
+    var _ =
         CompletableFuture.completedFuture(call)
             .thenCompose(Supplier::get)
             .whenComplete((@Nullable T value, @Nullable Throwable failure) ->
@@ -71,7 +71,7 @@ public final class RateLimitedReads<T> {
   }
 
   private void endWindowLater(Scheduler timer) {
-    var unused = timer.schedule(() -> endWindow(timer), WINDOW_NANOS);
+    var _ = timer.schedule(() -> endWindow(timer), WINDOW_NANOS);
   }
 
   private void endWindow(Scheduler timer) {

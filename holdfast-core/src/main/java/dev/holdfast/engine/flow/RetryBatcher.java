@@ -47,7 +47,7 @@ public final class RetryBatcher {
     }
     if (startsBatch) {
       long halfDelayNanos = (DELAY_NANOS_MIN << doublings) / 2;
-      var unused =
+      var _ =
           scheduler.schedule(
               () -> run(doublings), halfDelayNanos + jitter.applyAsLong(halfDelayNanos + 1));
     }

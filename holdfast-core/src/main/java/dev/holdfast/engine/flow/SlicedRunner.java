@@ -31,7 +31,7 @@ public final class SlicedRunner {
       }
     }
     if (to < tasks.size()) {
-      var unused = scheduler.schedule(() -> run(tasks, to, scheduler), 0);
+      var _ = scheduler.schedule(() -> run(tasks, to, scheduler), 0);
     }
   }
 }

@@ -120,7 +120,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
 
   @Override
   public void await() throws InterruptedException {
-    var unused = await(Waits.MAX.toNanos());
+    var _ = await(Waits.MAX.toNanos());
   }
 
   @Override
@@ -179,7 +179,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
               return value.apply(ended);
             });
     // The application may cancel the future or complete it, as orTimeout does.
-    var unused = result.whenComplete((ended, failure) -> wait.cancel().run());
+    var _ = result.whenComplete((ended, failure) -> wait.cancel().run());
     return result;
   }
 
@@ -194,7 +194,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
     LatchAwaiter awaiter = new LatchAwaiter(round, waitNanos >= Waits.MAX.toNanos());
     LatchWatch watch = latches.addWaiter(resource, awaiter);
     TimerSlot timer = new TimerSlot(context.waitTimer());
-    var unused = awaiter.done().whenComplete((ended, failure) -> timer.close());
+    var _ = awaiter.done().whenComplete((ended, failure) -> timer.close());
     // If the store has not responded by the end of the wait, the caller gets a response window:
     // first for the call to be sent, then for its response.
     Runnable onSendDeadline =
@@ -228,7 +228,7 @@ public final class EngineLatch implements DistributedCountDownLatch {
   private <S, T extends @Nullable Object> CompletableFuture<T> mapOnCallbackExecutor(
       CompletableFuture<S> source, Function<S, T> mapper) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    var unused =
+    var _ =
         source.whenCompleteAsync(
             (value, failure) -> {
               if (failure == null) {

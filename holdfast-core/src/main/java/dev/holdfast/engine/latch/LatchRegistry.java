@@ -37,7 +37,7 @@ public final class LatchRegistry {
       return command;
     }
     commands.add(command);
-    var unused =
+    var _ =
         command
             .done()
             .thenRun(() -> {

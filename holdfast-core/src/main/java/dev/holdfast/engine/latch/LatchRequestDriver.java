@@ -101,7 +101,7 @@ final class LatchRequestDriver extends RequestDriver implements SessionMember {
 
   @Override
   protected void transition(Consumer<Effects> transition) {
-    Boolean unused =
+    Boolean _ =
         transitionAndGet(effects -> {
           transition.accept(effects);
           return true;

@@ -61,7 +61,7 @@ public final class AsyncAcquisition<T> {
 
   private void onWaiterEnded(Waiter waiter) {
     if (waiter.state() == Waiter.State.GRANTED) {
-      var unused =
+      var _ =
           client
               .minimumHoldWriter()
               .write(waiter.lease())
@@ -75,13 +75,13 @@ public final class AsyncAcquisition<T> {
 
   private void onGranted(Optional<HoldfastException> minimumHoldFailure) {
     if (minimumHoldFailure.isPresent()) {
-      var unused = acquisition.rollBack(AcquireOutcome.FAILED);
+      var _ = acquisition.rollBack(AcquireOutcome.FAILED);
       result.completeExceptionally(Failures.forCaller(minimumHoldFailure.get(), resource));
     } else if (result.complete(handleFactory.apply(acquisition.lease()))) {
       acquisition.report();
     } else {
       // The grant raced with a cancellation.
-      var unused = acquisition.rollBack(AcquireOutcome.CANCELLED);
+      var _ = acquisition.rollBack(AcquireOutcome.CANCELLED);
     }
   }
 
@@ -91,7 +91,7 @@ public final class AsyncAcquisition<T> {
     if (failure != null) {
       result.completeExceptionally(Failures.forCaller(failure, resource));
     } else if (waiter.state() == Waiter.State.NOT_ACQUIRED) {
-      var unused =
+      var _ =
           FailureDetails.headAsync(client, resource)
               .thenAccept(head -> callbackExecutor.execute(() -> failNotAcquired(head)));
     }

@@ -52,7 +52,7 @@ public final class BackgroundRelease {
     // The outcome of a partial release is not reported. Any loss is reported later, by the
     // remaining lease or by its final release.
     boolean partial = lease.units() > 0;
-    var unused =
+    var _ =
         client
             .asyncReleases()
             .add(lease.queue().resource(), release)
@@ -69,7 +69,7 @@ public final class BackgroundRelease {
   private static void report(
       LeaseServices client, EngineLease lease, ReleaseOutcome outcome, boolean failureReported) {
     try {
-      var unused = LeaseRelease.reportOutcome(client, lease, outcome);
+      var _ = LeaseRelease.reportOutcome(client, lease, outcome);
     } catch (ReleaseUnknownException unknown) {
       if (!failureReported) {
         reportFailure(client, lease, unknown);

@@ -113,7 +113,7 @@ public final class BlockingAcquisition extends Acquisition {
     report(AcquireOutcome.CANCELLED);
     if (!queue.withdraw(waiter) && waiter.state() == Waiter.State.GRANTED) {
       // The grant raced with the interrupt.
-      var unused = rollBack(AcquireOutcome.CANCELLED);
+      var _ = rollBack(AcquireOutcome.CANCELLED);
     }
   }
 }

@@ -155,7 +155,7 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   /** Runs on the timer and does not block. A loss is reported to listeners. */
   private void closeByTimer(CloseDeadline due) {
     if (CLOSE_DEADLINE.compareAndSet(this, due, CloseDeadline.CLOSED)) {
-      var unused =
+      var _ =
           lease
               .queue()
               .release(lease)
@@ -242,7 +242,7 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
 
   @Override
   public void extend(Duration leaseTime) {
-    var unused = LeaseExtension.start(lease, Waits.checkedLeaseTime(leaseTime)).await();
+    var _ = LeaseExtension.start(lease, Waits.checkedLeaseTime(leaseTime)).await();
   }
 
   @Override
@@ -329,7 +329,7 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   public void discard() {
     if (markClosed()) {
       MinimumHold.discard(lease);
-      var unused = lease.queue().release(lease);
+      var _ = lease.queue().release(lease);
     }
   }
 

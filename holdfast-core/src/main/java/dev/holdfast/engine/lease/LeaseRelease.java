@@ -90,7 +90,7 @@ public final class LeaseRelease {
       return CompletableFuture.completedFuture(true);
     }
     CompletableFuture<Boolean> finished = stage.handle((value, failure) -> true);
-    var unused =
+    var _ =
         Rollback.whenDoneOrTimedOut(client, finished, timeoutNanos)
             .thenRun(() -> {
               if (client.closed() && !finished.isDone()) {

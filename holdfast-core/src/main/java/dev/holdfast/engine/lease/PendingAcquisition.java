@@ -77,7 +77,7 @@ public final class PendingAcquisition extends Acquisition {
     if (withdrawal == null) {
       ended.complete(waiter);
     } else {
-      var unused =
+      var _ =
           Rollback.whenDoneOrTimedOut(client, withdrawal, Rollback.WITHDRAWAL_TIMEOUT_NANOS)
               .thenRun(() -> ended.complete(waiter));
     }

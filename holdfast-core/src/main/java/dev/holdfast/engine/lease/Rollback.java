@@ -45,7 +45,7 @@ public final class Rollback {
     Runnable finish = () -> finished.complete(true);
     Timer timeoutTimer = client.context().waitTimer().schedule(finish, timeoutNanos);
     client.closingTasks().add(finish);
-    var unused = stage.thenRun(finish);
+    var _ = stage.thenRun(finish);
     return finished.thenRun(() -> {
       timeoutTimer.cancel();
       client.closingTasks().remove(finish);
@@ -66,7 +66,7 @@ public final class Rollback {
   public void add(PendingAcquisition granted) {
     CompletableFuture<?> release = granted.rollBack(AcquireOutcome.CANCELLED);
     releasesInFlight.put(granted, release);
-    var unused = release.whenComplete((outcome, failure) -> releasesInFlight.remove(granted));
+    var _ = release.whenComplete((outcome, failure) -> releasesInFlight.remove(granted));
   }
 
   /**

@@ -44,7 +44,7 @@ public final class Revocations {
     EngineLease lease = hold.lease();
     if ((outcome == RevokeOutcome.RELEASED || outcome == RevokeOutcome.PENDING)
         && (mode != RevokeMode.LEASE || lease.token() == token)) {
-      var unused = LocalRevocation.revoke(lease, mode == RevokeMode.FORCE);
+      var _ = LocalRevocation.revoke(lease, mode == RevokeMode.FORCE);
     }
     if (lease.lossReason() != null) {
       new ThreadOwnership(client, resource, hold.mode()).observeLoss(hold);

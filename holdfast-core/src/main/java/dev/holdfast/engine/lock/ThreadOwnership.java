@@ -193,7 +193,7 @@ public final class ThreadOwnership {
   public void undoReentry() {
     LocalQueue queue = client.queue(resource);
     if (queue != null) {
-      var unused = queue.unlock(Thread.currentThread(), mode);
+      var _ = queue.unlock(Thread.currentThread(), mode);
     }
   }
 

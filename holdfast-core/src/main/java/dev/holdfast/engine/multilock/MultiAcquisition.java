@@ -218,7 +218,7 @@ final class MultiAcquisition {
       EngineLease lease,
       CompletableFuture<Optional<HoldfastException>> result) {
     Futures.forward(() -> request.member().client().minimumHoldWriter().write(lease), result);
-    var unused =
+    var _ =
         result.thenAccept(failure ->
             failure.ifPresentOrElse(cause -> finishUnsuccessful(request, cause), this::advance));
   }
@@ -251,7 +251,7 @@ final class MultiAcquisition {
 
   private void submit(MemberRequest next, PendingAcquisition attempt) {
     try {
-      var unused = attempt.start().thenAccept(waiter -> onAttemptEnded(next, attempt, waiter));
+      var _ = attempt.start().thenAccept(waiter -> onAttemptEnded(next, attempt, waiter));
     } catch (HoldfastException closed) {
       finishUnsuccessful(next, closed);
       return;
@@ -264,7 +264,7 @@ final class MultiAcquisition {
 
   private void submit(MemberRequest next, BatchAcquisition attempt) {
     try {
-      var unused = attempt.start().thenAccept(this::onAttemptEnded);
+      var _ = attempt.start().thenAccept(this::onAttemptEnded);
     } catch (HoldfastException closed) {
       finishUnsuccessful(next, closed);
       return;
@@ -402,7 +402,7 @@ final class MultiAcquisition {
     markEnded();
     rollBack();
     rolledBack.complete(true);
-    var unused =
+    var _ =
         rollback
             .whenConfirmed(
                 failure == null ? LeaseRelease.TIMEOUT_NANOS : Rollback.WITHDRAWAL_TIMEOUT_NANOS)

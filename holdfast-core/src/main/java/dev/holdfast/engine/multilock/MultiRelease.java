@@ -55,6 +55,7 @@ final class MultiRelease {
                 : new CompletionException(cause));
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static void throwMostSevere(List<RuntimeException> failures) {
     if (failures.isEmpty()) {
       return;

@@ -55,7 +55,7 @@ final class LockRequest {
    */
   void start(Consumer<EngineLease> onGranted, Consumer<@Nullable HoldfastException> onFailure) {
     try {
-      var unused =
+      var _ =
           acquisition
               .start()
               .thenAcceptAsync(waiter -> onEnded(waiter, onGranted, onFailure), context.loop());
@@ -73,7 +73,7 @@ final class LockRequest {
     ended = true;
     boolean granted = waiter.state() == Waiter.State.GRANTED;
     if (granted && cancelled) {
-      var unused = acquisition.rollBack(AcquireOutcome.CANCELLED);
+      var _ = acquisition.rollBack(AcquireOutcome.CANCELLED);
       undone.complete(true);
       return;
     }

@@ -52,7 +52,7 @@ final class Member implements Partitions, Membership.Listener {
   /** Completes when the first attempt to join has ended, with the reason if it was refused. */
   CompletableFuture<Optional<String>> start() {
     context.loop().execute(membership::join);
-    var unused = left.thenRun(() -> membership.firstAttempt().complete(Optional.empty()));
+    var _ = left.thenRun(() -> membership.firstAttempt().complete(Optional.empty()));
     return membership
         .firstAttempt()
         .thenApply(refusal -> {
@@ -165,7 +165,7 @@ final class Member implements Partitions, Membership.Listener {
       return;
     }
     drained = true;
-    var unused =
+    var _ =
         membership
             .leave()
             .thenComposeAsync(

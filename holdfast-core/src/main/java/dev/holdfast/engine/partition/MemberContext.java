@@ -38,7 +38,7 @@ record MemberContext(
   /** Runs tasks one after another, and drops them once the client is closed. */
   Executor loop() {
     return task -> {
-      var unused = client.context().waitTimer().schedule(task, 0);
+      var _ = client.context().waitTimer().schedule(task, 0);
     };
   }
 

@@ -25,7 +25,7 @@ public final class Members {
   /** Returns false if the client is shutting down or closed; the member must not start then. */
   boolean add(Member member) {
     running.add(member);
-    var unused = member.left().thenRun(() -> running.remove(member));
+    var _ = member.left().thenRun(() -> running.remove(member));
     if (draining) {
       member.abort();
       return false;

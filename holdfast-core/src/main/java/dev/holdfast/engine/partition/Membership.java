@@ -109,7 +109,7 @@ final class Membership {
     }
     CompletableFuture<LockView> reading = new CompletableFuture<>();
     Futures.forward(() -> StoreQueries.inspectAsync(context.client(), resource), reading);
-    var unused =
+    var _ =
         reading.whenCompleteAsync(
             (view, failure) -> {
               if (entry != polling) {
@@ -162,7 +162,7 @@ final class Membership {
       context.warn(reason + ". This member waits, and runs no worker", null);
       rejoin();
     } else {
-      var unused = leave().thenRun(() -> firstAttempt.complete(Optional.of(reason)));
+      var _ = leave().thenRun(() -> firstAttempt.complete(Optional.of(reason)));
     }
   }
 
@@ -176,7 +176,7 @@ final class Membership {
   private void rejoin() {
     firstAttempt.complete(Optional.empty());
     listener.onLost();
-    var unused = removeEntry();
+    var _ = removeEntry();
     failures = failures.plusFailure(context.nanos());
     timer.schedule(this::join, failures.backoffNanos(context.note().id()));
   }

@@ -93,7 +93,7 @@ final class Slot {
     restarts = Streak.NONE;
     failures = Streak.NONE;
     if (request != null) {
-      var unused = request.cancel();
+      var _ = request.cancel();
       request = null;
     }
     if (run != null) {
@@ -141,7 +141,7 @@ final class Slot {
   private void start(WorkerRun started) {
     request = null;
     run = started;
-    var unused = started.stopRequested().thenRunAsync(() -> limitStop(started), context.loop());
+    var _ = started.stopRequested().thenRunAsync(() -> limitStop(started), context.loop());
     try {
       started.thread().start();
     } catch (OutOfMemoryError noThread) {
@@ -154,7 +154,7 @@ final class Slot {
     if (failure != null) {
       context.warnOfFailure("the worker of partition " + index + " has failed", failure);
     }
-    var unused = ended.release().thenRunAsync(() -> onEnded(failure != null), context.loop());
+    var _ = ended.release().thenRunAsync(() -> onEnded(failure != null), context.loop());
   }
 
   private void work() {

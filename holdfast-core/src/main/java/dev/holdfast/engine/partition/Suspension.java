@@ -49,7 +49,7 @@ final class Suspension {
 
   void end() {
     if (entry != null) {
-      var unused = entry.remove();
+      var _ = entry.remove();
       entry = null;
     }
   }

@@ -96,7 +96,7 @@ final class WorkerRun implements Partition {
   void revoke() {
     stop();
     if (!lease.hasEnded()) {
-      var unused = LocalRevocation.revoke(granted, /* force= */ false);
+      var _ = LocalRevocation.revoke(granted, /* force= */ false);
     }
   }
 

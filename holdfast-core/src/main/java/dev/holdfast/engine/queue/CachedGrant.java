@@ -113,7 +113,7 @@ public final class CachedGrant {
     if (cached) {
       leaveCache();
       request.withdraw(effects);
-      var unused = queue.client().asyncReleases().add(queue.resource(), request.released());
+      var _ = queue.client().asyncReleases().add(queue.resource(), request.released());
     }
   }
 

@@ -45,7 +45,7 @@ public final class LeaseExtension {
   public static LeaseExtension start(EngineLease lease, Duration leaseTime) {
     boolean needed = lease.endsBefore(lease.queue().client().nanos(), leaseTime);
     LeaseExtension extension = startStep(lease, leaseTime);
-    var unused =
+    var _ =
         extension.result.thenAccept(answer -> {
           if (needed && answer == HoldAnswer.STORED && lease.isOpen()) {
             lease.onExtendedBy(leaseTime);
@@ -81,7 +81,7 @@ public final class LeaseExtension {
   }
 
   private static void repeat(EngineLease lease, Duration leaseTime) {
-    var unused =
+    var _ =
         sendWithRetries(lease, leaseTime, /* repeated= */ true)
             .whenComplete((answer, failure) -> {
               if (failure != null) {

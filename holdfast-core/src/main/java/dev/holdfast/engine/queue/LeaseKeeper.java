@@ -114,7 +114,7 @@ public final class LeaseKeeper {
   }
 
   private void extend(Duration time) {
-    var unused =
+    var _ =
         LeaseExtension.startStep(lease, time)
             .result()
             .whenComplete((answer, failure) ->

@@ -133,7 +133,7 @@ public final class LocalQueue {
 
   /** Runs a state transition under the mutex, and then its effects. */
   void transition(Consumer<Effects> transition) {
-    Boolean unused =
+    Boolean _ =
         transitionAndGet(effects -> {
           transition.accept(effects);
           return true;

@@ -119,7 +119,7 @@ public final class MinimumHold {
   void repeat(Effects effects) {
     long remainingNanos = longestRemainingNanos(queue.client().nanos());
     if (remainingNanos > 0 && !discarded) {
-      var unused = send(Duration.ofNanos(remainingNanos), effects);
+      var _ = send(Duration.ofNanos(remainingNanos), effects);
     }
   }
 

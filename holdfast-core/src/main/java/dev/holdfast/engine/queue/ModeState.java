@@ -246,7 +246,7 @@ abstract class ModeState {
     boolean repeatsAll = request.leaseTimeStartsAtFirstSend();
     if (repeatsAll) {
       // A request that cannot wait must not overtake the release.
-      var unused = queue.client().asyncReleases().add(queue.resource(), request.released());
+      var _ = queue.client().asyncReleases().add(queue.resource(), request.released());
     }
     for (Waiter waiter : waiters.waitersOf(request)) {
       waiter.addWithdrawal(request.released());

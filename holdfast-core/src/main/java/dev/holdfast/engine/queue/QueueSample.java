@@ -82,7 +82,7 @@ public final class QueueSample {
     examined++;
     // Every caller of a semaphore has its own request, and permits have no owner.
     if (queue.resource().kind() == ResourceKind.LOCK) {
-      var unused =
+      var _ =
           queue.read(() -> {
             addState(queue.lockState());
             return true;

@@ -129,7 +129,7 @@ final class ReleaseState {
       return this::call;
     }
     CompletableFuture<?> ready = minimumHold.beforeRelease(effects);
-    return () -> ready.thenCompose(unused -> request.submit(Priority.LEASE, this::call));
+    return () -> ready.thenCompose(_ -> request.submit(Priority.LEASE, this::call));
   }
 
   private CompletionStage<ReleaseAnswer> call() {

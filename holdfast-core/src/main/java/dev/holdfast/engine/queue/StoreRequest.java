@@ -215,7 +215,7 @@ final class StoreRequest extends RequestDriver {
     CompletableFuture<?> releases = client.asyncReleases().pendingFor(resource());
     return releases == null || spec.waitNanos() > AsyncReleases.TIMEOUT_NANOS
         ? super.sessionToJoin()
-        : releases.thenCompose(unused -> super.sessionToJoin());
+        : releases.thenCompose(_ -> super.sessionToJoin());
   }
 
   @Override
@@ -441,7 +441,7 @@ final class StoreRequest extends RequestDriver {
   void startLeaseTime(Duration leaseTime, Effects effects) {
     StoreSession store = session().store();
     effects.add(() -> {
-      var unused =
+      var _ =
           submit(Priority.LEASE, () -> store.settle(resource(), id(), leaseTime))
               .thenAccept(this::onLeaseTimeSet);
     });

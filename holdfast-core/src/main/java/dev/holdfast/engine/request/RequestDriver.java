@@ -171,7 +171,7 @@ public abstract class RequestDriver {
     // Not queued: all requests share one attempt to open the session.
     var completion = this.<ClientSession>beginCall(Call.OPEN_SESSION, this::join);
     effects.add(() -> {
-      var unused = sessionToJoin().whenComplete(completion);
+      var _ = sessionToJoin().whenComplete(completion);
     });
   }
 

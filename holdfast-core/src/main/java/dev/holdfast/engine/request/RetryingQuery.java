@@ -74,7 +74,7 @@ public final class RetryingQuery<T> {
           };
       long limitNanos = client.context().store().commandTimeout().toNanos();
       Scheduler.Timer limit = client.context().scheduler().schedule(failIfUnsent, limitNanos);
-      var unused = result.whenComplete((value, failure) -> limit.cancel());
+      var _ = result.whenComplete((value, failure) -> limit.cancel());
     }
     return result;
   }
@@ -101,7 +101,7 @@ public final class RetryingQuery<T> {
       if (first) {
         scheduleTimeout(remainingNanos);
       }
-      var unused = client.context().scheduler().schedule(this::send, RetryPolicy.DELAY_NANOS);
+      var _ = client.context().scheduler().schedule(this::send, RetryPolicy.DELAY_NANOS);
     }
   }
 
@@ -109,7 +109,7 @@ public final class RetryingQuery<T> {
   private void scheduleTimeout(long remainingNanos) {
     Scheduler.Timer timer = client.context().scheduler().schedule(timeoutTask, remainingNanos);
     client.closingTasks().add(timeoutTask);
-    var unused =
+    var _ =
         result.whenComplete((value, failure) -> {
           timer.cancel();
           client.closingTasks().remove(timeoutTask);

@@ -124,7 +124,7 @@ final class PermitsUpdater {
 
   private void pause() {
     CompletableFuture<Boolean> elapsed = new CompletableFuture<>();
-    var unused =
+    var _ =
         client
             .context()
             .scheduler()

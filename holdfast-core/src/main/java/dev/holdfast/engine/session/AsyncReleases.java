@@ -66,7 +66,7 @@ public final class AsyncReleases {
 
   private void scheduleCheck() {
     if (!checkScheduled.get() && checkScheduled.compareAndSet(false, true)) {
-      var unused = context.waitTimer().schedule(this::expireOverdue, CHECK_INTERVAL_NANOS);
+      var _ = context.waitTimer().schedule(this::expireOverdue, CHECK_INTERVAL_NANOS);
     }
   }
 

@@ -48,7 +48,7 @@ final class BackgroundCleanup {
     if (!releasing.add(id)) {
       return;
     }
-    var unused =
+    var _ =
         calls
             .submit(Priority.BACKGROUND, resource, () -> store.release(resource, id))
             .whenComplete((answer, failure) -> {
@@ -63,7 +63,7 @@ final class BackgroundCleanup {
 
   /** Acknowledges a revocation. */
   void acknowledge(RequestId id) {
-    var unused =
+    var _ =
         calls
             .submit(Priority.BACKGROUND, () -> store.acknowledge(id))
             .whenComplete((done, failure) -> {
@@ -76,7 +76,7 @@ final class BackgroundCleanup {
 
   /** Closes a lost session immediately, bypassing the call queue. */
   void closeLostSession() {
-    var unused = toSuccessFlag(store.close());
+    var _ = toSuccessFlag(store.close());
   }
 
   /**

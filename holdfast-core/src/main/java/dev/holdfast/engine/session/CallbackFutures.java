@@ -63,7 +63,7 @@ public final class CallbackFutures {
     if (release.isDone()) {
       complete.run();
     } else {
-      var unused = release.whenComplete((value, failure) -> callbacks.runRelease(complete));
+      var _ = release.whenComplete((value, failure) -> callbacks.runRelease(complete));
     }
     return result;
   }

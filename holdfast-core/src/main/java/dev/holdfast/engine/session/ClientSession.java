@@ -207,7 +207,7 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
    */
   private void verifySoon() {
     if (verifying.compareAndSet(false, true)) {
-      var unused = context.scheduler().schedule(this::verify, 0);
+      var _ = context.scheduler().schedule(this::verify, 0);
     }
   }
 
@@ -263,7 +263,7 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
     if (oldest != null) {
       // Poll on the timer thread: a poll's response can trigger the next poll, which would recurse
       // if the store responds synchronously.
-      var unused = context.scheduler().schedule(oldest::poll, 0);
+      var _ = context.scheduler().schedule(oldest::poll, 0);
     }
   }
 
@@ -438,7 +438,7 @@ public final class ClientSession implements SessionListener, ReclaimingListener 
    */
   public void watchForRefusal() {
     if (watching.compareAndSet(false, true)) {
-      var unused = context.scheduler().schedule(this::checkRefusal, RetryPolicy.DELAY_NANOS);
+      var _ = context.scheduler().schedule(this::checkRefusal, RetryPolicy.DELAY_NANOS);
     }
   }
 

@@ -69,7 +69,7 @@ public final class SessionManager {
     } finally {
       mutex.unlock();
     }
-    var unused =
+    var _ =
         ClientSession.open(
                 context, shard, ttl, flowControl.calls(), attempt -> clearIfCurrent(opening))
             .whenComplete((session, failure) -> {
@@ -83,6 +83,7 @@ public final class SessionManager {
     return opening;
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void clearIfCurrent(CompletableFuture<ClientSession> attempt) {
     mutex.lock();
     try {

@@ -199,7 +199,7 @@ public final class MovingStore implements LockStore, ReplacesConnections, Pauses
                 .whenComplete((next, failure) -> {
                   if (failure != null) {
                     events.close();
-                    var unused = previous.close();
+                    var _ = previous.close();
                   }
                 })
                 .thenApply(next ->

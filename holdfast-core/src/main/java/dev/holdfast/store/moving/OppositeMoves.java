@@ -76,7 +76,7 @@ final class OppositeMoves {
               new SplittableRandom(request.id().hashCode() + startNanos + retries)
                   .nextLong(2 * elapsedNanos + 1);
           CompletableFuture<Boolean> paused = new CompletableFuture<>();
-          var unused = context.scheduler().schedule(() -> paused.complete(true), pauseNanos);
+          var _ = context.scheduler().schedule(() -> paused.complete(true), pauseNanos);
           return paused;
         })
         .exceptionally(failure -> false);
@@ -110,7 +110,7 @@ final class OppositeMoves {
     }
 
     void checkIn(long delayNanos) {
-      var unused = context.scheduler().schedule(() -> check(delayNanos), delayNanos);
+      var _ = context.scheduler().schedule(() -> check(delayNanos), delayNanos);
     }
 
     private void check(long delayNanos) {
@@ -118,7 +118,7 @@ final class OppositeMoves {
         return;
       }
       ResourceId lock = request.resource();
-      var unused =
+      var _ =
           reads
               .read(lock, () -> limiter.submit(() -> stores.call(store -> store.inspect(lock))))
               .whenComplete((views, failure) -> {

@@ -157,7 +157,7 @@ final class GrantTracker {
       if (queue.isUnsatisfiable(waiter.units())) {
         events.onRefused(waiter.id());
       } else {
-        var unused =
+        var _ =
             context
                 .scheduler()
                 .schedule(() -> events.onRefused(waiter.id()), DELETED_WAITER_RETRY_NANOS);
@@ -235,7 +235,7 @@ final class GrantTracker {
       }
       if (!unconfirmed.isEmpty()) {
         confirming = true;
-        var unused =
+        var _ =
             backgroundCalls
                 .submit(() -> store.missing(unconfirmed, store.deadline()))
                 .whenComplete((missing, failure) ->
@@ -250,7 +250,7 @@ final class GrantTracker {
     private void onConfirmed(List<QueueEntry> entries, @Nullable List<QueueEntry> missing) {
       confirming = false;
       if (missing == null) {
-        var unused =
+        var _ =
             context.scheduler().schedule(() -> serial.run(() -> grantHolders(false)), RETRY_NANOS);
         return;
       }
@@ -279,13 +279,13 @@ final class GrantTracker {
           sequences.of(
               resource, entry, Optional.empty(), queue.holds(entry.id()) ? queue.revision() : 0);
       if (sequence.isDone() && undelivered.isEmpty()) {
-        var unused = sequence.whenComplete((number, failure) -> deliver(entry, number, contended));
+        var _ = sequence.whenComplete((number, failure) -> deliver(entry, number, contended));
         return;
       }
       // A waiter may announce itself while the sequence is being assigned.
       contentionReported.put(entry.id(), contended);
       undelivered.add(new PendingGrant(entry, sequence));
-      var unused = sequence.whenComplete((number, failure) -> serial.run(this::deliverInOrder));
+      var _ = sequence.whenComplete((number, failure) -> serial.run(this::deliverInOrder));
     }
 
     /** Sequences are assigned in any order, but grants are reported in the order of the queue. */
@@ -293,7 +293,7 @@ final class GrantTracker {
       while (!undelivered.isEmpty() && undelivered.element().sequence().isDone()) {
         PendingGrant next = undelivered.remove();
         boolean contended = !Boolean.FALSE.equals(contentionReported.remove(next.entry().id()));
-        var unused =
+        var _ =
             next.sequence()
                 .whenComplete((number, failure) -> deliver(next.entry(), number, contended));
       }

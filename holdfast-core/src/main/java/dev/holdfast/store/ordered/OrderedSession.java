@@ -62,6 +62,7 @@ public abstract class OrderedSession implements ExtendableSession {
    * Creates a session. {@code releases} tracks the releases in flight, and may be shared by all
    * sessions of a client.
    */
+  @SuppressWarnings("this-escape") // Its parts only store the reference.
   protected OrderedSession(
       EntryStore store,
       StoreContext context,

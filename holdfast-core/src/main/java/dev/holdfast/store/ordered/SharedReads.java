@@ -44,7 +44,7 @@ public final class SharedReads<K, V> {
   private void start(K key, Supplier<CompletableFuture<V>> read, CompletableFuture<V> result) {
     CompletableFuture<V> sent = new CompletableFuture<>();
     Futures.forward(read, sent);
-    var unused =
+    var _ =
         sent.whenComplete((value, failure) -> {
           if (failure != null) {
             CompletableFuture<V> next = removeNext(key, false);

@@ -80,7 +80,7 @@ public final class Blocking {
    */
   public static boolean await(CompletableFuture<?> stage, long nanos, TimeSource time) {
     if (!stage.isDone()) {
-      var unused = awaitUninterruptibly(Signal.of(stage), nanos, time);
+      var _ = awaitUninterruptibly(Signal.of(stage), nanos, time);
     }
     if (!stage.isDone()) {
       return false;

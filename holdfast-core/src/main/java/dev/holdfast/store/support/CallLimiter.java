@@ -63,7 +63,7 @@ public final class CallLimiter {
       Object key, Supplier<? extends CompletionStage<T>> call, CompletableFuture<T> result) {
     Runnable start =
         () -> {
-          var unused = result.whenComplete((value, failure) -> serial.run(this::onFinished));
+          var _ = result.whenComplete((value, failure) -> serial.run(this::onFinished));
           Futures.forward(call, result);
         };
     serial.run(() -> {

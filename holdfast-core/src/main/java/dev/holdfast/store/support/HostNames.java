@@ -27,7 +27,7 @@ public final class HostNames {
    */
   public static boolean isRejectedByTls(String host) {
     try {
-      var unused = new SNIHostName(withoutFinalDot(host));
+      var _ = new SNIHostName(withoutFinalDot(host));
       return false;
     } catch (IllegalArgumentException rejected) {
       return !host.contains(":");

@@ -61,7 +61,7 @@ public final class PauseWait {
         result.completeExceptionally(failure);
       } else if (!result.complete(lease)) {
         try (lease) {
-          var unused = lease.holdAtLeast(Duration.ZERO); // The cancelled job never ran.
+          var _ = lease.holdAtLeast(Duration.ZERO); // The cancelled job never ran.
         }
       }
     });

@@ -24,7 +24,7 @@ public final class PendingCalls {
     CompletableFuture<T> response = new CompletableFuture<>();
     CompletableFuture<Boolean> delivered = new CompletableFuture<>();
     undelivered.add(delivered);
-    var unused =
+    var _ =
         call.whenComplete((value, failure) -> {
           if (failure == null) {
             response.complete(value);

@@ -40,12 +40,12 @@ final class Signal {
     if (!(future instanceof CompletableFuture<?> stage)) {
       return new Signal(nanos -> {
         for (long left = nanos; left > 0 && !future.isDone(); left -= POLL_NANOS) {
-          var unused = done.await(Math.min(left, POLL_NANOS), NANOSECONDS);
+          var _ = done.await(Math.min(left, POLL_NANOS), NANOSECONDS);
         }
         return future.isDone();
       });
     }
-    var unused =
+    var _ =
         stage.handle((value, failure) -> {
           done.countDown();
           return done;
@@ -104,7 +104,7 @@ final class Signal {
           }
           return true;
         };
-    var unused = new Blocker(blocked, FOREVER).run(ifRefused);
+    var _ = new Blocker(blocked, FOREVER).run(ifRefused);
   }
 
   /** Waits until the event has happened, the worker's queue is empty, or it stops shrinking. */
@@ -121,7 +121,7 @@ final class Signal {
   }
 
   private void parkUntilDone() throws InterruptedException {
-    var unused = event.await(FOREVER);
+    var _ = event.await(FOREVER);
   }
 
   /** One wait, during which the pool counts the worker as blocked. */

@@ -93,7 +93,7 @@ public final class SlowStart {
     idleSamples = 0;
     if (sampling.compareAndSet(false, true)) {
       state = new State(time.nanos(), false, state.budgetNanos, state.work);
-      var unused = timer.schedule(this::sample, SAMPLE_NANOS);
+      var _ = timer.schedule(this::sample, SAMPLE_NANOS);
     }
   }
 
@@ -109,7 +109,7 @@ public final class SlowStart {
   public void continueUntil(CompletableFuture<?> connected) {
     connecting = true;
     observe();
-    var unused = connected.whenComplete((value, failure) -> connecting = false);
+    var _ = connected.whenComplete((value, failure) -> connecting = false);
   }
 
   /** Ends the start. Timeouts that begin later follow the real clock. */
@@ -139,7 +139,7 @@ public final class SlowStart {
       caller = null;
       sampling.set(false);
     } else {
-      var unused = timer.schedule(this::sample, SAMPLE_NANOS);
+      var _ = timer.schedule(this::sample, SAMPLE_NANOS);
     }
   }
 

@@ -62,7 +62,7 @@ final class StandIn extends Thread {
       }
     } finally {
       if (next != null && started == null) {
-        var unused = next.fork();
+        var _ = next.fork();
       }
     }
     return started;

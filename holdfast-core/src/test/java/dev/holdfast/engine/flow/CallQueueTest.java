@@ -44,7 +44,7 @@ class CallQueueTest {
   }
 
   private void enqueue(Priority priority, String resource, String name) {
-    var unused = submit(priority, resource, name);
+    var _ = submit(priority, resource, name);
   }
 
   private List<CompletableFuture<String>> submitRequests(int count) {

@@ -76,7 +76,7 @@ class GroupSimulationTest {
     switch (event) {
       case 3, 4 -> {
         members.remove(node);
-        var unused = node.leave();
+        var _ = node.leave();
       }
       case 5 -> {
         members.remove(node);

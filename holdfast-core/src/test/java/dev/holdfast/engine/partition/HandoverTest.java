@@ -72,7 +72,7 @@ class HandoverTest {
     List<Node> nodes = group.settled(4, 1);
     assertThat(group.runs).extracting(Run::node).containsExactly(nodes.get(0));
 
-    var unused = nodes.get(0).leave();
+    var _ = nodes.get(0).leave();
     Duration gap = group.awaitBalanced(nodes.subList(1, 4), 1);
 
     assertThat(group.runs).extracting(Run::node).containsExactly(nodes.get(0), nodes.get(1));
@@ -143,7 +143,7 @@ class HandoverTest {
     group.awaitBalanced(List.of(stuck), 1);
     Node next = group.join(1);
 
-    var unused = stuck.leave();
+    var _ = stuck.leave();
     group.advance(ofSeconds(9));
     assertThat(group.log).isEmpty();
     group.advance(ofSeconds(2));
@@ -174,7 +174,7 @@ class HandoverTest {
 
     stepEnd.countDown();
     group.advanceUntil(next::isDone, ofSeconds(1));
-    var unused = next.join().closeAsync();
+    var _ = next.join().closeAsync();
     group.awaitBalanced(List.of(node), 1);
   }
 

@@ -73,7 +73,7 @@ class PartitionCountTest {
     assertThat(first.refusal.join()).isEmpty();
     assertThat(group.runs).isEmpty();
 
-    var unused = later.join().closeAsync();
+    var _ = later.join().closeAsync();
     group.awaitBalanced(List.of(first), 4);
   }
 
@@ -81,7 +81,7 @@ class PartitionCountTest {
   void leavingMember_excludesAnotherCountUntilItsLastWorkerHasReturned() {
     Node leaving = group.join(4, partition -> stepEnd.await());
     group.awaitBalanced(List.of(leaving), 4);
-    var unused = leaving.leave();
+    var _ = leaving.leave();
     group.advance(ofSeconds(2));
 
     Node early = group.join(8);
@@ -106,7 +106,7 @@ class PartitionCountTest {
     assertThat(group.runs).hasSize(12);
     assertThat(group.warnings("member")).anyMatch(it -> it.contains("running with 8"));
 
-    var unused = other.leave();
+    var _ = other.leave();
     group.awaitBalanced(List.of(paused), 4);
   }
 

@@ -339,7 +339,7 @@ class StoreRequestTest {
       case "cancel" -> queue.withdraw(waiter);
       case "release" -> queue.transition(request::withdraw);
       case "shrink" -> {
-        var unused =
+        var _ =
             queue.transitionAndGet(
                 effects -> request.shrink(request.units() == 2 ? 1 : 2, effects));
       }

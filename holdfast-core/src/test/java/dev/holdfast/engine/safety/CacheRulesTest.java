@@ -73,7 +73,7 @@ class CacheRulesTest extends SafetyFixture {
     CompletableFuture<Lease> holder = cached.acquireAsync(WAIT);
     store.events().onDetached();
     respond.run();
-    var unused = resultOf(holder).closeAsync();
+    var _ = resultOf(holder).closeAsync();
     reconnectToAnotherServer();
     assertThat(holders()).isEmpty();
   }

@@ -112,7 +112,7 @@ final class ScriptedStore {
     onNext(
         method,
         call -> {
-          var unused = call.get();
+          var _ = call.get();
           action.run();
           return unavailable();
         });
@@ -124,7 +124,7 @@ final class ScriptedStore {
     onNext(
         method,
         call -> {
-          var unused = gate.thenApply(open -> call.get());
+          var _ = gate.thenApply(open -> call.get());
           return call.get();
         });
     return () -> gate.complete(null);

@@ -49,7 +49,7 @@ class StoreProblemTest extends SafetyFixture {
 
   @Test
   void missingResponse_isAProblem() {
-    var unused = store.delayNextResponse("request");
+    var _ = store.delayNextResponse("request");
     CompletableFuture<Lease> lease = lock.acquireAsync(ZERO);
     time.advance(ofSeconds(5));
 
@@ -59,7 +59,7 @@ class StoreProblemTest extends SafetyFixture {
 
   @Test
   void busyLock_isNoProblem() {
-    var unused = acquire(rival.lock("k"));
+    var _ = acquire(rival.lock("k"));
     CompletableFuture<Lease> tried = lock.acquireAsync(ZERO);
     CompletableFuture<Lease> awaited = lock.acquireAsync(ofSeconds(1));
     time.advance(ofSeconds(2));
@@ -118,7 +118,7 @@ class StoreProblemTest extends SafetyFixture {
     CompletableFuture<Lease> queued = client.lock("busy").acquireAsync(WAIT);
     refuseOneAcquisition();
 
-    var unused = acquire(rival.lock("other"));
+    var _ = acquire(rival.lock("other"));
     CompletableFuture<Lease> tried = client.lock("other").acquireAsync(ZERO);
     // Includes renewals and polls.
     time.advance(ofSeconds(25));
@@ -139,7 +139,7 @@ class StoreProblemTest extends SafetyFixture {
 
   @Test
   void waiterWhosePollSucceedsAgain_endsTheProblem() {
-    var unused = acquire(rival.lock("k"));
+    var _ = acquire(rival.lock("k"));
     CompletableFuture<Lease> queued = lock.acquireAsync(WAIT);
     store.failAll("request");
     store.events().onRefused(store.lastRequest().id());
@@ -154,7 +154,7 @@ class StoreProblemTest extends SafetyFixture {
 
   @Test
   void answerToARetriedCall_doesNotHideAFailedAcquisition() {
-    var unused = acquire(rival.lock("k"));
+    var _ = acquire(rival.lock("k"));
     CompletableFuture<Lease> queued = lock.acquireAsync(WAIT);
     var id = store.lastRequest().id();
     store.refuseNext("request");

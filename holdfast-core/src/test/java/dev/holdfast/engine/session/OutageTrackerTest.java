@@ -20,7 +20,7 @@ class OutageTrackerTest {
   private final OutageTracker outage = new OutageTracker();
 
   private void recordFailure(HoldfastException cause, long second) {
-    var unused =
+    var _ =
         outage.recordFailure(
             new RetryPolicy(new StubStore()), LOCK, TimeUnit.SECONDS.toNanos(second), cause);
   }

@@ -90,7 +90,7 @@ class BlockingTest {
         };
     return onWorker(
             () -> {
-              var unused = CompletableFuture.runAsync(complete, pool);
+              var _ = CompletableFuture.runAsync(complete, pool);
               wait.call();
               return runner.get() == Thread.currentThread();
             })
@@ -118,7 +118,7 @@ class BlockingTest {
     var parked = new CountDownLatch(3);
     var end = new CountDownLatch(1);
     for (int i = 0; i < 3; i++) {
-      var unused =
+      var _ =
           onWorker(() -> {
             parked.countDown();
             return end.await(5, MINUTES);
@@ -181,7 +181,7 @@ class BlockingTest {
 
     pool.execute(() -> {
       for (int i = 0; i < parties; i++) {
-        var unused = CompletableFuture.runAsync(party, pool);
+        var _ = CompletableFuture.runAsync(party, pool);
       }
     });
 
@@ -212,7 +212,7 @@ class BlockingTest {
               .isInstanceOf(InterruptedException.class);
           Thread.currentThread().interrupt();
           assertThat(Blocking.await(future, MILLISECONDS.toNanos(1), TIME)).isFalse();
-          var unused = CompletableFuture.runAsync(() -> future.complete("done"), pool);
+          var _ = CompletableFuture.runAsync(() -> future.complete("done"), pool);
           assertThat(Blocking.join(future)).isEqualTo("done");
           return Thread.interrupted();
         };

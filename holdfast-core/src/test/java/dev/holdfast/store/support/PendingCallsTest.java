@@ -20,11 +20,11 @@ class PendingCallsTest {
         pending
             .track(call)
             .handle((value, failure) -> {
-              var unused = pending.whenDelivered().thenRun(() -> events.add("close"));
+              var _ = pending.whenDelivered().thenRun(() -> events.add("close"));
               events.add("response");
               return failure == null;
             });
-    var unused = pending.whenDelivered().thenRun(() -> events.add("close"));
+    var _ = pending.whenDelivered().thenRun(() -> events.add("close"));
 
     if (succeeds) {
       call.complete("released");

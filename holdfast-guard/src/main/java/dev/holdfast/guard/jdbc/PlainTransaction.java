@@ -73,7 +73,7 @@ final class PlainTransaction {
       call.requireLeases();
       Connection borrowed = source.getConnection();
       // A failure to clean up must not make the caller repeat a committed transaction.
-      try (SqlReset unused = () -> FencedTransaction.quietly(borrowed::close)) {
+      try (SqlReset _ = () -> FencedTransaction.quietly(borrowed::close)) {
         return runOn(new FencedConnection(borrowed, source, Framework.NONE), work);
       }
     } catch (Exception failure) {

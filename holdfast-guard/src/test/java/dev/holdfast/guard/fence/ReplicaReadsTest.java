@@ -51,7 +51,7 @@ class ReplicaReadsTest extends FenceFixture {
 
   @AfterAll
   static void makeTheServerAPrimaryAgain() {
-    try (Ledger unused = primary) {
+    try (Ledger _ = primary) {
       replica.admin.execute("SET GLOBAL read_only = false");
       replica.admin.execute("SET GLOBAL gtid_slave_pos = ''");
     }
@@ -81,7 +81,7 @@ class ReplicaReadsTest extends FenceFixture {
     FrameworkCall call = call();
     call.visitPrimary =
         () -> {
-          try (SqlReset unused = SqlReset.autoCommit(pool.session(), false);
+          try (SqlReset _ = SqlReset.autoCommit(pool.session(), false);
               TransactionFence fence = new TransactionFence(fencer, pool.session())) {
             assertThat(fence.findOpenWork(SourceKind.UNKNOWN)).isFalse();
             fence.open(call.callChain, AccessIntent.RECORD_ONLY, null);

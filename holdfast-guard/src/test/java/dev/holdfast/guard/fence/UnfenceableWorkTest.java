@@ -207,7 +207,7 @@ class UnfenceableWorkTest extends FenceFixture {
   void writeThatIsReturnedToAWellKnownPool_isRolledBack() throws Exception {
     start(Setup.H2);
     var tomcat = new org.apache.tomcat.jdbc.pool.DataSource();
-    AutoCloseable unused = closeLater((AutoCloseable) tomcat::close);
+    AutoCloseable _ = closeLater((AutoCloseable) tomcat::close);
     tomcat.setDataSource(pool);
     tomcat.setDefaultAutoCommit(false);
     tomcat.setInitialSize(1);

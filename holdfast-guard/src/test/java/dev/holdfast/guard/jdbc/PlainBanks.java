@@ -17,7 +17,7 @@ public class PlainBanks implements Applications {
         site.url(Target.PRIMARY),
         site.store,
         site.storeAddress(),
-        unused -> wrapper.initializedDataSource());
+        _ -> wrapper.initializedDataSource());
   }
 
   @Override

@@ -188,7 +188,7 @@ class PruneConnectionsTest {
       FencedDatabase.of(table.pool)
           .run(
               locks.lock(table.name),
-              unused -> assertRefused(table, table.pool, "outside fenced calls"));
+              _ -> assertRefused(table, table.pool, "outside fenced calls"));
     }
   }
 

@@ -95,7 +95,7 @@ class PruneTest {
       DataSource source =
           table.before(
               table.deletion(),
-              unused -> {
+              _ -> {
                 table.write("order:0", 5);
                 // As if it had been deleted and written again.
                 table.admin.update(
@@ -138,7 +138,7 @@ class PruneTest {
       DataSource source =
           table.before(
               "DELETE FROM " + table.notes,
-              unused -> {
+              _ -> {
                 table.write("order:1", 6);
                 assertThat(table.prune()).isZero();
               });
@@ -210,7 +210,7 @@ class PruneTest {
       DataSource source =
           table.before(
               "INTO " + table.notes,
-              unused -> {
+              _ -> {
                 assertThat(batches.incrementAndGet()).isLessThan(3);
                 table.fill("b" + batches + ":", 1100);
               });
@@ -227,7 +227,7 @@ class PruneTest {
       table.fill("order:", 2500);
       table.age();
       DataSource source =
-          table.before(table.deletion(), unused -> Thread.currentThread().interrupt());
+          table.before(table.deletion(), _ -> Thread.currentThread().interrupt());
       try {
         assertThat(table.guard.prune(source, WEEK)).isEqualTo(1000);
       } finally {

@@ -23,7 +23,10 @@ public final class FileWriterMain {
     for (int i = 0; i < increments; i++) {
       guard.update(token, FileWriterMain::increment);
     }
-    while (increments == 0) {
+    if (increments > 0) {
+      return;
+    }
+    while (true) {
       token++;
       guard.write(token, (token + "\n").repeat(LINES).getBytes(StandardCharsets.UTF_8));
       System.out.println("written " + token);

@@ -167,7 +167,7 @@ public abstract class AbstractBank implements AutoCloseable {
       } else if (lease.isHeld()) {
         // A revocation would wait for a checked row, and a polling client would notice it late.
         endSession();
-        client.lock("finds the session ended").run(Duration.ofMinutes(1), unused -> {});
+        client.lock("finds the session ended").run(Duration.ofMinutes(1), _ -> {});
       }
     } catch (InterruptedException e) {
       throw new AssertionError(e);

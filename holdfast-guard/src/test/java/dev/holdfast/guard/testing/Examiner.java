@@ -289,7 +289,7 @@ final class Examiner implements AutoCloseable {
 
   @Override
   public void close() {
-    try (Wrapper unused = rig.wrapper()) {
+    try (Wrapper _ = rig.wrapper()) {
       rig.bank().close();
     }
   }

@@ -58,7 +58,7 @@ public abstract class GeneratedEquivalenceContract {
 
   @AfterEach
   void stop() {
-    try (Cluster unused = cluster) {
+    try (Cluster _ = cluster) {
       if (sites != null) {
         sites.close();
       }

@@ -42,6 +42,7 @@ public final class SpyDataSource extends DriverManagerDataSource {
     return getConnection();
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private Object spy(Object target, Class<?> type, Connection real, String preparedSql) {
     return Proxy.newProxyInstance(
         getClass().getClassLoader(),

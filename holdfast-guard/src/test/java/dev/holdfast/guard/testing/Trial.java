@@ -297,7 +297,7 @@ final class Trial {
       return;
     }
     try {
-      client.lock("opens a new session").run(Duration.ofMinutes(1), unused -> {});
+      client.lock("opens a new session").run(Duration.ofMinutes(1), _ -> {});
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }

@@ -301,6 +301,7 @@ public final class Wrapper implements AutoCloseable {
         });
   }
 
+  @SuppressWarnings("ReferenceEquality")
   public static <T> T proxy(Class<T> type, InvocationHandler handler) {
     return type.cast(
         Proxy.newProxyInstance(

@@ -77,21 +77,21 @@ public final class LockMetrics {
   private void register() {
     for (LockKind kind : KINDS) {
       for (AcquireOutcome outcome : AcquireOutcome.values()) {
-        var unused = acquireTimer(kind, NO_GROUP, outcome);
+        var _ = acquireTimer(kind, NO_GROUP, outcome);
       }
       for (boolean lost : new boolean[] {false, true}) {
-        var unused = holdTimer(kind, NO_GROUP, lost);
+        var _ = holdTimer(kind, NO_GROUP, lost);
       }
-      var unused = reclaimCounter(kind, NO_GROUP);
+      var _ = reclaimCounter(kind, NO_GROUP);
     }
     for (boolean flag : new boolean[] {false, true}) {
       var unusedHandoffs = handoffCounter(flag);
       var unusedRenewals = renewalTimer(flag);
     }
     for (LossReason reason : LossReason.values()) {
-      var unused = sessionLossCounter(reason);
+      var _ = sessionLossCounter(reason);
     }
-    var unused = releaseFailureCounter();
+    var _ = releaseFailureCounter();
     var unusedPauses = pauseCounter();
   }
 

@@ -99,7 +99,7 @@ public final class LockObservations {
     }
     observation.start();
     CompletableFuture<Lease> result = new CompletableFuture<>();
-    var unused =
+    var _ =
         acquisition.whenComplete((lease, failure) -> {
           try {
             if (failure == null) {

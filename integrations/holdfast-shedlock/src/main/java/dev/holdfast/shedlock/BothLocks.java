@@ -86,7 +86,7 @@ final class BothLocks implements SimpleLock {
   private static void abandon(Lease lease, LockConfiguration configuration) {
     try (lease) {
       if (!configuration.getLockAtLeastFor().isZero()) {
-        boolean unused = lease.holdAtLeast(Duration.ZERO);
+        boolean _ = lease.holdAtLeast(Duration.ZERO);
       }
     } catch (UnsupportedOperationException holdAtLeastUnsupported) {
       // This lease does not support a minimum hold time, so there is none to remove.

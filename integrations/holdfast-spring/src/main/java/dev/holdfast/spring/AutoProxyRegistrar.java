@@ -11,6 +11,6 @@ final class AutoProxyRegistrar implements ImportBeanDefinitionRegistrar {
   @Override
   public void registerBeanDefinitions(
       AnnotationMetadata importing, BeanDefinitionRegistry registry) {
-    var unused = AopConfigUtils.registerAutoProxyCreatorIfNecessary(registry);
+    var _ = AopConfigUtils.registerAutoProxyCreatorIfNecessary(registry);
   }
 }

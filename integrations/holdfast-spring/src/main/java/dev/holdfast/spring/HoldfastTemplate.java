@@ -155,7 +155,12 @@ public class HoldfastTemplate {
     return List.copyOf(names);
   }
 
-  /** Work that returns a {@code T}, or throws the checked exception {@code E}. */
+  /**
+   * Work that may throw a checked exception.
+   *
+   * @param <T> the type of its result
+   * @param <E> the type of its exception
+   */
   @FunctionalInterface
   public interface CheckedWork<T extends @Nullable Object, E extends Throwable> {
     /**

@@ -120,7 +120,7 @@ class NamesTest {
     Callable<Integer> count = () -> lease().members().size();
     assertThat(shop.products(ids, () -> shop.reading(ids, count))).isEqualTo(1_000);
     assertThat(shop.product(500, () -> shop.products(ids, count))).isEqualTo(1_000);
-    try (Lease unused = locks.lock(name(999)).acquire()) {
+    try (Lease _ = locks.lock(name(999)).acquire()) {
       assertThatThrownBy(() -> shop.products(ids, count))
           .isInstanceOf(LockNotAcquiredException.class)
           .hasMessageContaining(" and 997 others' was not acquired");

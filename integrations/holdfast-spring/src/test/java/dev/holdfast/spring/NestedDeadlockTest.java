@@ -53,7 +53,7 @@ class NestedDeadlockTest {
                 bothHold.arriveAndAwaitAdvance();
                 methods.run(names.get(1), () -> {});
               };
-          var unused = threads.submit(() -> methods.run(names.get(0), inner));
+          var _ = threads.submit(() -> methods.run(names.get(0), inner));
         }
 
         List<LockCycle> cycles =

@@ -78,8 +78,7 @@ class OpenTransactionsTest {
     public void withoutOuterTransaction() {}
   }
 
-  @Test
-  void lockInsideTheCallersTransaction_logsOneWarning() {
+  private static void assertOneWarning() {
     try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.OpenTransactions");
         var context =
             TestApplication.start(
@@ -94,9 +93,9 @@ class OpenTransactionsTest {
   }
 
   @Test
-  void eachContextOfTheJvm_logsItsOwnWarning() {
-    lockInsideTheCallersTransaction_logsOneWarning();
-    lockInsideTheCallersTransaction_logsOneWarning();
+  void lockInsideTheCallersTransaction_logsOneWarningInEachContext() {
+    assertOneWarning();
+    assertOneWarning();
   }
 
   /** Turns off the warnings about proxies. */

@@ -141,7 +141,7 @@ class ReleaseAfterTransactionTest {
   @AfterEach
   void stop() {
     try (observer;
-        var unused = context) {
+        var _ = context) {
       assertThat(client.status().held()).isEmpty();
     }
   }
@@ -256,7 +256,7 @@ class ReleaseAfterTransactionTest {
           assertThatThrownBy(() ->
                   service.interruptible(() -> {
                     observer.revoke("a", lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
-                    boolean unused = new CountDownLatch(1).await(1, MINUTES);
+                    boolean _ = new CountDownLatch(1).await(1, MINUTES);
                   }))
               .isInstanceOf(InterruptedException.class);
         };

@@ -52,7 +52,7 @@ class ActivityVolumeTest {
       throws Exception {
     LockClient observer = connect();
     for (int i = 0; i < STUCK; i++) {
-      var unused = observer.lock("stuck:" + i).acquire();
+      var _ = observer.lock("stuck:" + i).acquire();
     }
     CountDownLatch timedOut = new CountDownLatch(CLIENTS * THREADS);
     for (int i = 0; i < CLIENTS; i++) {
@@ -112,7 +112,7 @@ class ActivityVolumeTest {
   }
 
   private void start(Callable<Boolean> task) {
-    var unused = threads.submit(task);
+    var _ = threads.submit(task);
   }
 
   private LockClient connect() {

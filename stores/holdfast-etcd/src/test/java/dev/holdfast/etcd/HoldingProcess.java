@@ -29,7 +29,7 @@ public final class HoldingProcess {
       case "bounded" -> client.lock(name).leaseTime(LEASE_TIME).acquire(WAIT);
       case "wait" -> {
         for (int i = 0; i < WAITERS; i++) {
-          var unused = client.fairLock(name).acquireAsync(WAIT);
+          var _ = client.fairLock(name).acquireAsync(WAIT);
         }
       }
       case "permit" -> {

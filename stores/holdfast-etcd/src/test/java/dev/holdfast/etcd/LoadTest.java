@@ -151,7 +151,7 @@ class LoadTest {
     // At most 50 kB per second.
     nanosPerByte = 20_000;
     held.forEach(lease -> {
-      var unused = lease.join().closeAsync();
+      var _ = lease.join().closeAsync();
     });
     holderClient.close();
     assertThat(allOf(waits)).succeedsWithin(WAIT);

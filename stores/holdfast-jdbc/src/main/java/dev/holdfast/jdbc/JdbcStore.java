@@ -119,7 +119,7 @@ final class JdbcStore implements LockStore, ReplacesConnections {
   public CompletionStage<StoreSession> openSession(
       int shard, Duration ttl, SessionListener listener) {
     CompletionStage<StoreSession> opening = sessionManager.open(ttl, listener);
-    var unused = opening.thenRun(doctor::readFirstWarnings);
+    var _ = opening.thenRun(doctor::readFirstWarnings);
     return opening;
   }
 

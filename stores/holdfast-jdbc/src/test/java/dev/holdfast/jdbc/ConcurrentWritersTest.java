@@ -177,7 +177,7 @@ class ConcurrentWritersTest {
     rival.acquire("taken insert");
 
     HeldWrite first = network.holdNextWrite();
-    var unused = session.spi().request(tryOnce("first"));
+    var _ = session.spi().request(tryOnce("first"));
     first.awaitArrival();
     Map<String, CompletionStage<RequestAnswer>> gathered = new HashMap<>();
     for (String name : List.of("free insert", "free update", "taken insert", "taken update")) {
@@ -210,7 +210,7 @@ class ConcurrentWritersTest {
       session.release(session.acquire("taken"));
 
       HeldWrite first = network.holdNextWrite();
-      var unused = session.spi().request(tryOnce("first"));
+      var _ = session.spi().request(tryOnce("first"));
       first.awaitArrival();
       CompletionStage<ReleaseAnswer> release = session.spi().release(held.resource(), held.id());
       CompletionStage<RequestAnswer> request = session.spi().request(tryOnce("taken"));

@@ -111,7 +111,7 @@ class DelayedWriteTest {
 
     // The write conflicts with the waiter's, so the release needs a second attempt after close().
     HeldWrite write = network.holdNextWrite();
-    var unused =
+    var _ =
         session.spi().release(held.resource(), held.id()).thenAccept(a -> events.add(a.outcome()));
     write.awaitArrival();
     CompletionStage<Void> closed = session.spi().close().thenRun(() -> events.add("closed"));

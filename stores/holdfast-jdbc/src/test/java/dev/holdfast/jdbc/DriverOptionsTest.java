@@ -72,7 +72,7 @@ class DriverOptionsTest {
   })
   void optionsOfOtherClientsAndPlugins_areAccepted(String scheme, String options, int warnings) {
     try (LogCapture log = LogCapture.ofAllLevels()) {
-      var unused = source(scheme + "://localhost/shop?" + options);
+      var _ = source(scheme + "://localhost/shop?" + options);
 
       assertThat(log.printed()).filteredOn(it -> it.contains("may ignore")).hasSize(warnings);
       assertThat(log.printed()).noneMatch(it -> it.contains("s3cret"));
@@ -93,7 +93,7 @@ class DriverOptionsTest {
   })
   void weakerModeThanTheDriverWouldChoose_warns(String scheme, String options, int warnings) {
     try (LogCapture log = LogCapture.ofAllLevels()) {
-      var unused = source(scheme + "://app:s3cret@localhost/shop?" + options);
+      var _ = source(scheme + "://app:s3cret@localhost/shop?" + options);
 
       assertThat(log.printed())
           .noneMatch(it -> it.contains("s3cret"))

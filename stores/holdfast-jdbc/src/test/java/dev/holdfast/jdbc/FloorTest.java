@@ -44,7 +44,7 @@ class FloorTest {
         network,
         3,
         () -> {
-          var unused = raiseByADay(database, session);
+          var _ = raiseByADay(database, session);
           session.release(session.acquire("job"));
         });
   }
@@ -59,7 +59,7 @@ class FloorTest {
         network,
         2 + 4,
         () -> {
-          var unused = raiseByADay(database, raiser);
+          var _ = raiseByADay(database, raiser);
           session.release(session.acquire("first"));
           session.release(session.acquire("second"));
         });
@@ -89,7 +89,7 @@ class FloorTest {
 
     // The next two calls gather behind this write.
     HeldWrite write = network.holdNextWrite();
-    var unused = session.spi().release(other.resource(), other.id());
+    var _ = session.spi().release(other.resource(), other.id());
     write.awaitArrival();
     CompletionStage<RequestAnswer> cached = session.spi().request(tryOnce("job"));
     var unusedView = session.store().inspect(other.resource());
@@ -143,7 +143,7 @@ class FloorTest {
   void versionThatRepeatsAfterARestore_isNotMistakenForTheCachedOne(StoreFixture database)
       throws Exception {
     RawSession earlier = database.session();
-    var unused = raiseByADay(database, earlier);
+    var _ = raiseByADay(database, earlier);
     earlier.release(earlier.acquire("job"));
     long cached = database.row("job").version();
     await(earlier.spi().close());

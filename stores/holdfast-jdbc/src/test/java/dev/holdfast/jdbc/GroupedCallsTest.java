@@ -65,7 +65,7 @@ class GroupedCallsTest extends InterceptedSession {
     Request other = session.acquire("other");
     HeldWrite first = gatherCalls();
     var cached = session.spi().request(tryOnce("job"));
-    var unused = session.spi().settle(other.resource(), other.id(), RawSession.TTL);
+    var _ = session.spi().settle(other.resource(), other.id(), RawSession.TTL);
 
     first.deliverAndThen(() -> database.tables().run(it -> it.sessions().delete(session.id())));
 
@@ -80,7 +80,7 @@ class GroupedCallsTest extends InterceptedSession {
     Request held = session.acquire("job");
     rival.release(enqueue(rival));
     HeldWrite first = gatherCalls();
-    var unused = session.spi().release(held.resource(), held.id());
+    var _ = session.spi().release(held.resource(), held.id());
     var request = session.spi().request(tryOnce("job"));
     HeldWrite fromTheCache = advance(first);
     HeldWrite afterARead = advance(fromTheCache);

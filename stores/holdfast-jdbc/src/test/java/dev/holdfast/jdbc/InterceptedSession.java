@@ -31,7 +31,7 @@ abstract class InterceptedSession {
   /** Calls that arrive before the returned write is delivered share the next attempt. */
   HeldWrite gatherCalls() throws Exception {
     HeldWrite write = network.holdNextWrite();
-    var unused = session.spi().request(tryOnce("first"));
+    var _ = session.spi().request(tryOnce("first"));
     write.awaitArrival();
     return write;
   }

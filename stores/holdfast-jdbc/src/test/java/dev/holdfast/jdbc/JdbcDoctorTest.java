@@ -117,7 +117,7 @@ class JdbcDoctorTest {
   void postgres_synchronousNamesThatProtectNoFailover_areNotCalledSynchronous() {
     try (DatabaseServer server = DatabaseServer.startWith(POSTGRESQL, "--wal_level=logical");
         TestTables tables = new TestTables(server)) {
-      try (DatabaseServer unused = server.startStandby()) {
+      try (DatabaseServer _ = server.startStandby()) {
         tables.run(t ->
             t.sql().queryString("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')"));
         execute(tables, "CREATE PUBLICATION feed");
@@ -183,7 +183,7 @@ class JdbcDoctorTest {
 
       execute(tables, "CREATE USER app WITH MAX_USER_CONNECTIONS 8");
       execute(tables, "GRANT SELECT, INSERT, UPDATE, DELETE ON holdfast.* TO app");
-      try (Connection unused = lockRow(server, tables, "FOR UPDATE")) {
+      try (Connection _ = lockRow(server, tables, "FOR UPDATE")) {
         Map<String, StoreFinding> found = diagnose(tables.uri().replace("user=root", "user=app"));
 
         expect(found, "transactions", UNKNOWN);

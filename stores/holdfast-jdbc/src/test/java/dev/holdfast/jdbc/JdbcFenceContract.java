@@ -322,7 +322,7 @@ abstract class JdbcFenceContract {
       connection.commit();
       release.join();
     }
-    try (Lease unused = nextThread.join()) {
+    try (Lease _ = nextThread.join()) {
       assertThat(read(observer)).isOne();
     }
   }
@@ -340,7 +340,7 @@ abstract class JdbcFenceContract {
       try (JdbcFence fence = JdbcFence.begin(connection, lease, WAIT)) {
         increment(connection);
         fence.check();
-        var unused = lease.closeAsync();
+        var _ = lease.closeAsync();
         String expiry = expiryOf(holder);
         await().pollInterval(Duration.ofMillis(20)).until(() -> !expiryOf(holder).equals(expiry));
         holder.lock(name + "''").acquire(WAIT).close();
@@ -493,7 +493,7 @@ abstract class JdbcFenceContract {
         seen.add(new Sql(connection).queryString(query));
         fence.commit();
       }
-      try (JdbcFence unused = JdbcFence.begin(connection, lease, Duration.ofDays(400))) {
+      try (JdbcFence _ = JdbcFence.begin(connection, lease, Duration.ofDays(400))) {
         seen.add(new Sql(connection).queryString(query));
       }
       JdbcFence outer = JdbcFence.begin(connection, lease);
@@ -528,7 +528,7 @@ abstract class JdbcFenceContract {
       try (JdbcFence fence = beginAndIncrement(lease)) {
         endSession(holder);
         // Any read tells the client that its session has ended.
-        var unused = holder.lock(name + "'").isLocked();
+        var _ = holder.lock(name + "'").isLocked();
         Waits.await("the loss").until(() -> !lease.isHeld());
 
         assertThatThrownBy(fence::commit)
@@ -600,7 +600,7 @@ abstract class JdbcFenceContract {
   void readOnlyConnection_canBeginAndClose() throws Exception {
     connection.setReadOnly(true);
     try (Lease lease = first.readWriteLock(name).readLock().acquire(WAIT);
-        JdbcFence unused = JdbcFence.beginReader(connection, lease)) {
+        JdbcFence _ = JdbcFence.beginReader(connection, lease)) {
       assertThat(read(connection)).isZero();
     }
   }
@@ -631,7 +631,7 @@ abstract class JdbcFenceContract {
           .anyMatch(it -> it.contains(name) && it.contains("Commit before closing"));
       assertThat(waiter).isNotDone();
       connection.commit();
-      try (Lease unused = waiter.join()) {
+      try (Lease _ = waiter.join()) {
         assertThat(read(observer)).isOne();
       }
     }
@@ -645,7 +645,7 @@ abstract class JdbcFenceContract {
         fence.check();
       }
       connection.commit();
-      var unused = lease.closeAsync();
+      var _ = lease.closeAsync();
     }
     assertThat(read(observer)).isEqualTo(10);
   }
@@ -705,7 +705,7 @@ abstract class JdbcFenceContract {
     for (String prefix : List.of(tables.names().prefix(), "elsewhere")) {
       try (LockClient other =
               LockClient.connect(patient(uri + "&createTables=true&prefix=" + prefix));
-          Lease unused = first.readWriteLock(name).readLock().acquire(WAIT);
+          Lease _ = first.readWriteLock(name).readLock().acquire(WAIT);
           Lease lease = other.readWriteLock(name).readLock().acquire(WAIT)) {
         second.readWriteLock(name).readLock().acquire(WAIT).close();
         assertThatThrownBy(() -> commitIncrementAsReader(lease))

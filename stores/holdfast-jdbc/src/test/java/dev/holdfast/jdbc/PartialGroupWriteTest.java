@@ -27,7 +27,7 @@ class PartialGroupWriteTest {
       session.release(session.acquire("taken"));
       // Calls that arrive during a write share the next statement.
       HeldWrite first = network.holdNextWrite();
-      var unused = session.spi().request(tryOnce("first"));
+      var _ = session.spi().request(tryOnce("first"));
       first.awaitArrival();
       CompletionStage<RequestAnswer> free = session.spi().request(tryOnce("free"));
       CompletionStage<RequestAnswer> taken = session.spi().request(tryOnce("taken"));

@@ -321,7 +321,7 @@ class ProgressTest {
     proxy.delay(Direction.TO_SERVER, Duration.ofMillis(1));
 
     leases.forEach(lease -> {
-      var unused = lease.join().closeAsync();
+      var _ = lease.join().closeAsync();
     });
     client.close();
 

@@ -162,7 +162,7 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
 
   @Override
   public void checkName(String name) {
-    var unused = charset.shardOf(name, shards.size());
+    var _ = charset.shardOf(name, shards.size());
   }
 
   @Override

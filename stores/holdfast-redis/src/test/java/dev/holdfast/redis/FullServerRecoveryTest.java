@@ -62,7 +62,7 @@ class FullServerRecoveryTest {
         limit = reduceMemoryLimit(raw);
         assertFull(client);
         leases.forEach(lease -> {
-          var unused = lease.join().closeAsync();
+          var _ = lease.join().closeAsync();
         });
       }
       assertThat(keyCount(raw)).isLessThan(PERMANENT_KEYS);

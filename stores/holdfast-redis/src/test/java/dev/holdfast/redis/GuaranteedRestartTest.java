@@ -51,7 +51,7 @@ class GuaranteedRestartTest {
     server.restartWithoutData();
     redis.command("CONFIG", "SET", "maxmemory", "1");
     LockClient rival = redis.rival();
-    var unused = rival.lock("n0").acquireAsync();
+    var _ = rival.lock("n0").acquireAsync();
     await().until(redis::isPaused);
     redis.reconnect();
     redis.command("CONFIG", "SET", "maxmemory", "0");

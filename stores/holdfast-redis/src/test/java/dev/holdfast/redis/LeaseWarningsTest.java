@@ -80,7 +80,7 @@ class LeaseWarningsTest {
     try (LockClient client = builder().connect()) {
       Lease lease = client.lock(name).acquire();
       evict();
-      var unused = lease.closeAsync();
+      var _ = lease.closeAsync();
 
       assertThat(awaitWarnings("lost", 1).get(0)).contains("STORE_SAID");
     }
@@ -90,7 +90,7 @@ class LeaseWarningsTest {
   void leaseTimesThatRunOut_haveTheirOwnLimit_andClosingLogsTheCount() throws Exception {
     try (LockClient client = builder().connect()) {
       for (int i = 0; i < 20; i++) {
-        var unused = client.lock(name + i).leaseTime(Duration.ofMillis(500)).acquire();
+        var _ = client.lock(name + i).leaseTime(Duration.ofMillis(500)).acquire();
       }
       // This one expires last, on the same timer, so the others have been counted by then.
       Lease last = client.lock(name).leaseTime(Duration.ofSeconds(1)).acquire();

@@ -126,7 +126,7 @@ class PlannedFailoverTest {
       assertThat(fresh.tryLock()).isTrue();
 
       release.get();
-      try (Lease unused = waiter.get()) {
+      try (Lease _ = waiter.get()) {
         assertThat(
                 command(
                     group.awaitNewPrimary(former), "EXISTS", "{hf:0}:l:fresh", "{hf:0}:l:handoff"))
@@ -157,7 +157,7 @@ class PlannedFailoverTest {
       command(former, "CLIENT", "UNPAUSE");
       held.close();
 
-      try (Lease unused = inFlight.get()) {
+      try (Lease _ = inFlight.get()) {
         assertThat(command(group.awaitNewPrimary(former), "EXISTS", "{hf:0}:l:in-flight"))
             .isEqualTo(1L);
       }
@@ -170,7 +170,7 @@ class PlannedFailoverTest {
     startFailoverThatCannotPromote(Duration.ofSeconds(2));
     try (LogCapture log = LogCapture.warningsOf("dev.holdfast.redis.topology");
         LockClient client = LockClient.connect(group.uri());
-        Lease unused = client.lock("n").acquire(WAIT)) {
+        Lease _ = client.lock("n").acquire(WAIT)) {
       assertThat(isFailingOver()).isFalse();
       assertThat(log.messages()).noneMatch(text -> text.contains(":" + group.primary().port()));
     }
@@ -181,7 +181,7 @@ class PlannedFailoverTest {
   void stuckFailover_holdsGrantsBackOnlyForALimitedTime() throws Exception {
     startFailoverThatCannotPromote(Duration.ofMinutes(5));
     try (LockClient client = LockClient.connect(group.uri());
-        Lease unused = client.lock("n").acquire(WAIT)) {
+        Lease _ = client.lock("n").acquire(WAIT)) {
       assertThat(isFailingOver()).isTrue();
     }
   }

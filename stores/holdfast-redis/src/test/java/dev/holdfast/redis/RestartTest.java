@@ -109,7 +109,7 @@ class RestartTest {
     assertThat(lock.tryLock(30, 20, SECONDS)).isTrue();
     assertThat(lock.tryLock(30, 600, SECONDS)).isTrue();
     Lease lease = lock.currentLease().orElseThrow();
-    var unused = redis.proxy.hold(callOf("extend-lock"));
+    var _ = redis.proxy.hold(callOf("extend-lock"));
     redis.server.restartWithoutData();
     await().atMost(WAIT_TIMEOUT).until(() -> !redis.reclaimed.isEmpty());
 

@@ -20,7 +20,7 @@ final class RewritingProxy implements AutoCloseable {
 
   /** Starts a proxy that passes each reply, in its wire format, through {@code edit}. */
   RewritingProxy(RedisServer server, UnaryOperator<String> edit) throws IOException {
-    var unused = threads.submit(() -> accept(server, edit));
+    var _ = threads.submit(() -> accept(server, edit));
   }
 
   /**

@@ -82,7 +82,7 @@ class RolloutTest {
   @Test
   void freshServer_explainsItsPauseInTheFirstMessage() {
     try (LogCapture log = LogCapture.warningsOf("dev.holdfast");
-        LockClient unused = withSession("app", "?longestTtl=30s")) {
+        LockClient _ = withSession("app", "?longestTtl=30s")) {
       Optional<String> first =
           await()
               .atMost(WAIT_TIMEOUT)

@@ -138,7 +138,7 @@ class UnreachableServerTest {
   private static void respondToAll(ServerSocket listener, String text) {
     while (!listener.isClosed()) {
       try (Socket connection = listener.accept()) {
-        int unused = connection.getInputStream().read();
+        int _ = connection.getInputStream().read();
         connection.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
       } catch (IOException e) {
         // The client disconnected, or the test has ended.

@@ -45,7 +45,7 @@ class BurstTest extends ServerFixture {
     long total = bytes.get();
     Stream.concat(held.stream(), duringStall.stream())
         .forEach(lease -> {
-          var unused = lease.join().closeAsync();
+          var _ = lease.join().closeAsync();
         });
     client.close();
     await(() -> requestNodeCount() == 0);
@@ -76,7 +76,7 @@ class BurstTest extends ServerFixture {
     waits.stream()
         .filter(wait -> !wait.isCompletedExceptionally())
         .forEach(lease -> {
-          var unused = lease.join().closeAsync();
+          var _ = lease.join().closeAsync();
         });
     client.close();
     await(() -> requestNodeCount() == 0);
@@ -105,7 +105,7 @@ class BurstTest extends ServerFixture {
       return chunk;
     });
     held.forEach(lease -> {
-      var unused = lease.join().closeAsync();
+      var _ = lease.join().closeAsync();
     });
     first.close();
     assertThat(all(waits)).succeedsWithin(LONG_WAIT);

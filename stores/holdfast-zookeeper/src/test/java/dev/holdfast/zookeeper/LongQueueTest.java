@@ -141,7 +141,7 @@ class LongQueueTest extends ServerFixture {
 
   private static <T> CompletableFuture<T> closeWhenGranted(
       CompletableFuture<T> wait, Consumer<T> close) {
-    var unused = wait.thenAcceptAsync(close);
+    var _ = wait.thenAcceptAsync(close);
     return wait;
   }
 

@@ -139,7 +139,7 @@ public final class ReleaseBuild {
       files.setLocationFromPaths(StandardLocation.CLASS_PATH, libraries);
       files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
       StringWriter errors = new StringWriter();
-      List<String> options = List.of("--release", "17", "-proc:none", "-parameters", "-nowarn");
+      List<String> options = List.of("--release", "25", "-proc:none", "-parameters", "-nowarn");
       boolean compiled =
           javac
               .getTask(

@@ -27,7 +27,7 @@ public final class PartitionsTask implements AdminCommand.Task {
   @Override
   public ExitCode run(LockClient client, AdminCommand command) {
     // Rejects an empty name, which the suffixes of the group's locks would hide.
-    var unused = client.lock(name);
+    var _ = client.lock(name);
     GroupSnapshot group = GroupSnapshot.read(client, name).orElse(null);
     if (group == null) {
       command.printNotice("the group '" + Printable.text(name) + "' has no members");

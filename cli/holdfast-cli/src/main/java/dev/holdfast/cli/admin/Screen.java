@@ -59,7 +59,7 @@ final class Screen implements AutoCloseable {
   }
 
   /**
-   * Runs stty, because Java 17 cannot query the terminal size. stty measures the terminal on its
+   * Runs stty, because the JDK cannot query the terminal size. stty measures the terminal on its
    * standard input, so the shell connects our standard output there, and the result is read from
    * standard error.
    */

@@ -8,14 +8,9 @@ final class Terminal {
   private Terminal() {}
 
   /** Whether standard input and output are both terminals. */
-  @SuppressWarnings("SystemConsoleNull") // Java 17 has no other test.
+  @SuppressWarnings("SystemConsoleNull") // It is null without a terminal, unless jdk.console is set.
   static boolean isPresent() {
     Console console = System.console();
-    try {
-      // Java 22 can have a console without a terminal.
-      return console != null && (boolean) Console.class.getMethod("isTerminal").invoke(console);
-    } catch (ReflectiveOperationException beforeJava22) {
-      return true;
-    }
+    return console != null && console.isTerminal();
   }
 }

@@ -23,15 +23,12 @@ public record Failure(ExitCode code, String message) {
   /** Maps an exception to its exit code and message. */
   public static Failure of(Throwable cause) {
     String message = String.valueOf(cause.getMessage());
-    if (cause instanceof LockNotAcquiredException) {
-      return new Failure(ExitCode.BUSY, message);
-    } else if (cause instanceof IllegalArgumentException) {
-      return new Failure(ExitCode.USAGE, message);
-    } else if (cause instanceof StoreUnavailableException
-        || cause instanceof StoreRefusedException
-        || cause instanceof EmbeddedRedisException) {
-      return new Failure(ExitCode.UNAVAILABLE, message);
-    }
-    return new Failure(ExitCode.INTERNAL, "internal error: " + cause);
+    return switch (cause) {
+      case LockNotAcquiredException _ -> new Failure(ExitCode.BUSY, message);
+      case IllegalArgumentException _ -> new Failure(ExitCode.USAGE, message);
+      case StoreUnavailableException _, StoreRefusedException _, EmbeddedRedisException _ ->
+          new Failure(ExitCode.UNAVAILABLE, message);
+      default -> new Failure(ExitCode.INTERNAL, "internal error: " + cause);
+    };
   }
 }

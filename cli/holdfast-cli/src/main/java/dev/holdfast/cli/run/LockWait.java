@@ -54,7 +54,7 @@ final class LockWait {
     Duration wait = options.acquireTimeout().orElse(NO_TIMEOUT);
     PauseWait pause = new PauseWait(System::nanoTime, /* stopped= */ () -> !wait.isZero());
     CompletableFuture<Lease> request = pause.acquireAsync(() -> lock.acquireAsync(wait));
-    CompletableFuture<Boolean> unused = request.handle(this::postResult);
+    CompletableFuture<Boolean> _ = request.handle(this::postResult);
     while (true) {
       RunEvent event =
           events.poll(progress.nanosUntilNext(System.nanoTime()), TimeUnit.NANOSECONDS);

@@ -113,7 +113,7 @@ public final class Run {
         return supervise(granted.lease(), client, launcher);
       } finally {
         // If the command could not start, or was aborted. Closing the client awaits the release.
-        var unused = granted.lease().closeAsync();
+        var _ = granted.lease().closeAsync();
       }
     } else if (result instanceof LockWait.Stopped stopped) {
       return stopped.exitCode();

@@ -50,7 +50,7 @@ final class SignalRelay {
   /** Discards what the witnesses received before the command started. */
   void reset() {
     hasWitness = groupWitness.get().isPresent();
-    OptionalLong unused = outsideWitness.get();
+    OptionalLong _ = outsideWitness.get();
   }
 
   void add(Signal signal, long nowNanos) {

@@ -45,6 +45,7 @@ final class Signals {
       }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     Object handlerFor(Runnable action) {
       return Proxy.newProxyInstance(
           Signals.class.getClassLoader(),

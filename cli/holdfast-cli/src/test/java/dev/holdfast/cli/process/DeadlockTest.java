@@ -186,7 +186,7 @@ class DeadlockTest {
     Lease first = client.lock("a").acquire();
     CompletableFuture<Lease> second = client.lock("a").note("second").acquireAsync();
     for (int i = 0; i < 50; i++) {
-      var unused = client.lock("a").acquireAsync();
+      var _ = client.lock("a").acquireAsync();
     }
     first.close();
     long token = second.join().fencingToken();

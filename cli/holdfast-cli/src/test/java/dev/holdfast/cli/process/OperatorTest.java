@@ -260,7 +260,7 @@ class OperatorTest {
     server = RedisServer.start();
     try (LockClient client = LockClient.connect(server.uri() + CliProcess.LONG_CONNECT_TIMEOUT)) {
       for (int i = 0; i < 1_001; i++) {
-        var unused = client.lock("job-" + i).acquire();
+        var _ = client.lock("job-" + i).acquire();
       }
 
       CliProcess.Result result = command("ls").run().expect(0);

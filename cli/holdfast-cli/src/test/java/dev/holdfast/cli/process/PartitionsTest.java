@@ -174,7 +174,7 @@ class PartitionsTest {
                 })) {
       try {
         awaitShares(6, member);
-        var unused = member.closeAsync();
+        var _ = member.closeAsync();
         // The member lock with both entries, and one partition.
         await()
             .atMost(TIMEOUT)

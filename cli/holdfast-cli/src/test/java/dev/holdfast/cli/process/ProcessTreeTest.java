@@ -95,7 +95,7 @@ class ProcessTreeTest {
       switch (cause) {
         case "revoke" -> {
           long token = next.lock("job").inspect().holders().get(0).fencingToken();
-          var unused = next.revoke("job", token, RevokeMode.LEASE, Duration.ZERO);
+          var _ = next.revoke("job", token, RevokeMode.LEASE, Duration.ZERO);
           exitCode = 79;
         }
         case "TERM" -> {

@@ -133,7 +133,7 @@ public final class DemoEnvironment implements AutoCloseable {
    * which makes the shortest one safe.
    */
   public void skipFirstGracePeriod(RedisNode node) throws InterruptedException {
-    var unused = awaitGrants(node.uri() + "?ttl=500ms&longestTtl=500ms");
+    var _ = awaitGrants(node.uri() + "?ttl=500ms&longestTtl=500ms");
   }
 
   /** Waits until a server grants locks again, and records whom it then has as the lock's holder. */

@@ -28,6 +28,7 @@ final class Svg {
     body.append("class=\"").append(style).append("\">").append(escaped(text)).append("</text>\n");
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation would be a dependency.
   private static String format(String pattern, Object... numbers) {
     return String.format(Locale.ROOT, pattern, numbers);
   }

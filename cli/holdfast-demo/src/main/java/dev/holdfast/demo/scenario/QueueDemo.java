@@ -154,6 +154,7 @@ final class QueueDemo implements Demo {
     }
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation would be a dependency.
   private static void printProgress(PrintStream out, String format, Object... values) {
     out.print("  " + String.format(Locale.ROOT, format, values) + "\n");
     EventPrinter.flushOrAbort(out);

@@ -56,6 +56,7 @@ public final class AutoCommit {
   }
 
   /** Whether the application takes auto-commit to be on. */
+  @SuppressWarnings("ReferenceEquality")
   public boolean isOn() throws SQLException {
     if (isEmulated() || connection.getAutoCommit()) {
       return true;
@@ -86,6 +87,7 @@ public final class AutoCommit {
   }
 
   /** Called before a statement, which must not join the transaction of another call's stream. */
+  @SuppressWarnings("ReferenceEquality")
   void finishStreamsOfOthers(@Nullable FencedCall call) {
     if (!streaming.isEmpty() && call != emulatingCall) {
       finish();
@@ -142,7 +144,7 @@ public final class AutoCommit {
     } catch (SQLException | RuntimeException failure) {
       // No check is possible now, so keep what the driver's objects write from committing.
       FencedTransaction.quietly(() -> connection.setAutoCommit(false));
-      RuntimeException unused =
+      RuntimeException _ =
           call.reject(
               failure instanceof SQLException error
                   ? call.unchecked("Record the fencing token", error)
@@ -174,7 +176,7 @@ public final class AutoCommit {
     }
     // Fetch all rows at once, because the commit would close the cursor.
     boolean buffer = !streams && fetchSize != 0;
-    try (SqlReset unused = buffer ? () -> statement.setFetchSize(fetchSize) : SqlReset.NONE) {
+    try (SqlReset _ = buffer ? () -> statement.setFetchSize(fetchSize) : SqlReset.NONE) {
       if (buffer) {
         statement.setFetchSize(0);
       }

@@ -52,6 +52,7 @@ public final class CallConnections {
    * Whether a wrapper has lent the same session twice, and the application has set its read-only
    * flag through the other handle.
    */
+  @SuppressWarnings("ReferenceEquality")
   boolean sharesReadOnlyFlag(TrackedConnection own) {
     TrackedConnection other = lastReadOnly;
     if (other == null || !other.isReadOnly() || other.source != own.source) {
@@ -93,6 +94,7 @@ public final class CallConnections {
   }
 
   /** The open transactions of the other connections from the same data source. */
+  @SuppressWarnings("ReferenceEquality")
   List<FencedTransaction> siblingsOf(TrackedConnection own) {
     return stream()
         .filter(it -> it != own && it.source == own.source)

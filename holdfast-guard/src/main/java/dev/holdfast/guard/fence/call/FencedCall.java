@@ -70,6 +70,7 @@ public abstract class FencedCall extends Claim {
   private @Nullable LockRow lockRow;
   private boolean lockRowIsWriters;
 
+  @SuppressWarnings("this-escape") // The chain and the list only store the reference.
   protected FencedCall(
       String methodName,
       Lease lease,

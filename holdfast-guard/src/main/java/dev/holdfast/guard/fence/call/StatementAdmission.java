@@ -110,7 +110,7 @@ public final class StatementAdmission {
         transaction().checks.beforeSchemaSwitch();
       }
     } catch (RuntimeException rejected) {
-      RuntimeException unused = call.reject(rejected);
+      RuntimeException _ = call.reject(rejected);
     }
   }
 
@@ -118,6 +118,7 @@ public final class StatementAdmission {
    * Whether the transaction belongs to the fenced method's caller. The call has suspended it, but
    * can still use it by lazily loading an entity.
    */
+  @SuppressWarnings("ReferenceEquality")
   private boolean isCallersTransaction(FencedCall call) {
     FencedTransaction open = transaction();
     return open.joinedCall() != null
@@ -140,6 +141,7 @@ public final class StatementAdmission {
         null);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void fenceStatement(FencedCall call, SqlKind next) throws SQLException {
     if (transaction().owner() != call && transaction().hasRunStatements()) {
       endEarlierQueries(call, transaction());

@@ -193,7 +193,7 @@ public final class TrackedConnection {
     }
     unseenWrites.beforeCommit();
     // A failed check has rolled the transaction back.
-    try (SqlReset unused = () -> target.setAutoCommit(true)) {
+    try (SqlReset _ = () -> target.setAutoCommit(true)) {
       transaction.end.commitImplicitly(
           sawBegin() ? target::commit : () -> target.setAutoCommit(true));
     } finally {
@@ -246,6 +246,7 @@ public final class TrackedConnection {
    *
    * @param inCallback whether a completion callback made the call; Spring would commit its writes
    */
+  @SuppressWarnings("ReferenceEquality")
   public void callEnded(FencedCall call, boolean inCallback, boolean returnedNormally) {
     if (transaction.joinedCall() != null) {
       // The joined transaction keeps the lock, so it stays fenced after the call.

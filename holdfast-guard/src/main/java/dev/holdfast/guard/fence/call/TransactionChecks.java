@@ -119,7 +119,7 @@ public final class TransactionChecks {
       try {
         checkOrReject(call, CheckTiming.MIDWAY);
       } catch (RuntimeException rejected) {
-        RuntimeException unused = call.reject(rejected);
+        RuntimeException _ = call.reject(rejected);
         connection.transaction().replaceRejected(transaction);
       }
     }

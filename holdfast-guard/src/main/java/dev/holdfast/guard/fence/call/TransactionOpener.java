@@ -237,6 +237,7 @@ public final class TransactionOpener {
   }
 
   /** Where the open transaction has obtained this call's proof, if it has. */
+  @SuppressWarnings("ReferenceEquality")
   public @Nullable DatabaseAddress provenAddress(FencedCall call) {
     return fence != null && provenCall == call ? fence.address() : null;
   }

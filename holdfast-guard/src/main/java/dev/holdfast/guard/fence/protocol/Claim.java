@@ -29,6 +29,7 @@ public abstract class Claim {
   /** Whether a primary was found that has all lock rows and no guard table. */
   private boolean lockRowsSuffice;
 
+  @SuppressWarnings("this-escape") // The history only stores the reference.
   protected Claim(Lease lease, boolean exclusive, Duration maxWait, CallClock clock) {
     this.lease = lease;
     this.exclusive = exclusive;

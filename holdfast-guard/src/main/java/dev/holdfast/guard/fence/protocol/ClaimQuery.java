@@ -111,7 +111,7 @@ final class ClaimQuery {
           List.of(claim),
           "",
           session.dialect.sql.forUpdate(),
-          (unused, row) -> {
+          (_, row) -> {
             replaced.put(claim, row);
             locked.put(claim, row);
           });

@@ -66,7 +66,7 @@ public final class Fencer {
       hints.clear();
     }
 
-    return hints.computeIfAbsent(address, unused -> new DatabaseHints());
+    return hints.computeIfAbsent(address, _ -> new DatabaseHints());
   }
 
   /** Whether no wrapper or SQL proxy lies between a pool's connection and its one server. */
@@ -104,7 +104,7 @@ public final class Fencer {
    */
   public boolean createTable(Connection connection) throws SQLException {
     Session session = new Session(this, connection, SqlDialect.require(connection));
-    try (SqlReset unused = SqlReset.autoCommit(connection, false)) {
+    try (SqlReset _ = SqlReset.autoCommit(connection, false)) {
       if (session.ownership.findOpenWork(SourceKind.UNKNOWN)) {
         return false;
       }
@@ -120,7 +120,7 @@ public final class Fencer {
   boolean yieldsToRestore(Session session) throws SQLException {
     Set<String> seen = session.hint.tables();
     boolean dropped = seen != null && seen.contains(table.name);
-    try (SqlReset unused = session.ownership::rollBack) {
+    try (SqlReset _ = session.ownership::rollBack) {
       return session.dialect.awaitsRestore(session.runner, session.hint.restoreTools, dropped);
     } catch (SQLException refusedByFirewall) {
       return false;
@@ -172,7 +172,7 @@ public final class Fencer {
     session.preparation.afterOpening(
         Proof.of(true, List.of(), false), TransactionLength.WORK, false);
     session.writes.start();
-    Optional<Boolean> unused = session.writes.hasWritten();
+    Optional<Boolean> _ = session.writes.hasWritten();
     String name = "holdfast-probe:" + UUID.randomUUID();
     session.mark.read(batch -> {
       batch.limitLockWait(Duration.ofSeconds(1));

@@ -132,7 +132,7 @@ final class Opening {
     // Reading a recorded token is enough, and does not wait for this holder's other transactions.
     Map<Boolean, List<Claim>> byRecorded =
         claims.stream()
-            .filter(unused -> guarded)
+            .filter(_ -> guarded)
             .collect(Collectors.partitioningBy(it -> it.exclusive && it.isRecorded()));
     List<Claim> recorded = byRecorded.getOrDefault(true, List.of());
     List<Claim> unrecorded = byRecorded.getOrDefault(false, List.of());
@@ -309,7 +309,7 @@ final class Opening {
    * A driver that rejects it may fail only the next statement, which must not be the application's.
    */
   private void testCommitInBatch() throws SQLException {
-    try (SqlReset unused = session.ownership::rollBack) {
+    try (SqlReset _ = session.ownership::rollBack) {
       session.run(batch -> begin(batch, Duration.ZERO));
       session.run(batch -> batch.query("SELECT 1", row -> {}));
     } catch (SQLException error) {
@@ -462,7 +462,7 @@ final class Opening {
     if (!last.isObserved()) {
       return false;
     }
-    try (SqlReset unused = session.ownership::rollBack) {
+    try (SqlReset _ = session.ownership::rollBack) {
       return last.history.unrecorded().anyMatch(session.primaries.server()::mayCopy);
     }
   }

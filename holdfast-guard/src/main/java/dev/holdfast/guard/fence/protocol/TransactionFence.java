@@ -80,6 +80,7 @@ public final class TransactionFence implements AutoCloseable {
   }
 
   /** Whether {@link #open} or {@link #openLate} has covered exactly these claims. */
+  @SuppressWarnings("ReferenceEquality")
   public boolean covers(List<? extends Claim> claims) {
     return proof != null && proven == claims;
   }
@@ -166,7 +167,7 @@ public final class TransactionFence implements AutoCloseable {
       session.mark.forget();
       throw explain(claims, error);
     } catch (RuntimeException | Error rejected) {
-      try (SqlReset unused = session.ownership::rollBack) {
+      try (SqlReset _ = session.ownership::rollBack) {
         throw rejected;
       }
     }
@@ -226,6 +227,7 @@ public final class TransactionFence implements AutoCloseable {
   }
 
   /** Whether both transactions are on one server and in one schema. Costs each a round trip. */
+  @SuppressWarnings("ReferenceEquality")
   public boolean isInSamePlace(TransactionFence other) throws SQLException {
     if (session.dialect != other.session.dialect || !session.dialect.isSupported()) {
       return false;

@@ -255,7 +255,7 @@ public final class GuardTable {
   private String missingKey(SqlDialect dialect) {
     return missingKeyMessages.computeIfAbsent(
         dialect,
-        unused ->
+        _ ->
             "The guard table %s has no primary key on resource; unless a restore is still running, %s"
                 .formatted(
                     name,

@@ -88,7 +88,7 @@ final class PruningSession {
   private <T> T runOnce(String sql, List<?> arguments, ResultReader<T> reader) throws SQLException {
     String text = begin.isEmpty() ? sql : String.join("; ", begin) + "; " + sql + "; COMMIT";
     try (PreparedStatement statement = connection.prepareStatement(text);
-        SqlReset unused = limitTime(statement)) {
+        SqlReset _ = limitTime(statement)) {
       statement.setFetchSize(0);
       statement.setMaxRows(0);
       for (int i = 0; i < arguments.size(); i++) {

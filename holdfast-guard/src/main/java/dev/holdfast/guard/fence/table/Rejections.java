@@ -70,7 +70,7 @@ public final class Rejections {
     }
     try {
       return Blocking.get(storeLease.confirm().toCompletableFuture(), WAIT_SECONDS, SECONDS)
-          .filter(unused -> lease.isHeld());
+          .filter(_ -> lease.isHeld());
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       return Optional.empty();

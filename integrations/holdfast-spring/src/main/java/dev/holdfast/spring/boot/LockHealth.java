@@ -51,7 +51,7 @@ public record LockHealth(boolean up, Map<String, Object> details) {
 
   private static @Nullable String probeFailure(LockClient client) {
     try {
-      var unused = client.lock(PROBE_LOCK_NAME).isLocked();
+      var _ = client.lock(PROBE_LOCK_NAME).isLocked();
       return null;
     } catch (HoldfastException failure) {
       return failure.getMessage();

@@ -36,7 +36,7 @@ public final class AnnotatedSubclass extends Enhancer {
     setCallbackType(MethodInterceptor.class);
     Class<?> generated = createClass();
     Factory instance = (Factory) new SpringObjenesis().newInstance(generated);
-    MethodInterceptor callback = (self, method, args, unused) -> handler.invoke(self, method, args);
+    MethodInterceptor callback = (self, method, args, _) -> handler.invoke(self, method, args);
     instance.setCallback(0, callback);
     return instance;
   }

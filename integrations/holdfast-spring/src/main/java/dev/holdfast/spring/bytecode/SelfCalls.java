@@ -94,7 +94,7 @@ public final class SelfCalls {
         report.accept(Warning.SELF_INVOCATION, description);
       }
     }
-    return throughProxy;
+    return Set.copyOf(throughProxy);
   }
 
   private void scanHierarchy(@Nullable Class<?> type) {

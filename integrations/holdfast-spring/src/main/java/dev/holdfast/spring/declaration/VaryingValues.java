@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Date;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -129,8 +130,8 @@ record VaryingValues(String expression, String text) {
   }
 
   private Collection<?> contents(Object value, boolean hashed) {
-    List<@Nullable Object> contents = new ArrayList<>();
     if (!isJdk(value) && !(value instanceof Enum)) {
+      List<@Nullable Object> contents = new ArrayList<>();
       // A generated toString labels the fields that it prints.
       ReflectionUtils.doWithFields(
           value.getClass(),
@@ -138,15 +139,14 @@ record VaryingValues(String expression, String text) {
           field ->
               !Modifier.isStatic(field.getModifiers())
                   && (hashed ? value instanceof Record : text.contains(field.getName() + "=")));
-    } else if (value instanceof Map<?, ?> map) {
-      return map.entrySet();
-    } else if (value instanceof Map.Entry<?, ?> entry) {
-      return Arrays.asList(entry.getKey(), entry.getValue());
-    } else if (value instanceof Optional<?> optional) {
-      return optional.stream().toList();
-    } else if (value instanceof Collection<?> elements) {
-      return elements;
+      return Collections.unmodifiableList(contents);
     }
-    return contents;
+    return switch (value) {
+      case Map<?, ?> map -> map.entrySet();
+      case Map.Entry<?, ?> entry -> Arrays.asList(entry.getKey(), entry.getValue());
+      case Optional<?> optional -> optional.stream().toList();
+      case Collection<?> elements -> elements;
+      default -> List.of();
+    };
   }
 }

@@ -142,7 +142,7 @@ public final class FencedLease {
     }
     if (canJoin()) {
       // A manager that is not a bean has begun its transaction unseen.
-      var unused = TransactionWatch.ofCurrent();
+      var _ = TransactionWatch.ofCurrent();
     }
     call.isUnlocked |= ownsCall;
     this.afterEnd = afterEnd;

@@ -80,7 +80,7 @@ final class FencedManager {
     Connection bound = Jpa.boundConnection(transactionManager);
     if (bound != null) {
       FencedConnection proxy = FencedConnection.require(bound);
-      try (SqlReset unused = proxy::markReleased) {
+      try (SqlReset _ = proxy::markReleased) {
         proxy.resolve().markBypassed();
         proxy.resolve().autoCommit.prove(call);
       }
@@ -92,10 +92,11 @@ final class FencedManager {
   }
 
   /** Rejects the call if the manager's data source has lost or bypasses its proxy. */
+  @SuppressWarnings("ReferenceEquality")
   void requireProxy(MethodCall call) throws SQLException {
     if (reliesOnWrapper) {
       // The database was down at startup, or the probe has found a fault.
-      String refusal = StartupProbe.observe(source, unused -> {});
+      String refusal = StartupProbe.observe(source, _ -> {});
       if (refusal != null) {
         throw call.rejectAsUnfenceable(refusal, null);
       }

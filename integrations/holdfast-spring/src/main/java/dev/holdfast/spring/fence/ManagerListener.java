@@ -214,6 +214,7 @@ final class ManagerListener implements TransactionExecutionListener {
    * Returns the transaction if a fenced call has joined it, and remembers that call, or that of a
    * hold, for {@link #finishCompleting}.
    */
+  @SuppressWarnings("ReferenceEquality")
   private @Nullable JoinedTransaction startCompleting(TransactionExecution transaction) {
     JoinedTransaction joined = transaction.isNewTransaction() ? JoinedTransaction.current() : null;
     if (joined == null || joined.manager.source != manager.source) {
@@ -264,6 +265,7 @@ final class ManagerListener implements TransactionExecutionListener {
     return openTransaction;
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static @Nullable OpenTransaction find(TransactionExecution transaction) {
     MethodCall call = MethodCall.current();
     return call == null

@@ -56,7 +56,7 @@ final class OpenTransaction implements TransactionSynchronization {
   public void resume() {
     if (suspendedWithoutTransaction) {
       call.markMayHaveCommitted();
-      RuntimeException unused =
+      RuntimeException _ =
           call.rejectAsUnfenceable(
               "it suspended its transaction (NOT_SUPPORTED) on a data source that has no proxy,"
                   + " so what ran meanwhile was not checked. "

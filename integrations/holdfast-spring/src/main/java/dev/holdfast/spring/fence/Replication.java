@@ -89,6 +89,7 @@ final class Replication extends ReplicaWait {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private @Nullable DatabaseAddress defaultAddress(FencedManager manager) throws SQLException {
     try {
       return manager.defaultSource.address(ADDRESS_WAIT);
@@ -161,6 +162,7 @@ final class Replication extends ReplicaWait {
   }
 
   /** The default target of each transaction manager's data source, except for the replica. */
+  @SuppressWarnings("ReferenceEquality")
   private List<DataSource> candidates() {
     return call.setup.managers().stream()
         .flatMap(manager -> Stream.ofNullable(manager.defaultSource.target()))

@@ -70,7 +70,7 @@ record StartupProbe(
       thread.start();
     }
     try {
-      boolean unused =
+      boolean _ =
           done.await(
               ParsingWrappers.hasShardingSphere() ? SHARDING_WAIT_SECONDS : WAIT_SECONDS,
               TimeUnit.SECONDS);
@@ -85,6 +85,7 @@ record StartupProbe(
    * @param create whether to create the guard table now, if the settings allow it
    * @return the reason why no call can be fenced there, if any
    */
+  @SuppressWarnings("ReferenceEquality")
   @Nullable String run(DataSource proxy, boolean create) throws SQLException {
 
     String refusal =
@@ -159,7 +160,7 @@ record StartupProbe(
   /** Inspects a connection if its statements can be observed. Otherwise returns the reason. */
   static @Nullable String observe(DataSource proxy, Inspection inspection) throws SQLException {
     Connection connection = proxy.getConnection();
-    try (SqlReset unused = () -> DataSourceUtils.doCloseConnection(connection, proxy)) {
+    try (SqlReset _ = () -> DataSourceUtils.doCloseConnection(connection, proxy)) {
       String refusal = unobservable(proxy, connection);
       if (refusal == null) {
         inspection.run(connection);

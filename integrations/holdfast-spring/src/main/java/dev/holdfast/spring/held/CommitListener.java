@@ -70,7 +70,7 @@ final class CommitListener implements TransactionExecutionListener {
         && failure == null
         && runsCallbacks(transaction)
         && ThreadTransaction.isOpen()) {
-      var unused = TransactionWatch.register();
+      var _ = TransactionWatch.register();
     }
   }
 

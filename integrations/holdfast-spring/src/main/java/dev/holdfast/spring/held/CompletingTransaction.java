@@ -125,6 +125,7 @@ final class CompletingTransaction implements HeldLocks.Scope {
       }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static void pop(TransactionExecution execution) {
       CompletingTransaction innermost = innermost();
       if (innermost != null && innermost.status == execution) {

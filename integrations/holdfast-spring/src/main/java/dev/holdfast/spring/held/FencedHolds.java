@@ -80,6 +80,7 @@ public final class FencedHolds implements HeldLocks.Scope {
     return holds == null ? Stream.empty() : holds.entries.values().stream();
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType") // Callers only read it.
   private static List<Entry> entriesOf(LockNames names) {
     FencedHolds holds = current();
     if (holds == null) {
@@ -103,7 +104,7 @@ public final class FencedHolds implements HeldLocks.Scope {
       LockedCall call, Object lock, Map<LockId, Grant> grants, Supplier<HeldEntities> rest) {
     FencedHolds holds = current();
     if (holds == null && call.method().fenced() == null) {
-      var unused = rest.get();
+      var _ = rest.get();
       return;
     }
     if (holds == null) {

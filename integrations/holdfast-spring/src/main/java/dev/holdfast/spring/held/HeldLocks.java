@@ -151,6 +151,7 @@ public final class HeldLocks {
   }
 
   /** Each lock and unlock asks many times, and usually finds nothing. So this uses no stream. */
+  @SuppressWarnings("MixedMutabilityReturnType") // Callers only read it.
   private static <T extends Scope> List<T> select(Class<T> kind, Predicate<Scope> condition) {
     List<Scope> all = SCOPES.get();
     if (all == null) {

@@ -145,7 +145,7 @@ final class CallResolver {
    * it destroys those that depend on it. Lazy clients are not created.
    */
   void rememberBeans() {
-    var unused = List.of(settings.get(), releaseSettings.get());
+    var _ = List.of(settings.get(), releaseSettings.get());
     String[] names = beans.getBeanNamesForType(LockClient.class, false, false);
     for (String name : names) {
       if (beans.containsSingleton(name)) {

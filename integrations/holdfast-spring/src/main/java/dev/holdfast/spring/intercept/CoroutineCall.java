@@ -94,7 +94,7 @@ public final class CoroutineCall {
    */
   public CompletableFuture<Lease> acquire(@Nullable Object observation) {
     CompletableFuture<Lease> request = cycle.acquisition().acquireAsync(call);
-    var unused = cycle.acquisition().observe(call, request, observation);
+    var _ = cycle.acquisition().observe(call, request, observation);
     return request;
   }
 

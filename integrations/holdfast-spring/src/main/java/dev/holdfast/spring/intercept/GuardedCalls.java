@@ -102,7 +102,7 @@ public final class GuardedCalls implements SmartLifecycle {
       // Do not wait for later calls, since a steady stream of them would use up the timeout.
       for (RunningCall call : List.copyOf(inFlight)) {
         while (nanos > 0 && inFlight.contains(call) && call.canFinish()) {
-          var unused = call.ended().await(Math.min(nanos, RECHECK_NANOS), TimeUnit.NANOSECONDS);
+          var _ = call.ended().await(Math.min(nanos, RECHECK_NANOS), TimeUnit.NANOSECONDS);
           nanos = deadline - System.nanoTime();
         }
       }

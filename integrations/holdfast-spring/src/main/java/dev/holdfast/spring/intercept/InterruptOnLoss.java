@@ -39,7 +39,7 @@ final class InterruptOnLoss {
   synchronized void end() {
     methodEnded = true;
     if (interruptSent) {
-      boolean unused = Thread.interrupted();
+      boolean _ = Thread.interrupted();
     }
   }
 }

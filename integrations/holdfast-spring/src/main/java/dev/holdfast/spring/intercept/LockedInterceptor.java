@@ -47,11 +47,12 @@ public final class LockedInterceptor
 
   /** Looks up the beans that calls need during shutdown, while Spring still provides them. */
   @Override
+  @SuppressWarnings("ReferenceEquality")
   public void onApplicationEvent(ContextClosedEvent event) {
     if (event.getApplicationContext().getAutowireCapableBeanFactory() == beans) {
       acquisition.calls().closing = true;
     }
-    var unused = acquisition.acquirer().get();
+    var _ = acquisition.acquirer().get();
     resolver.rememberBeans();
   }
 

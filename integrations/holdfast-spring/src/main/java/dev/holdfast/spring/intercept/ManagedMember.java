@@ -67,7 +67,7 @@ final class ManagedMember implements Partitions {
       joining.complete(group.get().start(this::work));
     } catch (RuntimeException | Error failure) {
       joining.complete(idle);
-      var unused = closeAsync();
+      var _ = closeAsync();
       throw failure;
     }
   }
@@ -104,12 +104,12 @@ final class ManagedMember implements Partitions {
       state = State.STOPPED;
       leaving = latest;
     }
-    var unused = leaving.thenCompose(Partitions::closeAsync);
+    var _ = leaving.thenCompose(Partitions::closeAsync);
   }
 
   /** Closes this member, and lets the JVM exit even if a worker is still running. */
   void abandon() {
-    var unused = closeAsync();
+    var _ = closeAsync();
     ended.complete(true);
   }
 
@@ -125,7 +125,7 @@ final class ManagedMember implements Partitions {
 
   @Override
   public void close() {
-    var unused = closeAsync();
+    var _ = closeAsync();
     // Spring closes a member that is a bean. A second wait would exceed the shutdown timeout.
     if (!members.hasAwaitedWorkers()) {
       // The client bounds the time to join.
@@ -139,7 +139,7 @@ final class ManagedMember implements Partitions {
       state = State.CLOSED;
     }
     CompletableFuture<Void> left = latest.thenCompose(Partitions::closeAsync);
-    var unused = left.whenComplete((done, failure) -> ended.complete(true));
+    var _ = left.whenComplete((done, failure) -> ended.complete(true));
     return left.copy();
   }
 

@@ -91,7 +91,7 @@ public final class NoLocking implements Locking {
     Map<Key, Holds> counts = holds.get();
     for (Key key : keys(lock)) {
       Holds first = new Holds(new UnitTestLease(key.name, lastToken.incrementAndGet()), 1);
-      counts.merge(key, first, (old, unused) -> new Holds(old.lease, old.count + 1));
+      counts.merge(key, first, (old, _) -> new Holds(old.lease, old.count + 1));
     }
     while (counts.size() > MAX_HOLDS) {
       counts.remove(counts.keySet().iterator().next());

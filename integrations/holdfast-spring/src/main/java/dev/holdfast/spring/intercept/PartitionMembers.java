@@ -53,7 +53,7 @@ public final class PartitionMembers
 
   Partitions add(ManagedMember member) {
     members.add(member);
-    var unused = member.ended().thenRun(() -> members.remove(member));
+    var _ = member.ended().thenRun(() -> members.remove(member));
     member.joinIfDue();
     return member;
   }

@@ -69,7 +69,7 @@ final class Semaphores {
   /** Waits for a permit; returns empty if none became free. */
   Optional<Lease> tryAcquire(LockedCall call, LockAcquirer observer) throws InterruptedException {
     CompletableFuture<Lease> outcome = new CompletableFuture<>();
-    var unused = observer.observe(call.client(), call.name(), outcome, null);
+    var _ = observer.observe(call.client(), call.name(), outcome, null);
     try {
       Optional<Lease> lease = tryAcquire(call).map(PermitLease::new);
       lease.ifPresentOrElse(
@@ -112,7 +112,7 @@ final class Semaphores {
     CompletableFuture<Permits> request =
         semaphore(call).acquireAsync(1, isFirstRequest ? call.waitFor() : wait.remaining());
     var unusedWithdrawal = result.whenComplete((lease, failure) -> request.cancel(true));
-    var unused =
+    var _ =
         request.whenComplete((permit, failure) -> {
           if (failure == null) {
             if (!result.complete(new PermitLease(permit))) {

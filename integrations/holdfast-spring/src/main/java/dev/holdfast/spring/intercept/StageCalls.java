@@ -38,7 +38,7 @@ final class StageCalls {
   static CompletableFuture<@Nullable Object> thenRelease(
       CompletionStage<?> work, Function<@Nullable Throwable, CompletableFuture<Void>> release) {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
-    var unused =
+    var _ =
         work.whenComplete((value, failure) -> {
           var unusedRelease =
               release

@@ -173,7 +173,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
       if (Thread.currentThread() == holder) {
         holdsOf(lock).endAll();
       } else {
-        var unused = acquired.closeAfter(GRACE_AFTER_REQUEST);
+        var _ = acquired.closeAfter(GRACE_AFTER_REQUEST);
       }
     };
   }

@@ -77,6 +77,7 @@ final class Values {
   }
 
   /** Whether the value is the placeholder for an unloaded lazy attribute of an enhanced entity. */
+  @SuppressWarnings("ReferenceEquality")
   static boolean isUnfetched(@Nullable Object value) {
     return value == LazyPropertyInitializer.UNFETCHED_PROPERTY;
   }
@@ -93,6 +94,7 @@ final class Values {
    * Whether two values would be stored identically. Collections always compare as equal, because
    * they are merged separately.
    */
+  @SuppressWarnings("ReferenceEquality")
   boolean same(Type type, @Nullable Object one, @Nullable Object other) {
     return one == other || Objects.equals(comparisonKey(type, one), comparisonKey(type, other));
   }
@@ -222,6 +224,7 @@ final class Values {
 
   private record UnsavedEntityKey(Object entity) {
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public boolean equals(@Nullable Object other) {
       return other instanceof UnsavedEntityKey that && entity == that.entity;
     }

@@ -89,7 +89,7 @@ public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
       }
       return connections.transform(
           Operators.<Object, Object>lift(
-              (unused, subscriber) -> new ConnectionRequest(subscriber, work, limit)));
+              (_, subscriber) -> new ConnectionRequest(subscriber, work, limit)));
     });
   }
 }

@@ -71,7 +71,7 @@ final class ConnectionRequest extends Operators.DeferredSubscription
     if (tracked == null) {
       super.cancel();
     } else {
-      var unused = tracked.rollBackIfBeginning().thenRun(super::cancel);
+      var _ = tracked.rollBackIfBeginning().thenRun(super::cancel);
     }
   }
 }

@@ -35,7 +35,7 @@ public final class DisconnectFilter implements WebFilter, Ordered {
     }
     return Mono.defer(() -> chain.filter(exchange))
         .transform(
-            Operators.<Void, Void>lift((unused, server) -> new RequestSubscriber(server, timeout)));
+            Operators.<Void, Void>lift((_, server) -> new RequestSubscriber(server, timeout)));
   }
 
   /** Runs before all other filters, because they may take locks too. */

@@ -55,7 +55,7 @@ final class RequestCancellation {
       }
       runningUnderLock++;
     }
-    var unused = workEnded.thenRun(this::onWorkEnded);
+    var _ = workEnded.thenRun(this::onWorkEnded);
     return CompletableFuture.completedFuture(null);
   }
 
@@ -75,7 +75,7 @@ final class RequestCancellation {
       delayed = runningUnderLock > 0;
     }
     if (!tryCancel(false)) {
-      timer.update(Mono.delay(timeout).subscribe(unused -> onTimeout()));
+      timer.update(Mono.delay(timeout).subscribe(_ -> onTimeout()));
     }
   }
 

@@ -163,7 +163,7 @@ final class TrackedConnection implements LockedWork.OpenConnection {
         .timeout(timeout)
         .doOnError(
             TimeoutException.class,
-            unused ->
+            _ ->
                 Reporter.LOG_ONLY.report(Warning.STATEMENT_OUTLASTS_LOCK, DurationText.of(timeout)))
         .onErrorComplete()
         .then();
@@ -228,7 +228,7 @@ final class TrackedConnection implements LockedWork.OpenConnection {
       beginEnded = tracked.ended();
     }
     unfinishedOperations.incrementAndGet();
-    var unused = tracked.ended().thenRun(unfinishedOperations::decrementAndGet);
+    var _ = tracked.ended().thenRun(unfinishedOperations::decrementAndGet);
     synchronized (this) {
       queued = CompletableFuture.allOf(queued, tracked.queued());
     }

@@ -72,7 +72,7 @@ final class TrackedOperation extends Operators.DeferredSubscription
     if (!ended.isDone()) {
       onAbandoned.run();
     }
-    var unused = queued.thenRun(super::cancel);
+    var _ = queued.thenRun(super::cancel);
   }
 
   @Override

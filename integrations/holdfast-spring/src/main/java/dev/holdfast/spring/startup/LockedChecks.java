@@ -16,6 +16,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -130,7 +131,7 @@ record LockedChecks(
           reported.add(detail);
         };
     new SelfCalls(type, signatures, report).scan(instance);
-    return reported;
+    return Collections.unmodifiableSet(reported);
   }
 
   private void checkModifiers(Method method, boolean jdkProxy, boolean fenced) {
@@ -161,7 +162,7 @@ record LockedChecks(
             : beans.getBean(locked.declaration().client(), LockClient.class);
     try {
       if (client != null) {
-        var unused = client.semaphore("permits");
+        var _ = client.semaphore("permits");
       }
     } catch (UnsupportedOperationException unsupported) {
       throw new LockedDeclarationException(

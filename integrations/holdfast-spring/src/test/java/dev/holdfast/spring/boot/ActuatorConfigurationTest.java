@@ -119,6 +119,7 @@ class ActuatorConfigurationTest {
   }
 
   @Test
+  @SuppressWarnings("ReferenceEquality")
   void mockedClient_doesNotFailStartup() {
     LockClient mock =
         (LockClient)
@@ -174,6 +175,7 @@ class ActuatorConfigurationTest {
   }
 
   @Test
+  @SuppressWarnings("ReferenceEquality")
   void reactiveLockWait_isAChildOfTheSubscribersObservation() {
     ObservationRegistry registry = ObservationRegistry.create();
     List<Observation.Context> stopped = new CopyOnWriteArrayList<>();

@@ -69,7 +69,7 @@ class LocksEndpointTest {
   void endpoint_truncatesLongLists() throws Exception {
     try (LockClient client = LockClient.connect("memory://LocksEndpointTest-long")) {
       for (int i = 0; i < 201; i++) {
-        var unused = client.lock("job-" + i).acquire(TIMEOUT);
+        var _ = client.lock("job-" + i).acquire(TIMEOUT);
       }
 
       assertThat(new LocksEndpoint(client).locks(null)).containsEntry("heldTruncated", 1);
@@ -84,7 +84,7 @@ class LocksEndpointTest {
       for (List<String> names : List.of(List.of("a", "b"), List.of("b", "a"))) {
         Callable<Lease> nest =
             () -> {
-              var unused = client.lock(names.get(0)).acquire(TIMEOUT);
+              var _ = client.lock(names.get(0)).acquire(TIMEOUT);
               bothHold.await();
               return client.lock(names.get(1)).acquire(Duration.ofMinutes(2));
             };

@@ -247,7 +247,7 @@ class NameValuesTest {
   private static String plain(String expression, Object value) {
     StandardEvaluationContext context = new StandardEvaluationContext();
     context.setVariable("v", value);
-    context.setBeanResolver((unused, name) -> new Keys());
+    context.setBeanResolver((_, name) -> new Keys());
     return String.valueOf(
         new SpelExpressionParser()
             .parseExpression(expression.replace("args[0]", "#v"))

@@ -119,7 +119,7 @@ class GetLockHoldsTest extends GetLockFixture {
   @Test
   void multiLockWithABusyMember_addsNoHold() throws Exception {
     get("a").lock();
-    try (Lease unused = other.lock("b").acquire()) {
+    try (Lease _ = other.lock("b").acquire()) {
       assertThat(multi(List.of("a", "b")).tryLock()).isFalse();
     }
     steps(get("a")::unlock, free("a")).run();
@@ -144,7 +144,7 @@ class GetLockHoldsTest extends GetLockFixture {
   void fairLock_isServedInOrder_withAnEntryForEachThread() throws Exception {
     List<Integer> served = Collections.synchronizedList(new ArrayList<>());
     List<Future<Boolean>> waiters = new ArrayList<>();
-    try (Lease unused = other.lock("a").acquire()) {
+    try (Lease _ = other.lock("a").acquire()) {
       for (int turn : List.of(1, 2, 3)) {
         Lock fair = holdfast.getFairLock("a");
         Runnable work = steps(fair::lock, () -> served.add(turn), fair::unlock);

@@ -115,7 +115,7 @@ class GetLockLossTest extends GetLockFixture {
     assertLost(fenced);
     lock("a").run(locked("a"));
     assertLost(fenced);
-    try (Lease unused = other.lock("a").acquire()) {
+    try (Lease _ = other.lock("a").acquire()) {
       assertThat(get("a").tryLock()).isFalse();
     }
     assertLost(fenced);
@@ -213,7 +213,7 @@ class GetLockLossTest extends GetLockFixture {
     assertThat(get("a").tryLock(1_000, 50, MILLISECONDS)).isTrue();
     awaitEnd("a");
 
-    try (Lease unused = other.lock("a").acquire()) {
+    try (Lease _ = other.lock("a").acquire()) {
       assertThat(get("a").tryLock()).isFalse();
     }
     steps(get("a")::lock, locked("a"), get("a")::unlock, free("a")).run();

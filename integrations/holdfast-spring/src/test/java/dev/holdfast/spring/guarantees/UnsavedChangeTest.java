@@ -119,7 +119,7 @@ class UnsavedChangeTest extends FencedLockFixture {
 
   private static Runnable ignoringFailure(Runnable call) {
     return () -> {
-      var unused = catchThrowable(call::run);
+      var _ = catchThrowable(call::run);
     };
   }
 

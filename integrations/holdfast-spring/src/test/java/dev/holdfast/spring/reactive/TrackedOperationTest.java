@@ -18,7 +18,7 @@ class TrackedOperationTest {
   void cancellationWhileSubscribing_followsTheDriversRequest() {
     start(
         Flux.never()
-            .doOnRequest(unused -> events.add("requested"))
+            .doOnRequest(_ -> events.add("requested"))
             .doOnCancel(() -> events.add("cancelled"))
             .doFirst(subscriber::cancel));
 
@@ -27,7 +27,7 @@ class TrackedOperationTest {
 
   @Test
   void cancellationDuringRowsThatHaveArrived_stopsThem() {
-    start(Flux.range(1, 3).doOnNext(events::add).doOnNext(unused -> subscriber.cancel()));
+    start(Flux.range(1, 3).doOnNext(events::add).doOnNext(_ -> subscriber.cancel()));
 
     assertThat(events).containsExactly(1, "abandoned");
   }

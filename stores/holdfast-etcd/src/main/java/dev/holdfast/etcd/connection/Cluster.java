@@ -105,7 +105,7 @@ public final class Cluster {
 
   /** Runs a task on the timer; it cannot be cancelled. */
   public void schedule(Runnable task, long nanos) {
-    var unused = context.scheduler().schedule(task, nanos);
+    var _ = context.scheduler().schedule(task, nanos);
   }
 
   /** The floor of the sequences. */

@@ -108,6 +108,7 @@ final class Connector {
    * After a failed call, tries the host name's other addresses. The current channel stays in use
    * until another address connects.
    */
+  @SuppressWarnings("ReferenceEquality")
   void onCallFailed(ManagedChannel channel) {
     serial.run(() -> {
       if (channel == currentChannel && !routes.isIpLiteral()) {
@@ -231,7 +232,7 @@ final class Connector {
     private CompletionStage<ManagedChannel> tryRoute(NettyChannelBuilder route) {
       CompletableFuture<ManagedChannel> connected = new CompletableFuture<>();
       // Stops the race and its timers when the attempt ends.
-      var unused = result.whenComplete((winner, failure) -> connected.cancel(false));
+      var _ = result.whenComplete((winner, failure) -> connected.cancel(false));
       runIfPending(() -> {
         ManagedChannel channel = route.build();
         openChannels.add(channel);

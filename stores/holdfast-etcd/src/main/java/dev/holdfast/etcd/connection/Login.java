@@ -123,7 +123,7 @@ final class Login {
       return existing;
     }
     Futures.forward(this::credentials, newAttempt.credentials());
-    var unused =
+    var _ =
         newAttempt
             .credentials()
             .thenCompose(credentials ->
@@ -162,7 +162,7 @@ final class Login {
     // Detach the slow login, so that a retry at another member starts its own. If it succeeds later
     // and no other login has started, its token is used after all.
     if (current.compareAndSet(attempt, null)) {
-      var unused = attempt.token().thenRun(() -> current.compareAndSet(null, attempt));
+      var _ = attempt.token().thenRun(() -> current.compareAndSet(null, attempt));
     }
     return new CallFailedException(Status.DEADLINE_EXCEEDED);
   }

@@ -236,7 +236,7 @@ final class Member {
     // Unlike reply, this future is not failed by the timeout.
     CompletableFuture<T> received = new CompletableFuture<>();
     timeout.start(channel, start(channel, rpc, headers, CallOptions.DEFAULT, received));
-    var unused =
+    var _ =
         received.whenComplete((response, failure) -> {
           timeout.cancel();
           if (failure != null) {
@@ -278,7 +278,7 @@ final class Member {
     call.request(2);
     call.sendMessage(rpc.request());
     if (isEndless(rpc)) {
-      var unused = response.whenComplete((first, failure) -> call.cancel("no longer needed", null));
+      var _ = response.whenComplete((first, failure) -> call.cancel("no longer needed", null));
     } else {
       call.halfClose();
     }
@@ -308,9 +308,10 @@ final class Member {
       this.lateWaitNanos = lateWaitNanos;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     void start(ManagedChannel channel, ClientCall<?, ?> call) {
       schedule(call, sentNanos, timeoutNanos);
-      var unused =
+      var _ =
           outrun.thenAccept(dead -> {
             if (channel == dead && !reply.isDone()) {
               cancel();

@@ -142,7 +142,7 @@ final class Members {
     boolean connectionsOpen =
         members.stream().anyMatch(member -> !member.connector().isTerminated());
     if (connectionsOpen && remainingMillis > 0) {
-      var unused =
+      var _ =
           eventLoop.schedule(
               () -> stopThreadsWhenDisconnected(closed, remainingMillis - 1),
               1,
@@ -151,7 +151,7 @@ final class Members {
     }
     var unusedShutdown =
         resolverExecutor.shutdownGracefully(0, STOP_WAIT_MILLIS, TimeUnit.MILLISECONDS);
-    var unused =
+    var _ =
         eventLoop
             .shutdownGracefully(0, STOP_WAIT_MILLIS, TimeUnit.MILLISECONDS)
             .addListener(ended -> closed.complete(null));

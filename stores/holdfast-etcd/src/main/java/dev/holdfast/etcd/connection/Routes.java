@@ -196,7 +196,7 @@ final class Routes {
     material.keys().ifPresent(it -> tls.keyManager(it.getKeyManagers()));
     ChannelCredentials newCredentials = tls.build();
     // Creating a builder makes gRPC check the managers, so that unusable ones are detected here.
-    var unused = builderFor(InetAddress.getLoopbackAddress(), newCredentials);
+    var _ = builderFor(InetAddress.getLoopbackAddress(), newCredentials);
     return newCredentials;
   }
 

@@ -177,7 +177,7 @@ public final class RpcClient {
                 Math.max(1, remainingNanos(deadlineNanos, timeoutNanos)),
                 onLateResponse,
                 loginRetries - 1);
-    var unused =
+    var _ =
         token
             .thenCompose(authToken ->
                 member.call(

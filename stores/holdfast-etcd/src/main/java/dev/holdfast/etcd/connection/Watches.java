@@ -151,7 +151,7 @@ public final class Watches {
 
   private void connect() {
     Member member = members.choose();
-    var unused =
+    var _ =
         login
             .token(member, loginTimeoutNanos)
             .thenCompose(token ->
@@ -217,7 +217,7 @@ public final class Watches {
         "etcd at {0} refuses a watch, so waiters are notified late: {1}",
         source.member,
         reason);
-    var unused =
+    var _ =
         schedule(
             backoffNanos,
             () -> {
@@ -243,7 +243,7 @@ public final class Watches {
   private void scheduleReconnect() {
     long backoffNanos = BACKOFF_NANOS_MIN << Math.min(consecutiveFailures, BACKOFF_DOUBLINGS_MAX);
     consecutiveFailures++;
-    var unused =
+    var _ =
         schedule(
             backoffNanos,
             () -> {

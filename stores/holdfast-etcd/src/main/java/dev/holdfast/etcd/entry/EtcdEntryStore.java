@@ -343,7 +343,7 @@ public final class EtcdEntryStore implements EntryStore {
             cluster.keys().waiterNotice(holder.session()), holder.id().value(), holder.session());
     Rpc<TxnResult> txn = Rpcs.onlyIf(Compare.createdAt(holder.key(), holder.sequence()), put);
     if (pendingNotifications.add(holder.id())) {
-      var unused =
+      var _ =
           cluster.runInBackground(() -> {
             pendingNotifications.remove(holder.id());
             return rpcClient.callOnce(txn, deadline());

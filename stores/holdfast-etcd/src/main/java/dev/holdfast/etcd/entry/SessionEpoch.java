@@ -148,7 +148,7 @@ public final class SessionEpoch {
 
   private void raise(long epoch, CompletableFuture<Long> raised, long deadlineNanos) {
     String key = cluster.keys().session(lease);
-    var unused =
+    var _ =
         cluster
             .rpcClient()
             .callWithRetry(

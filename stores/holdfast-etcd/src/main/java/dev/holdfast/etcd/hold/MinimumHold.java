@@ -182,7 +182,7 @@ public final class MinimumHold {
       // Retry the delayed release: the scheduled attempt may have failed, and the session's lease
       // would keep the entry forever.
       if (endNanos - cluster.context().time().nanos() <= 0) {
-        var unused = finishRelease();
+        var _ = finishRelease();
       }
       return completedFuture(true);
     }

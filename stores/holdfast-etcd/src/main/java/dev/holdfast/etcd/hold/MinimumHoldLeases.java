@@ -84,7 +84,7 @@ public final class MinimumHoldLeases {
   void revokeVacatedLease(QueueEntry previousEntry) {
     boolean wasOnHoldLease = previousEntry.session() != previousEntry.owner();
     if (wasOnHoldLease) {
-      var unused = revoke(previousEntry.session());
+      var _ = revoke(previousEntry.session());
     }
   }
 
@@ -105,7 +105,7 @@ public final class MinimumHoldLeases {
     cluster.schedule(
         () -> {
           if (!cluster.isClosed()) {
-            var unused =
+            var _ =
                 cleanup.apply(new MinimumHoldLeases(cluster, cluster.rpcClient().deadline()));
           }
         },

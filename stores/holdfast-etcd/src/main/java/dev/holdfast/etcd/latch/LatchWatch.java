@@ -110,7 +110,7 @@ final class LatchWatch implements Watches.Watcher {
     if (forGeneration != generation || closed) {
       return;
     }
-    var unused =
+    var _ =
         cluster
             .runInBackground(() -> cluster.call(Rpcs.read(LatchSnapshot.reads(keys))))
             .whenComplete((response, failure) ->

@@ -360,7 +360,7 @@ final class EtcdSession extends OrderedSession implements EntrySession {
 
   @Override
   protected void onEnd() {
-    var unused = watch.thenAccept(Watches.Watch::cancel);
+    var _ = watch.thenAccept(Watches.Watch::cancel);
     latches.removeWaiters(lease());
     if (entries.epoch().wasRestored()) {
       // Otherwise its entries would block other clients for one more TTL.

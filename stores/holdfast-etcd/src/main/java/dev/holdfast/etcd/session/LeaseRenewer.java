@@ -48,7 +48,7 @@ final class LeaseRenewer {
     long sentNanos = cluster.context().time().nanos();
     CompletableFuture<Boolean> alive = new CompletableFuture<>();
     serial.run(() -> pending.add(alive));
-    var unused =
+    var _ =
         new KeepAlive(cluster, lease, () -> serial.run(() -> onConfirmed(sentNanos)))
             .renewAndGetSeconds(timeout)
             .whenComplete((seconds, failure) ->

@@ -58,7 +58,7 @@ final class PerLockSequencer {
       lockQueue.calls.add(() -> {
         CompletableFuture<T> running =
             CompletableFuture.completedFuture(lockQueue).thenCompose(call);
-        var unused =
+        var _ =
             running.whenComplete(
                 (value, failure) -> serial.run(() -> onCallCompleted(lock, lockQueue)));
         Futures.forward(() -> running, result);

@@ -106,7 +106,7 @@ final class PredecessorWatch {
         serializable
             ? Op.serializableRead(layout.range(), QueueLayout.READ_LIMIT)
             : Op.getRange(layout.range(), QueueLayout.READ_LIMIT);
-    var unused =
+    var _ =
         cluster
             .runInBackground(() -> cluster.call(Rpcs.read(cluster.floor().withRead(List.of(read)))))
             .whenComplete((response, failure) ->

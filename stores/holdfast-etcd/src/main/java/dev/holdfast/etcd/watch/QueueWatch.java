@@ -171,7 +171,7 @@ final class QueueWatch implements Watches.Watcher {
       readInFlight = true;
       int forGeneration = generation;
       int failedReads = consecutiveReadFailures;
-      var unused =
+      var _ =
           cluster
               .runInBackground(() -> readAll(failedReads))
               .whenComplete((response, failure) -> serial.run(() -> load(forGeneration, response)));

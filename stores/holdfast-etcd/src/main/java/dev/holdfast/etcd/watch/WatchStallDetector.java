@@ -67,7 +67,7 @@ final class WatchStallDetector {
     }
     List<QueueEntry> probed = holders.subList(0, Math.min(holders.size(), PROBED_HOLDERS_MAX));
     probing = true;
-    var unused =
+    var _ =
         cluster
             .runInBackground(() ->
                 cluster

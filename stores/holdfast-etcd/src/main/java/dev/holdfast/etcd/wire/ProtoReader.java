@@ -98,7 +98,7 @@ final class ProtoReader {
   private void skip() {
     switch (wireType) {
       case VARINT -> {
-        long unused = number();
+        long _ = number();
       }
       case FIXED_64 -> skipBytes(8);
       case BYTES -> skipBytes(length());

@@ -137,7 +137,7 @@ class LateWriteTest extends InterceptedSession {
     Request request = newRequest();
     failWrite(() -> session.request(request));
     CompletableFuture<Call> fence = network.holdNext(Call::isWrite);
-    var unused = session.request(newRequest());
+    var _ = session.request(newRequest());
     await(fence);
 
     var release = session.release(lock, request.id());

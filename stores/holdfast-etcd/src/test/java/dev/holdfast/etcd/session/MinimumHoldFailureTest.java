@@ -86,7 +86,7 @@ class MinimumHoldFailureTest extends InterceptedSession {
   @Test
   void closeThatCannotMoveTheEntry_keepsTheHold() {
     acquireWithAHold();
-    var unused = network.holdNext(Call::isWrite).thenAccept(call -> call.fail(Status.UNAVAILABLE));
+    var _ = network.holdNext(Call::isWrite).thenAccept(call -> call.fail(Status.UNAVAILABLE));
 
     await(session.close().exceptionally(failure -> null));
 

@@ -41,7 +41,7 @@ class SessionValidityTest extends InterceptedSession {
   void responseToAnEarlierRenewal_countsFromWhenThatWasSent() {
     CompletableFuture<Call> first = network.holdNext(Call::isKeepAlive);
     long beforeSend = now();
-    var unused = session.renew();
+    var _ = session.renew();
     long afterSend = now();
     await(first);
     CompletableFuture<Call> second = network.holdNext(Call::isKeepAlive);

@@ -56,7 +56,7 @@ class SplitTransactionTest extends InterceptedSession {
       batch.add(new Request(newId(), free, false, false, Optional.empty(), "", ""));
     }
     batch.add(newRequest());
-    var unused =
+    var _ =
         network
             .holdNext(call -> call.isWrite() && !call.isPut())
             .thenAccept(deletion -> deletion.fail(Status.UNAVAILABLE));

@@ -57,7 +57,7 @@ class MessagesTest {
       assertThatThrownBy(
               () -> {
                 while (in.next()) {
-                  String unused = in.text();
+                  String _ = in.text();
                 }
               })
           .isInstanceOf(IllegalStateException.class);

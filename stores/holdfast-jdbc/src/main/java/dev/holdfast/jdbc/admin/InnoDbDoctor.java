@@ -51,7 +51,7 @@ record InnoDbDoctor(Sql sql, TableNames names) implements DoctorQueries {
     if (!sync.equals("1")) {
       relaxed.add("sync_binlog=" + sync);
     }
-    return relaxed;
+    return List.copyOf(relaxed);
   }
 
   @Override

@@ -86,14 +86,14 @@ public final class JdbcDoctor {
 
   /** Returns the last observed warnings, and refreshes them in the background if they are old. */
   public List<String> warnings() {
-    var unused = refreshWarningsIfDue();
+    var _ = refreshWarningsIfDue();
     return warnings;
   }
 
   /** Reads the warnings unless that was tried before, as it is not if the first connect fails. */
   public void readFirstWarnings() {
     if (warningsDueNanos.get() == createdNanos) {
-      var unused = refreshWarningsIfDue();
+      var _ = refreshWarningsIfDue();
     }
   }
 

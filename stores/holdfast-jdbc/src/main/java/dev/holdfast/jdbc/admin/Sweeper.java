@@ -66,7 +66,7 @@ public final class Sweeper {
     if (time.nanos() - dueNanos < 0 || !running.compareAndSet(false, true)) {
       return;
     }
-    var unused = worker.submit(Sweeper::reapSessions);
+    var _ = worker.submit(Sweeper::reapSessions);
     long pages =
         1 + committer.takeCreatedRowCount() * SCANNED_PER_CREATED_ROW / RowReader.PAGE_SIZE;
     var unusedStart =
@@ -89,7 +89,7 @@ public final class Sweeper {
 
   /** Each page is a separate task, so that lock calls can run between pages. */
   private void sweep(long pagesLeft) {
-    var unused =
+    var _ =
         worker
             .submit(this::deleteUnused)
             .thenCompose(this::cleanUp)
@@ -104,7 +104,7 @@ public final class Sweeper {
 
   private void finish() {
     byte[] last = cursor;
-    var unused =
+    var _ =
         committer.submit(
             new Change<>(
                 RowKey.SWEEP,

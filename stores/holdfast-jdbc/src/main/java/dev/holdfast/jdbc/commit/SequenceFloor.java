@@ -52,7 +52,7 @@ public final class SequenceFloor {
 
   /** Each attempt is a separate task, so that lock calls can run between them. */
   private void raiseUntil(long endNanos, long floor, CompletableFuture<Void> result) {
-    var unused =
+    var _ =
         joinNextWrite(floor)
             .whenComplete((written, failure) -> {
               if (failure != null) {

@@ -49,7 +49,7 @@ public interface ConnectionSource {
         return waiting.get() > 0;
       }
 
-      /** Aborts first, so that a pool does not reuse a connection with changed settings. */
+      // Aborts first, so that a pool does not reuse a connection with changed settings.
       @Override
       public void close(Connection connection) throws SQLException {
         try (connection) {

@@ -51,7 +51,7 @@ public final class ListenerSocketFactory extends SocketFactory {
   /** False if the driver is a library of an application server, for example. */
   private static boolean isVisibleTo(ClassLoader loader) {
     try {
-      var unused = loader.loadClass(ListenerSocketFactory.class.getName()).getConstructor();
+      var _ = loader.loadClass(ListenerSocketFactory.class.getName()).getConstructor();
       return true;
     } catch (ReflectiveOperationException | LinkageError invisible) {
       return false;

@@ -165,7 +165,7 @@ public final class NotificationListener {
     while (true) {
       // The test message names a row that never exists.
       Map<RowKey, Set<String>> test = Map.of(RowKey.revocationsOf(""), Set.of(clientId));
-      var unused =
+      var _ =
           sender.submit(tables -> {
             NotificationChannels.notify(tables, test);
             return true;

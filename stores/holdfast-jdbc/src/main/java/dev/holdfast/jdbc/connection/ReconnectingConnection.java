@@ -132,7 +132,7 @@ public final class ReconnectingConnection {
     try {
       Blocking.get(test, 2 * roundTripNanos + JITTER_NANOS, NANOSECONDS);
     } catch (TimeoutException | InterruptedException | ExecutionException late) {
-      var unused = currentAttempt().thenRun(() -> keep.complete(false));
+      var _ = currentAttempt().thenRun(() -> keep.complete(false));
     }
     if (Blocking.join(keep)) {
       abandonAttempt();
@@ -140,7 +140,7 @@ public final class ReconnectingConnection {
     }
     tables = null;
     // Not during the test: MariaDB's driver would send KILL, possibly to another server.
-    var unused = test.thenRun(() -> connector.abort(old.sql().connection()));
+    var _ = test.thenRun(() -> connector.abort(old.sql().connection()));
     // A full pool or server has room for the attempt only from now on.
     attemptStartNanos = time.nanos();
     if (attempt != null && attempt.isDone()) {
@@ -185,7 +185,7 @@ public final class ReconnectingConnection {
   /** Waits for an attempt. The timeout excludes a slow start. */
   private Tables await(CompletableFuture<Tables> pending, long timeoutNanos)
       throws InterruptedException, ExecutionException, TimeoutException {
-    var unused = slowStart.await(pending.handle((opened, failure) -> true), timeoutNanos, time);
+    var _ = slowStart.await(pending.handle((opened, failure) -> true), timeoutNanos, time);
     return Blocking.get(pending, 0, NANOSECONDS);
   }
 
@@ -280,7 +280,7 @@ public final class ReconnectingConnection {
 
   private void abandonAttempt() {
     if (attempt != null) {
-      var unused = attempt.thenAccept(late -> connector.abort(late.sql().connection()));
+      var _ = attempt.thenAccept(late -> connector.abort(late.sql().connection()));
       attempt = null;
     }
   }

@@ -74,7 +74,7 @@ public final class CheckedTransactions {
     }
     if (postgresql) {
       // The release itself reports a failure of the store.
-      var unused = manager.changeWorker().submit(this::askPostgresql);
+      var _ = manager.changeWorker().submit(this::askPostgresql);
       return send.get();
     }
     manager.committer().expectRowLock(key);
@@ -115,7 +115,7 @@ public final class CheckedTransactions {
       return;
     }
     Consumer<Boolean> next = blocked -> watchRow(released, release, blocked ? sightings + 1 : 0);
-    var unused =
+    var _ =
         manager
             .scheduler()
             .schedule(() -> manager.committer().reportBlocked(released.key(), next), PAUSE_NANOS);

@@ -51,7 +51,7 @@ final class Reconciler {
     if (session.events().hasEnded() || superseded.getAsBoolean()) {
       return;
     }
-    var unused =
+    var _ =
         manager
             .changeWorker()
             .submit(tables -> tables.reader().scan(afterName, "session=" + session.id()))

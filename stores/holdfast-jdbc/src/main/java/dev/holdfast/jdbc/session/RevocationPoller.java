@@ -41,7 +41,7 @@ final class RevocationPoller {
 
   /** Polls until the session ends, and then unregisters the session. */
   void start() {
-    var unused = scheduler.schedule(this::tick, INTERVAL_NANOS);
+    var _ = scheduler.schedule(this::tick, INTERVAL_NANOS);
   }
 
   /** Closes the session's event dispatcher, which stops this poller and any {@link Reconciler}. */
@@ -66,7 +66,7 @@ final class RevocationPoller {
       return;
     }
     RowKey key = RowKey.revocationsOf(session.id());
-    var unused =
+    var _ =
         manager
             .changeWorker()
             .submit(tables -> {

@@ -132,7 +132,7 @@ public final class SessionManager {
       String id = NotificationChannels.sessionId(clientId, sessionsOpened.incrementAndGet());
       LocalSession local = new LocalSession(id, ttl, new SessionEventDispatcher(events));
       // The first connection attempt of a lazy client may have failed.
-      var unused = listener.start(tables.dialect(), this::onNotification);
+      var _ = listener.start(tables.dialect(), this::onNotification);
       Renewer renewer = new Renewer(this, local, server);
       tables.sessions().insert(id, ttl);
       committer.addSession(local);

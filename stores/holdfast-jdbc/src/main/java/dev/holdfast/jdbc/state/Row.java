@@ -74,7 +74,7 @@ public final class Row {
     List<Fields> history = new ArrayList<>();
     try {
       // Parsed now, so that a damaged row fails its own calls and not those that share its commit.
-      var unused = Math.toIntExact(lines.get(0).number("permits"));
+      var _ = Math.toIntExact(lines.get(0).number("permits"));
       HEADER_NUMBERS.forEach(lines.get(0)::number);
       for (Fields line : lines.subList(1, lines.size())) {
         if (line.has("session")) {

@@ -78,7 +78,7 @@ final class ConnectAttempt {
                     result.completeExceptionally(
                         serverErrors.translate(errors.connectTimedOut(), "")),
                 timeout.toNanos());
-    var unused = result.whenComplete((connection, failure) -> timeoutTimer.cancel());
+    var _ = result.whenComplete((connection, failure) -> timeoutTimer.cancel());
   }
 
   private void connectTo(Endpoint server, ConnectionFactory factory) {
@@ -101,7 +101,7 @@ final class ConnectAttempt {
 
   private void scheduleRecheck(Endpoint server) {
     if (!result.isDone()) {
-      Scheduler.Timer unused =
+      Scheduler.Timer _ =
           scheduler.schedule(() -> failIfPrimaryChanged(server), RECHECK_INTERVAL.toNanos());
     }
   }

@@ -97,6 +97,7 @@ public final class NodeConnection {
       () -> CompletableFuture.completedFuture(false);
 
   /** Wraps newly opened connections. With RESP3, both arguments are the same connection. */
+  @SuppressWarnings("ReferenceEquality")
   NodeConnection(
       Endpoint server,
       StatefulRedisPubSubConnection<String, String> pubSubConnection,
@@ -121,6 +122,7 @@ public final class NodeConnection {
    * Registers the listeners, and fails this connection if it was closed before they were
    * registered.
    */
+  @SuppressWarnings("ReferenceEquality")
   void start() {
     pubSubConnection.addListener(
         new RedisPubSubAdapter<>() {
@@ -408,7 +410,7 @@ public final class NodeConnection {
 
   /** Unsubscribes from a channel. A failure closes this connection, so it is not reported here. */
   void unsubscribe(String channel) {
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         pubSubSocket.send(() ->
             shardedPubSub
                 ? LettucePubSub.unsubscribeSharded(pubSubCommands, channel)
@@ -432,7 +434,7 @@ public final class NodeConnection {
     if (!failureCause.compareAndSet(null, cause)) {
       return;
     }
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         CompletableFuture.allOf(pubSubSocket.close(cause), commandSocket.close(cause))
             .whenComplete((done, failure) -> {
               if (failure != null) {

@@ -55,6 +55,7 @@ final class NodeConnectionPool {
   }
 
   /** Returns the open or pending connection to a server, or starts a new one. */
+  @SuppressWarnings("ReferenceEquality")
   private CompletableFuture<NodeConnection> getOrConnect(Endpoint server) {
     CompletableFuture<NodeConnection> candidate = new CompletableFuture<>();
     CompletableFuture<NodeConnection> current =
@@ -68,7 +69,7 @@ final class NodeConnectionPool {
               connectionsByServer.remove(server, candidate);
               candidate.completeExceptionally(failure);
             } else {
-              CompletableFuture<Boolean> unused =
+              CompletableFuture<Boolean> _ =
                   node.closed().thenApply(end -> connectionsByServer.remove(server, candidate));
               candidate.complete(node);
             }

@@ -125,7 +125,7 @@ final class NodeConnector {
             commandConnection -> createNode(server, uri, pubSubConnection, commandConnection))
         .whenComplete((node, failure) -> {
           if (failure != null) {
-            CompletableFuture<?> unused = LettuceDriver.close(pubSubConnection);
+            CompletableFuture<?> _ = LettuceDriver.close(pubSubConnection);
           }
         });
   }
@@ -245,7 +245,7 @@ final class NodeConnector {
 
   private static CompletableFuture<Void> toFuture(Supplier<Future<?>> shutdown) {
     CompletableFuture<Void> terminated = new CompletableFuture<>();
-    Future<?> unused =
+    Future<?> _ =
         NettyThreadLocals.removeAfter(shutdown)
             .addListener(result -> {
               if (!result.isSuccess()) {

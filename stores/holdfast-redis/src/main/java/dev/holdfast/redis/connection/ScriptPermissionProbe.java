@@ -65,7 +65,7 @@ public final class ScriptPermissionProbe {
 
   private static void warnIfForbidden(
       NodeConnection node, String key, List<String> command, String effect) {
-    var unused =
+    var _ =
         ifForbidden(
             node,
             key,

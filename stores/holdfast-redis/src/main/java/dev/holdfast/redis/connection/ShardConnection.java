@@ -400,7 +400,7 @@ public final class ShardConnection implements ScriptRunner {
     if (probeKey.isEmpty()) {
       return;
     }
-    CompletableFuture<@Nullable String> unused =
+    CompletableFuture<@Nullable String> _ =
         node.get(probeKey)
             .whenComplete((text, error) -> {
               if (error != null) {

@@ -319,7 +319,7 @@ public final class ShardReconnector {
   }
 
   private void scheduleReconnect(State backingOff, long millis) {
-    Scheduler.Timer unused =
+    Scheduler.Timer _ =
         scheduler.schedule(
             () -> {
               State connecting = backingOff.connecting();

@@ -47,7 +47,7 @@ public final class ShardSubscriptions {
   public void unwatch(String channel, Runnable watcher) {
     if (watchers.remove(channel, watcher)) {
       node.unsubscribe(channel);
-      var unused = node.setUnshardedSubscription(channel, false);
+      var _ = node.setUnshardedSubscription(channel, false);
     }
   }
 
@@ -131,7 +131,7 @@ public final class ShardSubscriptions {
 
   /** Verifies that messages can still arrive, and fails the connection if not. */
   public void pingPubSubSocket() {
-    var unused = node.pingPubSubSocket();
+    var _ = node.pingPubSubSocket();
   }
 
   /**

@@ -53,7 +53,7 @@ public final class OneShotQueries {
                         "no answer from %s:%d in %s"
                             .formatted(uri.getHost(), uri.getPort(), DurationText.of(timeout)))),
             timeout.toNanos());
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         client
             .connectAsync(TextCodec.INSTANCE, uri)
             .toCompletableFuture()
@@ -88,6 +88,6 @@ public final class OneShotQueries {
   }
 
   private static void disconnect(StatefulRedisConnection<String, String> connection) {
-    CompletableFuture<Void> unused = LettuceDriver.close(connection);
+    CompletableFuture<Void> _ = LettuceDriver.close(connection);
   }
 }

@@ -67,7 +67,7 @@ final class SilenceDetector {
 
   private void start() {
     if (!running.get() && running.compareAndSet(false, true)) {
-      Scheduler.Timer unused = scheduler.schedule(this::firstCheck, 0);
+      Scheduler.Timer _ = scheduler.schedule(this::firstCheck, 0);
     }
   }
 
@@ -105,6 +105,6 @@ final class SilenceDetector {
       }
       return;
     }
-    Scheduler.Timer unused = scheduler.schedule(this::check, intervalNanos);
+    Scheduler.Timer _ = scheduler.schedule(this::check, intervalNanos);
   }
 }

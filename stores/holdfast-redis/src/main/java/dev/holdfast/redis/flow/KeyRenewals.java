@@ -89,7 +89,7 @@ public final class KeyRenewals<T> {
     heldLocks.add(lock);
     int limit = extraPassThreshold.get();
     if (heldLocks.size() >= limit && extraPassThreshold.compareAndSet(limit, 2 * limit)) {
-      var unused = renew();
+      var _ = renew();
     }
   }
 
@@ -157,7 +157,7 @@ public final class KeyRenewals<T> {
         inFlight++;
         CompletableFuture<Boolean> extended = new CompletableFuture<>();
         Futures.forward(() -> extend.apply(lock).thenApply(result -> true), extended);
-        var unused =
+        var _ =
             extended.whenComplete((result, failure) -> executor.execute(() -> onExtended(failure)));
       }
       // The duration of a pass with failures reflects the outage, not the cost of renewing a lock.

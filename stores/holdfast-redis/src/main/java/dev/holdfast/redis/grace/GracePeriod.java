@@ -243,7 +243,7 @@ public final class GracePeriod {
           if (failure != null
               && RedisErrors.serverError(failure).filter(RedisErrors::isTemporary).isPresent()
               && retryScheduled.compareAndSet(false, true)) {
-            var unused = context.scheduler().schedule(this::retryReport, POLL_NANOS);
+            var _ = context.scheduler().schedule(this::retryReport, POLL_NANOS);
           }
         });
   }
@@ -321,7 +321,7 @@ public final class GracePeriod {
         nextLogNanos = elapsedNanos() + LOG_INTERVAL_NANOS;
         log(Level.WARNING, PAUSED + status);
       }
-      var unused = context.scheduler().schedule(this::poll, POLL_NANOS);
+      var _ = context.scheduler().schedule(this::poll, POLL_NANOS);
     }
 
     private void end() {

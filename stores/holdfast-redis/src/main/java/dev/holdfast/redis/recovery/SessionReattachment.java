@@ -201,7 +201,7 @@ public final class SessionReattachment {
             .forServer(attaching.connection().server())
             .translate(failure, "")
             .getMessage());
-    Scheduler.Timer unused =
+    Scheduler.Timer _ =
         shard
             .storeContext
             .scheduler()

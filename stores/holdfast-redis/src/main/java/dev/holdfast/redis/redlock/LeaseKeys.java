@@ -179,7 +179,7 @@ final class LeaseKeys {
   private void verify(int index, boolean replied) {
     if (released) {
       // The release may have overtaken the restoration, so delete the restored key.
-      var unused = deletions.delete(redlock.nodes().get(index), round, commands::release);
+      var _ = deletions.delete(redlock.nodes().get(index), round, commands::release);
     }
     if (!replied || !isLive()) {
       restoringNodes.clear(index);
@@ -200,7 +200,7 @@ final class LeaseKeys {
     released = true;
     for (RedlockNode node : redlock.nodes()) {
       if (mayHaveKey.get(node.index())) {
-        var unused = deletions.delete(node, round, commands::release);
+        var _ = deletions.delete(node, round, commands::release);
       }
     }
   }

@@ -71,7 +71,7 @@ final class NodeTimeouts {
   }
 
   private void scheduleCheck(long nanos) {
-    Scheduler.Timer unused = redlock.schedule(this::fireExpired, Duration.ofNanos(nanos));
+    Scheduler.Timer _ = redlock.schedule(this::fireExpired, Duration.ofNanos(nanos));
   }
 
   private void fireExpired() {

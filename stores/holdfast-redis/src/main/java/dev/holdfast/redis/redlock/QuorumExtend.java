@@ -92,7 +92,7 @@ final class QuorumExtend extends QuorumCall {
       @Nullable Throwable failure) {
     boolean missing = isMissing(node, reply);
     if (missing) {
-      var unused =
+      var _ =
           succeeded.thenRun(() -> {
             // The key may have been verified in the meantime.
             if (isMissing(node, reply)) {

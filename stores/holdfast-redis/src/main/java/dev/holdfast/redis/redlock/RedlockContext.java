@@ -287,7 +287,7 @@ final class RedlockContext {
             ? nodes.stream().map(node -> node.subscriptions().add(channel)).toList()
             : List.of();
     CompletableFuture<Void> subscribed = new CompletableFuture<>();
-    var unused =
+    var _ =
         CompletableFuture.allOf(subscriptions.toArray(CompletableFuture<?>[]::new))
             .whenComplete((done, failure) -> subscribed.complete(null));
     if (!subscribed.isDone()) {

@@ -298,7 +298,7 @@ final class RedlockNode implements ShardReconnector.Listener {
     try {
       ShardConnection current = connection();
       if (current != failedConnection && deferredReleases.remove(value) != null) {
-        CompletionStage<ReleaseReply> unused = release(current, release, value);
+        CompletionStage<ReleaseReply> _ = release(current, release, value);
       }
     } catch (HoldfastException unavailable) {
       // The release is retried on the next connection.

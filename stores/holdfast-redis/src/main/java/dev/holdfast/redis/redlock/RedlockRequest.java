@@ -373,7 +373,7 @@ final class RedlockRequest {
       }
       if (first && leaseTime.compareTo(session.ttl()) < 0) {
         keys().extend(result -> onExtensionResult(result, stored));
-        var unused = stored.thenAccept(this::releaseIfLost);
+        var _ = stored.thenAccept(this::releaseIfLost);
       } else {
         stored.complete(RenewResult.NOT_LOST);
       }
@@ -456,7 +456,7 @@ final class RedlockRequest {
   }
 
   private void releaseKeys(boolean held, CompletableFuture<ReleaseAnswer> released) {
-    var unused =
+    var _ =
         keys()
             .release()
             .whenComplete((response, failure) -> {

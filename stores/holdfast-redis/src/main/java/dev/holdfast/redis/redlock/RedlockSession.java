@@ -79,7 +79,7 @@ final class RedlockSession implements ExclusiveOnlySession, ExtendableSession {
     if (redlock.now() - renewedNanos.get() > ttl.toNanos()) {
       // The result is ignored: a key whose release fails expires by itself.
       events.expire(() -> {
-        var unused = releaseAll();
+        var _ = releaseAll();
       });
     }
     return events.hasEnded();
@@ -155,7 +155,7 @@ final class RedlockSession implements ExclusiveOnlySession, ExtendableSession {
     CompletableFuture<RequestAnswer> answer = trackedRequest.acquire();
     if (events.hasEnded()) {
       // A concurrent close may have missed this request.
-      var unused = trackedRequest.release();
+      var _ = trackedRequest.release();
     }
     return answer;
   }

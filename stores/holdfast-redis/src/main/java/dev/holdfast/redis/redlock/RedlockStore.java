@@ -188,7 +188,7 @@ final class RedlockStore implements LockStore, ReplacesConnections {
           || failedNodes == nodes - redlock.quorum() + 1) {
         // The outcome is known, but waiting one more node timeout lets the remaining nodes connect
         // and be counted.
-        var unused = redlock.schedule(this::finish, options.nodeTimeout());
+        var _ = redlock.schedule(this::finish, options.nodeTimeout());
       }
     }
 
@@ -219,7 +219,7 @@ final class RedlockStore implements LockStore, ReplacesConnections {
     List<HoldfastException> connectionFailures = new ArrayList<>();
     for (RedlockNode node : redlock.nodes()) {
       try {
-        var unused = node.connection();
+        var _ = node.connection();
       } catch (HoldfastException cause) {
         connectionFailures.add(cause);
       }

@@ -131,7 +131,7 @@ public final class ReplicaWaitConnection {
 
   /** Closes the connection. Only the first call has an effect. */
   public void fail(Throwable cause) {
-    CompletableFuture<Void> unused = socket.close(cause);
+    CompletableFuture<Void> _ = socket.close(cause);
   }
 
   private final class MarkerRunner implements ScriptRunner {

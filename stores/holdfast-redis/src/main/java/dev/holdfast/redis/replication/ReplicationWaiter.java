@@ -195,7 +195,7 @@ public final class ReplicationWaiter {
     if (pipelined) {
       sendWait(connection, confirmations, replication, count);
     }
-    var unused =
+    var _ =
         replication.whenComplete((info, failure) -> {
           if (failure != null) {
             count.completeExceptionally(failure);
@@ -225,7 +225,7 @@ public final class ReplicationWaiter {
     long remainingNanos =
         confirmations.stream().mapToLong(pending -> remainingNanos(pending)).min().orElse(0)
             + 999_999;
-    var unused =
+    var _ =
         connection
             .waitForReplicas(
                 requiredReplicas, Math.max(1, TimeUnit.NANOSECONDS.toMillis(remainingNanos)))
@@ -256,7 +256,7 @@ public final class ReplicationWaiter {
       if (failure != null || count == null || write == null) {
         pending.result().completeExceptionally(failure == null ? unknownOutcome() : failure);
       } else if (write.isCompletedExceptionally()) {
-        var unused =
+        var _ =
             write.whenComplete(
                 (ignored, writeFailure) -> pending.result().completeExceptionally(writeFailure));
       } else if (count.connected() < requiredReplicas) {

@@ -85,7 +85,7 @@ final class MultiLockAcquire {
       for (long sequence : sequences) {
         shard.observeSequence(sequence);
         results.set(
-            pendingIndexes.remove(0),
+            pendingIndexes.removeFirst(),
             new RequestAnswer.Granted(new Grant(sequence, /* othersWait= */ false)));
       }
     }

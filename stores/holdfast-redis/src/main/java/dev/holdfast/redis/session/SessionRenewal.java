@@ -85,7 +85,7 @@ final class SessionRenewal {
           }
         };
     Scheduler.Timer timer = shard.storeContext.scheduler().schedule(check, replyTimeout.toNanos());
-    var unused = reply.whenComplete((result, failure) -> timer.cancel());
+    var _ = reply.whenComplete((result, failure) -> timer.cancel());
   }
 
   private boolean isHeldBack(ShardConnection connection) {

@@ -103,7 +103,7 @@ final class SentinelFailoverListener {
   private void connectLater() {
     events.onDisconnected();
     if (!closed) {
-      Scheduler.Timer unused = scheduler.schedule(this::connect, RECONNECT_DELAY.toNanos());
+      Scheduler.Timer _ = scheduler.schedule(this::connect, RECONNECT_DELAY.toNanos());
     }
   }
 
@@ -112,7 +112,7 @@ final class SentinelFailoverListener {
     Runnable reconnect =
         () -> {
           if (disconnected.compareAndSet(false, true)) {
-            CompletableFuture<Void> unused = LettuceDriver.close(connection);
+            CompletableFuture<Void> _ = LettuceDriver.close(connection);
             connectLater();
           }
         };
@@ -135,7 +135,7 @@ final class SentinelFailoverListener {
       reconnect.run();
       return;
     }
-    var unused =
+    var _ =
         NettyThreadLocals.removeAfter(() -> connection.async().subscribe(SWITCH_CHANNEL))
             .toCompletableFuture()
             .thenCompose(subscribed -> subscribeToStarts(connection))
@@ -178,7 +178,7 @@ final class SentinelFailoverListener {
     closed = true;
     StatefulRedisPubSubConnection<String, String> connection = currentConnection.get();
     if (connection != null) {
-      CompletableFuture<Void> unused = LettuceDriver.close(connection);
+      CompletableFuture<Void> _ = LettuceDriver.close(connection);
     }
   }
 }

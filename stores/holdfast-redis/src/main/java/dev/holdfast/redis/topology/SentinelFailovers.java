@@ -55,7 +55,7 @@ final class SentinelFailovers {
     if (earlier != null) {
       earlier.end();
     }
-    Scheduler.Timer unused =
+    Scheduler.Timer _ =
         scheduler.schedule(failover::expire, Switchover.SUSPENSION_MAX.toNanos());
     failover.poll();
   }
@@ -126,7 +126,7 @@ final class SentinelFailovers {
     }
 
     private void pollLater() {
-      Scheduler.Timer unused = scheduler.schedule(this::poll, POLL_INTERVAL.toNanos());
+      Scheduler.Timer _ = scheduler.schedule(this::poll, POLL_INTERVAL.toNanos());
     }
 
     /** Only polls decide the outcome, because other replies may predate the failover. */

@@ -83,7 +83,7 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
         timeout,
         uri -> client.connectPubSubAsync(TextCodec.INSTANCE, uri).toCompletableFuture(),
         unusedConnection -> {
-          var unused = LettuceDriver.close(unusedConnection);
+          var _ = LettuceDriver.close(unusedConnection);
         });
   }
 
@@ -99,7 +99,7 @@ public final class SentinelPrimaryLocator implements PrimaryLocator {
   /** A majority is not enough at first, because a single sentinel may be running a failover. */
   private CompletionStage<Void> awaitListening() {
     if (!listening.isDone()) {
-      Scheduler.Timer unused = scheduler.schedule(() -> listening.complete(null), startupWaitNanos);
+      Scheduler.Timer _ = scheduler.schedule(() -> listening.complete(null), startupWaitNanos);
     }
     return listening;
   }

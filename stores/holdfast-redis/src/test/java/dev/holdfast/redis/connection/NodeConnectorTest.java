@@ -33,7 +33,7 @@ class NodeConnectorTest {
     InvocationHandler listeningLate =
         (proxy, method, arguments) -> {
           // Lettuce does this if its promise completes between isDone() and addListener().
-          var unused =
+          var _ =
               ImmediateEventExecutor.INSTANCE.newPromise().setSuccess(true).addListener(done -> {});
           return method.invoke(resources, arguments);
         };

@@ -95,7 +95,7 @@ class PlannedWorkTest {
       deployment.awaitReplication();
       deployment.firstPrimary().kill();
 
-      var unused = lease.closeAsync();
+      var _ = lease.closeAsync();
       var shutdown =
           CompletableFuture.runAsync(() -> idle.shutdown(WAIT), run -> new Thread(run).start());
       working.shutdown(WAIT);

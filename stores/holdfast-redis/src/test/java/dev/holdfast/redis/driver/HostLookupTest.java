@@ -27,12 +27,12 @@ class HostLookupTest {
       return new InetNameResolver(executor) {
         @Override
         protected void doResolve(String host, Promise<InetAddress> result) {
-          var unused = result.tryFailure(new UnknownHostException(host));
+          var _ = result.tryFailure(new UnknownHostException(host));
         }
 
         @Override
         protected void doResolveAll(String host, Promise<List<InetAddress>> result) {
-          var unused = result.tryFailure(new UnknownHostException(host));
+          var _ = result.tryFailure(new UnknownHostException(host));
         }
       }.asAddressResolver();
     }

@@ -58,7 +58,7 @@ class EndedSessionTest {
       CompletableFuture<RequestAnswer> pending =
           session.request(WAITING_REQUEST).toCompletableFuture();
       assertThat(pending).isNotDone();
-      var unused = session.close();
+      var _ = session.close();
       assertThat(pending.get(20, TimeUnit.SECONDS)).isEqualTo(new RequestAnswer.Gone());
       assertThat(session.request(WAITING_REQUEST).toCompletableFuture().get(20, TimeUnit.SECONDS))
           .isEqualTo(new RequestAnswer.Gone());

@@ -78,7 +78,7 @@ class PushMessagePropertiesTest {
 
   private static SessionLog deliver(String message) {
     SessionLog log = new SessionLog();
-    var unused = new PushMessages(log, KEYS).dispatch(message);
+    var _ = new PushMessages(log, KEYS).dispatch(message);
     return log;
   }
 

@@ -167,7 +167,7 @@ class BackgroundCommandsTest {
     acquireLocks(10_100);
     Route disconnected = client.routes().get(2);
     disconnected.cut(Duration.ofSeconds(2));
-    var unused = releaseAll();
+    var _ = releaseAll();
     sim.time.advance(Duration.ofSeconds(1));
     long before = disconnected.commandsSent;
     sim.time.advance(Duration.ofSeconds(8));
@@ -180,7 +180,7 @@ class BackgroundCommandsTest {
     acquireLocks(LOCK_COUNT);
     Route disconnected = client.routes().get(2);
     disconnected.cut(Duration.ofSeconds(2));
-    var unused = releaseAll();
+    var _ = releaseAll();
     sim.time.advance(Duration.ofSeconds(1));
     disconnected.peakInFlight = 0;
     long before = disconnected.commandsSent;
@@ -196,7 +196,7 @@ class BackgroundCommandsTest {
     acquireLocks(1);
     client.routes().forEach(route -> route.cut(Duration.ofSeconds(12)));
     for (int i = 0; i < LOCK_COUNT; i++) {
-      var unused = client.locks().lock("call-" + i).acquireAsync(Duration.ZERO);
+      var _ = client.locks().lock("call-" + i).acquireAsync(Duration.ZERO);
       sim.time.advance(Duration.ofMillis(2));
     }
     sim.time.advance(Duration.ofSeconds(7));
@@ -215,7 +215,7 @@ class BackgroundCommandsTest {
         leases.stream().map(lease -> client.locks().lock(lease.name()).acquireAsync(TTL)).toList();
     sim.time.advance(Duration.ofSeconds(1));
     slowDown(2 * SLOW_LINK_BYTES_PER_SECOND);
-    var unused = releaseAll();
+    var _ = releaseAll();
     sim.time.advance(Duration.ofSeconds(6));
     assertThat(waiters.stream().filter(CompletableFuture::isDone).map(CompletableFuture::join))
         .hasSize(600);

@@ -167,7 +167,7 @@ class CrashSimulationTest {
 
   private static void assertKept(Scenario scenario, Set<Rule> rules) {
     if (REPLAY_SEED != null) {
-      var unused = assertKept(REPLAY_SEED, scenario, rules);
+      var _ = assertKept(REPLAY_SEED, scenario, rules);
       return;
     }
     Set<String> missing = new TreeSet<>(Set.of("exclusive", "read", "permits", "lease time"));

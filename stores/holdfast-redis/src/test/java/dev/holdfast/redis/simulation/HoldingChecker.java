@@ -56,7 +56,7 @@ final class HoldingChecker {
         // The grant of a crashed process can arrive after that of its successor.
         boolean late = holding.process().number < other.process().number;
         rivals
-            .computeIfAbsent(late ? holding : other, unused -> new ArrayList<>())
+            .computeIfAbsent(late ? holding : other, _ -> new ArrayList<>())
             .add(late ? other : holding);
       }
     }

@@ -151,7 +151,7 @@ final class MixedWorkload {
             resource,
             PermitsChange.Action.SET,
             HoldingChecker.PERMIT_COUNT);
-    var unused =
+    var _ =
         services.session(resource).thenCompose(session -> session.store().changePermits(change));
   }
 
@@ -190,7 +190,7 @@ final class MixedWorkload {
     prolonged.add(holding);
     for (Client client : sim.clients) {
       if (!client.equals(holding.client())) {
-        var unused = acquireAndRelease(client, holding.name());
+        var _ = acquireAndRelease(client, holding.name());
       }
     }
     return Optional.of(holding);
@@ -209,7 +209,7 @@ final class MixedWorkload {
     if (holding.isHeld()) {
       Duration leaseTime = randomLeaseTime();
       sim.log("extending by " + leaseTime + ": " + holding);
-      var unused = LeaseExtension.start(holding.lease(), leaseTime);
+      var _ = LeaseExtension.start(holding.lease(), leaseTime);
       extendNearTheEnd(holding, leaseTime);
     }
   }

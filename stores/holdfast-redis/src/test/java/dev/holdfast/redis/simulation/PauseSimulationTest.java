@@ -63,7 +63,7 @@ class PauseSimulationTest {
 
   private List<Lease> startAndHold(String options, Duration ttl, int count) {
     start(options, ttl);
-    var unused = result(rival.locks().lock("own").acquireAsync(LIMIT));
+    var _ = result(rival.locks().lock("own").acquireAsync(LIMIT));
     var calls =
         IntStream.range(0, count)
             .mapToObj(i -> holder.locks().lock("n" + i).acquireAsync(LIMIT))
@@ -103,7 +103,7 @@ class PauseSimulationTest {
 
   private Duration untilRivalAcquires() {
     long startNanos = sim.time.elapsedNanos();
-    var unused = result(rival.locks().lock("free").acquireAsync(LIMIT));
+    var _ = result(rival.locks().lock("free").acquireAsync(LIMIT));
     return Duration.ofNanos(sim.time.elapsedNanos() - startNanos);
   }
 
@@ -122,7 +122,7 @@ class PauseSimulationTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void youngServerWithAStaleSnapshot_awaitsAHolderThatItLacks(boolean followed) {
-    var unused = startAndHold("longestTtl=30s", ofSeconds(30), 0);
+    var _ = startAndHold("longestTtl=30s", ofSeconds(30), 0);
     String snapshot = server.copyData();
     Client absent = sim.connect("redis", "longestTtl=30s", ofSeconds(30));
     Lease lease = result(absent.locks().lock("free").acquireAsync(LIMIT));
@@ -191,7 +191,7 @@ class PauseSimulationTest {
   void extendedLease_survivesASecondCrash_andStillExcludesTheRival() {
     var unusedLeases = startAndHold("longestTtl=30s", ofSeconds(30), 0);
     Lease lease = result(holder.locks().lock("n").leaseTime(ofSeconds(10)).acquireAsync(LIMIT));
-    var unused = LeaseExtension.start(Holding.of(holder, lease).lease(), ofSeconds(90));
+    var _ = LeaseExtension.start(Holding.of(holder, lease).lease(), ofSeconds(90));
     sim.time.advance(ofSeconds(1));
     restartEmpty();
     runUntil(this::isHolderAttached);

@@ -34,7 +34,7 @@ final class Pipe {
   private void scheduleNextDelivery() {
     if (!scheduled && !messages.isEmpty()) {
       scheduled = true;
-      var unused = route.time.schedule(this::deliver, untilNextNanos());
+      var _ = route.time.schedule(this::deliver, untilNextNanos());
     }
   }
 

@@ -331,7 +331,7 @@ class ReclaimTest extends NativeScenario {
   }
 
   private void extend(Lease lease, Duration time) {
-    var unused = LeaseExtension.start(Holding.of(holder, lease).lease(), time);
+    var _ = LeaseExtension.start(Holding.of(holder, lease).lease(), time);
     sim.time.advance(ofMillis(100));
   }
 

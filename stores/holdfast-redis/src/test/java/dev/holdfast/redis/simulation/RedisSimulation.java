@@ -161,7 +161,7 @@ final class RedisSimulation implements AutoCloseable {
   }
 
   void schedule(Duration delay, Runnable task) {
-    var unused = time.schedule(task, delay.toNanos());
+    var _ = time.schedule(task, delay.toNanos());
   }
 
   /** Schedules a task again and again during the coming period, at random intervals. */

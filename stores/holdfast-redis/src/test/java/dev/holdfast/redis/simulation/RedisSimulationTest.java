@@ -56,7 +56,7 @@ class RedisSimulationTest {
   private static void runAll(int seeds, LongFunction<Workload> simulation) {
     Long replaySeed = Long.getLong("seed");
     if (replaySeed != null) {
-      var unused = simulation.apply(replaySeed);
+      var _ = simulation.apply(replaySeed);
       return;
     }
     int grants = 0;

@@ -95,7 +95,7 @@ public final class Route {
             connected.complete(connection.asLettuceConnection());
           }
         };
-    var unused = time.schedule(handshake, 2 * latencyNanos());
+    var _ = time.schedule(handshake, 2 * latencyNanos());
     return connected;
   }
 

@@ -169,7 +169,7 @@ final class SimulatedConnection implements InvocationHandler {
                 command,
                 SHORT_MESSAGE_BYTES,
                 () -> route.execute("WAIT", () -> lagNanos <= timeoutNanos ? 1L : 0L));
-    var unused = route.time.schedule(acknowledge, Math.min(lagNanos, timeoutNanos));
+    var _ = route.time.schedule(acknowledge, Math.min(lagNanos, timeoutNanos));
     return command;
   }
 

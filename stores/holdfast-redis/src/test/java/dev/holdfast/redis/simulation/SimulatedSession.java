@@ -155,7 +155,7 @@ final class SimulatedSession {
   }
 
   void closeStore() {
-    var unused = store.close();
+    var _ = store.close();
     time.advance(ofSeconds(5));
   }
 }

@@ -199,7 +199,7 @@ final class FaultyConnection {
               .schedule(
                   () -> onTimeout(type, lockName, callSocket, response),
                   effectiveTimeout.toNanos());
-      var unused =
+      var _ =
           response.whenComplete((result, failure) -> onCompleted(callSocket, callId, timer));
       if (fault.requestArrives()) {
         callSocket.sendToStore(

@@ -57,6 +57,7 @@ final class CrossClientMultiLockContract {
   }
 
   @Test
+  @SuppressWarnings("ReferenceEquality")
   void busyMember_leavesTheOthersFree_inEitherOrder() throws Exception {
     TestThread holder = fixture.thread();
     for (DistributedLock busy : List.of(first, second)) {
@@ -73,6 +74,7 @@ final class CrossClientMultiLockContract {
   }
 
   @Test
+  @SuppressWarnings("ReferenceEquality")
   void whileWaitingForOneMember_theOthersAreHeldOnlyBriefly() throws Exception {
     TestThread holder = fixture.thread();
     for (DistributedLock busy : List.of(first, second)) {

@@ -78,7 +78,7 @@ final class ForceUnlockContract {
     assertThat(lock.forceUnlock()).isFalse();
     assertThat(read.forceUnlock()).isTrue();
     await("the losses").until(() -> !local.isHeld() && !remote.isHeld());
-    try (Lease unused = otherClientLock.acquire(LONG)) {
+    try (Lease _ = otherClientLock.acquire(LONG)) {
       assertThat(read.forceUnlock()).isFalse();
     }
   }

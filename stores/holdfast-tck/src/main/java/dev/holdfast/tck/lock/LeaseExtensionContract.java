@@ -115,7 +115,7 @@ final class LeaseExtensionContract {
     network.faults().dropCalls(call -> call == CallType.RELEASE);
     long startNanos = System.nanoTime();
     assertThat(lock.tryLock(0, 4, SECONDS)).isTrue();
-    try (Lease unused = waiter.get()) {
+    try (Lease _ = waiter.get()) {
       assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(PAST_OUTER);
       assertThat(lock.isHeldByCurrentThread()).isFalse();
     } finally {
@@ -148,7 +148,7 @@ final class LeaseExtensionContract {
     try {
       lock.lock(10, MINUTES);
     } catch (StoreUnavailableException unconfirmed) {
-      try (Lease unused = other.lock(name).acquire(LONG)) {
+      try (Lease _ = other.lock(name).acquire(LONG)) {
         assertThat(lock.isHeldByCurrentThread()).isFalse();
       }
       return;

@@ -98,7 +98,7 @@ final class MultiLockContentionContract {
     CompletableFuture<Boolean> waiting =
         waiter.submit(() -> multiLock.tryLock(2, 1, TimeUnit.MINUTES));
     waiter.awaitBlocked();
-    long id = waiter.javaThread().getId();
+    long id = waiter.javaThread().threadId();
     AtomicLong parks = new AtomicLong();
     await("the waiter to stay parked without waking")
         .during(Duration.ofSeconds(2))

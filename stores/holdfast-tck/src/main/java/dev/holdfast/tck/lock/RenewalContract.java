@@ -89,7 +89,7 @@ final class RenewalContract {
     if (lease.isHeld()) {
       assertThat(acquired).isFalse();
       // Release asynchronously, because the lease may expire before the response arrives.
-      var unused = lease.closeAfter(Duration.ZERO);
+      var _ = lease.closeAfter(Duration.ZERO);
     } else {
       assertThat(Duration.ofNanos(deadlineNanos.get() - System.nanoTime()))
           .as("time left when the lease was lost")

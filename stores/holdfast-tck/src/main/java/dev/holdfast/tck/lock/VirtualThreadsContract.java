@@ -18,10 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Locks owned by virtual threads, on a JVM that has them. */
+/** Locks owned by virtual threads. */
 @ExtendWith(ContractExtension.class)
-@EnabledForJreRange(minVersion = 21, disabledReason = "Needs virtual threads")
-@Tag("virtual-threads")
 final class VirtualThreadsContract {
 
   private static final int THREADS = 500;
@@ -33,17 +31,10 @@ final class VirtualThreadsContract {
     this.fixture = fixture;
   }
 
-  /** Uses reflection, because the library is compiled for Java 17. */
-  private static ThreadFactory virtualThreads() throws ReflectiveOperationException {
-    Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
-    return (ThreadFactory)
-        Class.forName("java.lang.Thread$Builder").getMethod("factory").invoke(builder);
-  }
-
   @Test
   void manyVirtualThreads_excludeEachOther_andUnlockWhatTheyLocked() throws Exception {
     LockClient client = fixture.client();
-    ThreadFactory factory = virtualThreads();
+    ThreadFactory factory = Thread.ofVirtual().factory();
     AtomicInteger[] holders = new AtomicInteger[NAMES];
     List<CompletableFuture<Integer>> runs = new ArrayList<>();
     for (int i = 0; i < NAMES; i++) {
@@ -76,7 +67,7 @@ final class VirtualThreadsContract {
   void lockOfATerminatedThread_isNotInheritedByNewThreads() throws Exception {
     LockClient client = fixture.client();
     DistributedLock lock = client.lock(fixture.name()).leaseTime(Duration.ofSeconds(3));
-    ThreadFactory factory = virtualThreads();
+    ThreadFactory factory = Thread.ofVirtual().factory();
     Thread terminatedOwner = factory.newThread(lock::lock);
     terminatedOwner.start();
     terminatedOwner.join();

@@ -56,7 +56,7 @@ final class FloorContract {
   void raise_appliesToConnectedAndNewClients_andToUsedAndUnusedNames() throws Exception {
     LockClient connected = fixture.client();
     for (int i = 0; i < NAMES; i++) {
-      var unused = nextToken(connected, fixture.name() + i);
+      var _ = nextToken(connected, fixture.name() + i);
     }
 
     long floor = leap(fixture.client());
@@ -224,7 +224,7 @@ final class FloorContract {
     TestRequest holder = fixture.session().request();
     long sequence = holder.assertGranted().sequence();
     assertThat(sequence).isGreaterThan(floor);
-    var unused = leap(operator);
+    var _ = leap(operator);
 
     assertThat(operator.inspect().holders())
         .singleElement()

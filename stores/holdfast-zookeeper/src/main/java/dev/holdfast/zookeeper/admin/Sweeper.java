@@ -52,7 +52,7 @@ public final class Sweeper {
           scheduler.schedule(
               () -> {
                 schedule(bucket + 1);
-                var unused =
+                var _ =
                     session
                         .get()
                         .map(calls -> sweep(calls, HexFormat.of().toHexDigits((byte) bucket)));

@@ -22,6 +22,7 @@ final class Deadlines {
   private record Pending(String path, long sentNanos, long deadlineNanos, boolean needsTest) {}
 
   private final StoreContext context;
+  @SuppressWarnings("UndefinedEquals") // A CompletableFuture equals only itself.
   private final Map<CompletableFuture<?>, Pending> pending = new ConcurrentHashMap<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final long timeoutNanos;
@@ -78,7 +79,7 @@ final class Deadlines {
 
   private void schedule() {
     if (scheduled.compareAndSet(false, true)) {
-      var unused = context.scheduler().schedule(this::check, PERIOD_NANOS);
+      var _ = context.scheduler().schedule(this::check, PERIOD_NANOS);
     }
   }
 

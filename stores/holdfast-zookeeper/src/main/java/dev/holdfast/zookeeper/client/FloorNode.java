@@ -40,7 +40,7 @@ public final class FloorNode extends SequenceFloor {
 
   /** Fills the cache if it is empty, so that the read shares a round trip with the next request. */
   public void prefetch() {
-    var unused = read();
+    var _ = read();
   }
 
   @Override

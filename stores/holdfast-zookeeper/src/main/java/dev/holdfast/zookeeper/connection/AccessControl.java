@@ -82,7 +82,7 @@ final class AccessControl {
     client.getACL(
         "/",
         null,
-        (code, path, unused, entries, stat) -> {
+        (code, path, _, entries, stat) -> {
           if (code == Code.OK.intValue()) {
             result.complete(entries);
           } else if (code == Code.NONODE.intValue()) {

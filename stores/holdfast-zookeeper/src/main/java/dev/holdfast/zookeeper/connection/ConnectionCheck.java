@@ -54,7 +54,7 @@ final class ConnectionCheck {
         state.get() == State.TIMED_OUT && test.isDone() && !test.isCompletedExceptionally();
     test.cancel(false);
     if (servers.size() == 1 && !justAnswered && !silent) {
-      var unused =
+      var _ =
           connector.withServer(
               servers,
               connector.errors(),
@@ -80,7 +80,7 @@ final class ConnectionCheck {
     if (before != State.LATE || test.isCompletedExceptionally()) {
       startTest(ttl);
     }
-    var unused =
+    var _ =
         test.whenComplete((session, failure) -> {
           if (state.get() == State.TIMED_OUT
               && (failure == null || failure instanceof StoreRefusedException)) {
@@ -96,6 +96,6 @@ final class ConnectionCheck {
     test =
         connector.open(
             others.isEmpty() ? servers : others, connector.errors(), ttl, event -> {}, reply -> {});
-    var unused = test.thenCompose(SessionHandle::close);
+    var _ = test.thenCompose(SessionHandle::close);
   }
 }

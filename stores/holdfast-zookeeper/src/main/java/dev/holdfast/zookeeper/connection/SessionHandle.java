@@ -50,7 +50,7 @@ public final class SessionHandle {
 
     /** Waits for the send and event threads, which no factory creates. */
     void awaitThreads() throws InterruptedException {
-      var unused = testableWaitForShutdown(THREAD_WAIT_MILLIS);
+      var _ = testableWaitForShutdown(THREAD_WAIT_MILLIS);
     }
 
     long lastZxid() {
@@ -115,16 +115,17 @@ public final class SessionHandle {
       }
       return;
     }
-    if (state == KeeperState.SyncConnected) {
+    switch (state) {
+case SyncConnected -> {
       connectedAtNanos = clock.getAsLong();
       disconnectedAtNanos = null;
       onActivity();
       connected.complete(null);
-    } else if (state == KeeperState.Disconnected) {
-      onConnectionLoss();
-    } else if (state == KeeperState.AuthFailed) {
-      connected.completeExceptionally(failure(Code.AUTHFAILED, "/", ""));
-    }
+}
+case Disconnected -> onConnectionLoss();
+case AuthFailed -> connected.completeExceptionally(failure(Code.AUTHFAILED, "/", ""));
+default -> {}
+}
     Watcher current = watcher;
     if (current != null) {
       current.process(event);
@@ -295,7 +296,7 @@ public final class SessionHandle {
               // The client reconnects in either case.
             }
             // The send thread notices a closed socket only when it has something to send.
-            client.exists("/", false, (code, path, unused, stat) -> {}, null);
+            client.exists("/", false, (code, path, _, stat) -> {}, null);
           });
     }
   }

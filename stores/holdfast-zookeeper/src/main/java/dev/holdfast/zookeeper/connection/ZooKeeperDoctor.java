@@ -97,7 +97,7 @@ final class ZooKeeperDoctor {
         .zk()
         .sync(
             "/",
-            (code, path, unused) -> {
+            (code, path, _) -> {
               timer.cancel();
               if (code == Code.OK.intValue()) {
                 result.complete(null);

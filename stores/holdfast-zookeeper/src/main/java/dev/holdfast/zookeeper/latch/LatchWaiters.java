@@ -162,7 +162,7 @@ public final class LatchWaiters implements Watcher {
     for (RequestId id : byMarker.getOrDefault(event.getPath(), Set.of())) {
       Registration registration = registrations.get(id);
       if (registration != null && registration.markerPath().equals(event.getPath())) {
-        var unused =
+        var _ =
             calls.runInBackground(deadlineNanos ->
                 determineOutcome(registration, event, deadlineNanos)
                     .thenCompose(end -> deliver(id, registration, end)));

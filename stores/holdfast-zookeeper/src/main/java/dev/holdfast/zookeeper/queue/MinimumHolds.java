@@ -142,7 +142,7 @@ public final class MinimumHolds {
                     () -> {
                       cleanups.remove(id);
                       if (calls.clock().hasPassed(end)) {
-                        var unused =
+                        var _ =
                             calls.runInBackground(deadlineNanos ->
                                 new QueueReader(calls, resource, deadlineNanos)
                                     .deleteExpiredMinimumHolds());

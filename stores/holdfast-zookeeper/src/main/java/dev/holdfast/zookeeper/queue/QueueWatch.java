@@ -274,7 +274,7 @@ final class QueueWatch {
                     ? completedFuture(Optional.empty())
                     : calls.get(path, watcher, deadlineNanos));
     watchedReads.put(path, read);
-    var unused =
+    var _ =
         read.whenComplete((node, failure) ->
             serial.run(() -> {
               if (failure != null) {
@@ -327,7 +327,7 @@ final class QueueWatch {
         resource.kind() == ResourceKind.SEMAPHORE
             ? Optional.of(calls.paths().permits(resource))
             : Optional.empty();
-    var unused =
+    var _ =
         calls
             .runInBackground(
                 deadlineNanos -> calls.findExisting(probe.nodes(), permits, deadlineNanos))
@@ -369,7 +369,7 @@ final class QueueWatch {
         isLong
             ? longListings.submit(() -> read(loadedNodes, calls.deadline() + extraTimeoutNanos))
             : calls.runInBackground(deadlineNanos -> read(loadedNodes, deadlineNanos));
-    var unused =
+    var _ =
         read.exceptionally(failure -> Optional.empty())
             .thenAccept(result -> serial.run(() -> onListed(result, expected)));
   }

@@ -272,7 +272,7 @@ public final class ZooKeeperEntryStore implements EntryStore {
               holder.id().value(),
               SessionCalls.ANY_VERSION);
       // If the notification fails, the waiter's next poll sends it again.
-      var unused =
+      var _ =
           calls.runInBackground(deadlineNanos -> {
             pendingNotifications.remove(holder.id());
             return calls.multi(List.of(write), deadlineNanos);

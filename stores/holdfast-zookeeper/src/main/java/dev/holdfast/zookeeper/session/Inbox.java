@@ -58,7 +58,7 @@ final class Inbox implements Watcher {
   }
 
   private void read(String path) {
-    var unused =
+    var _ =
         calls
             .get(path, this, calls.deadline())
             .whenComplete((node, failure) -> {

@@ -65,7 +65,7 @@ public final class Sessions {
             register(calls)
                 .handle((zxid, failure) -> {
                   if (failure != null) {
-                    var unused = calls.handle().close();
+                    var _ = calls.handle().close();
                     throw registrationFailed(calls, failure);
                   }
                   consecutiveExpiries.set(0);
@@ -162,7 +162,7 @@ public final class Sessions {
     if (spare == null
         || (spare.isDone()
             && (spare.isCompletedExceptionally() || !isAlive(Futures.resultOf(spare))))) {
-      var unused = closeSpare();
+      var _ = closeSpare();
       spare = connector.open(SPARE_TIMEOUT, event -> {}).thenApply(createCalls);
     }
     spareUsers++;
@@ -176,7 +176,7 @@ public final class Sessions {
 
   private synchronized void closeIdleSpare() {
     if (spareUsers == 0 && !open.isEmpty()) {
-      var unused = closeSpare();
+      var _ = closeSpare();
     }
   }
 

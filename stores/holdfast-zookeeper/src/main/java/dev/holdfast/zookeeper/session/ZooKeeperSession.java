@@ -143,7 +143,7 @@ public final class ZooKeeperSession extends OrderedSession {
   private void expireIdle() {
     closing = true;
     expire();
-    var unused = calls.handle().close();
+    var _ = calls.handle().close();
   }
 
   @Override
@@ -292,7 +292,7 @@ public final class ZooKeeperSession extends OrderedSession {
 
   /** Stops all activity and leaves the session to time out. */
   void abandon() {
-    var unused = closeWith(() -> completedFuture(null));
+    var _ = closeWith(() -> completedFuture(null));
   }
 
   @Override
@@ -317,7 +317,7 @@ public final class ZooKeeperSession extends OrderedSession {
     minimumHolds.close();
     sessions.onEnded(this);
     if (!closing) {
-      var unused = calls.handle().abandon();
+      var _ = calls.handle().abandon();
     }
   }
 }

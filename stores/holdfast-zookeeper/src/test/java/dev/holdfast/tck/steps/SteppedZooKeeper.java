@@ -49,7 +49,7 @@ final class SteppedZooKeeper implements SteppedServer {
 
   @Override
   public LockStore interceptedStore(StoreContext context, Supplier<StepFault> faults) {
-    var unused =
+    var _ =
         threads.submit(() -> {
           while (true) {
             connect(relay.accept(), faults);
@@ -105,7 +105,7 @@ final class SteppedZooKeeper implements SteppedServer {
 
   @SuppressWarnings("ByteBufferBackingArray") // Every buffer is from packetOf.
   private void forward(Socket from, Socket to, UnaryOperator<ByteBuffer> edit) {
-    var unused =
+    var _ =
         threads.submit(() -> {
           // Ends with an exception when either side disconnects.
           try (from;

@@ -24,7 +24,7 @@ record ThreadUsage(String group, long cpuNanos, long allocatedBytes) {
     return new ThreadUsage(
         groupOf(Thread.currentThread().getName()),
         THREADS.getCurrentThreadCpuTime(),
-        THREADS.getThreadAllocatedBytes(Thread.currentThread().getId()));
+        THREADS.getThreadAllocatedBytes(Thread.currentThread().threadId()));
   }
 
   /** The usage of all live Java threads, by thread id. */

@@ -98,7 +98,7 @@ public final class DelayProxy implements AutoCloseable {
   /** The proxy's work since it started. */
   public ProxyUsage usage() {
     ThreadMXBean bean = ManagementFactory.getThreadMXBean();
-    return line.usage(threads.stream().mapToLong(t -> bean.getThreadCpuTime(t.getId())).sum());
+    return line.usage(threads.stream().mapToLong(t -> bean.getThreadCpuTime(t.threadId())).sum());
   }
 
   /**

@@ -69,7 +69,7 @@ final class CrowdRun {
   /** Also removes the members from the list. */
   private static void leaveTogether(List<Partitions> members) {
     members.forEach(member -> {
-      var unused = member.closeAsync();
+      var _ = member.closeAsync();
     });
     members.forEach(Partitions::close);
     members.clear();

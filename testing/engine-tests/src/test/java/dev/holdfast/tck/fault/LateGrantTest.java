@@ -129,7 +129,7 @@ class LateGrantTest {
 
     assertThat(time.runUntil(pending::isDone, LONG)).isTrue();
     assertThat(rival).isCompleted();
-    var unused = rival.join().closeAsync();
+    var _ = rival.join().closeAsync();
     assertNotAcquired(pending);
   }
 

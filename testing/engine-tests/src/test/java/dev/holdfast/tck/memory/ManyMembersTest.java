@@ -125,7 +125,7 @@ class ManyMembersTest {
   @Test
   void busyLastMember_timeoutAndCancellation_leaveNoneHeld() throws Exception {
     DistributedLock lock = all(client, SIZE);
-    try (Lease unused = other.lock(name(SIZE - 1)).acquire(WAIT)) {
+    try (Lease _ = other.lock(name(SIZE - 1)).acquire(WAIT)) {
       assertThat(lock.tryLock()).isFalse();
       assertThat(lock.tryLock(Duration.ofMillis(50))).isFalse();
       all(other, SIZE - 1).acquire(Duration.ZERO).close();

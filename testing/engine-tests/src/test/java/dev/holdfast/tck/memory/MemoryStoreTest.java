@@ -57,7 +57,7 @@ class MemoryStoreTest {
       VirtualSession b = new VirtualSession(seededTime, "memory://order-" + seed, "b");
       a.send("a1");
       List<String> order = new ArrayList<>();
-      var unused =
+      var _ =
           b.session
               .request(request("b1"))
               .thenAccept(

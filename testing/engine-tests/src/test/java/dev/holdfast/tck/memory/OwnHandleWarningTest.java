@@ -52,7 +52,7 @@ class OwnHandleWarningTest {
     lock.acquire(LONG).close();
 
     assertThat(closing).succeedsWithin(LONG);
-    try (Lease unused = lock.tryAcquire(Duration.ZERO).orElseThrow()) {
+    try (Lease _ = lock.tryAcquire(Duration.ZERO).orElseThrow()) {
       assertThat(lock.tryAcquire(Duration.ZERO)).isEmpty();
     }
     assertThat(log.messages()).isEmpty();

@@ -65,7 +65,7 @@ class CloseAfterTest {
   }
 
   private void advance(Duration duration) {
-    boolean unused = time.runUntil(() -> false, duration);
+    boolean _ = time.runUntil(() -> false, duration);
   }
 
   @AfterEach

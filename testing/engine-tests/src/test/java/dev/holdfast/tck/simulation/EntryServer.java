@@ -111,7 +111,7 @@ final class EntryServer implements SimulatedStore {
 
   private void send(String client, boolean inOrder, Runnable message) {
     if (client.equals("operator")) {
-      var unused = time.schedule(message, 0);
+      var _ = time.schedule(message, 0);
     } else if (random.nextDouble() >= notificationLossRate
         && time.elapsedNanos() >= partitionedUntilNanos.getOrDefault(client, 0L)) {
       long nowNanos = time.elapsedNanos();
@@ -120,7 +120,7 @@ final class EntryServer implements SimulatedStore {
         arrivalNanos =
             lastArrivalNanos.merge(client, arrivalNanos, (last, next) -> Math.max(last + 1, next));
       }
-      var unused = time.schedule(message, arrivalNanos - nowNanos);
+      var _ = time.schedule(message, arrivalNanos - nowNanos);
     }
   }
 

@@ -54,6 +54,7 @@ final class LatchSimulation {
   private final VirtualTime time;
   private final MemorySpaceView storeState;
   private final List<SimulatedLatchClient> clients = new ArrayList<>();
+  @SuppressWarnings("UndefinedEquals") // A CompletableFuture equals only itself.
   private final Map<CompletableFuture<?>, String> futures = new LinkedHashMap<>();
   private final boolean verbose;
   private @Nullable Round currentRound;
@@ -251,7 +252,7 @@ final class LatchSimulation {
 
   private void track(CompletableFuture<?> future, String action) {
     futures.put(future, action);
-    var unused =
+    var _ =
         future.whenComplete((done, failure) -> {
           if (failure != null && failure.getCause() instanceof AssertionError violation) {
             schedule(
@@ -264,7 +265,7 @@ final class LatchSimulation {
   }
 
   private void schedule(Duration delay, Runnable action) {
-    var unused = time.schedule(action, delay.toNanos());
+    var _ = time.schedule(action, delay.toNanos());
   }
 
   private void trace(Supplier<String> event) {

@@ -310,6 +310,6 @@ class RoundTripsTest {
   }
 
   private void advance(Duration duration) {
-    boolean unused = time.runUntil(() -> false, duration);
+    boolean _ = time.runUntil(() -> false, duration);
   }
 }

@@ -176,6 +176,6 @@ class SharedGrantTest {
   }
 
   private void advance(Duration duration) {
-    boolean unused = time.runUntil(() -> false, duration);
+    boolean _ = time.runUntil(() -> false, duration);
   }
 }

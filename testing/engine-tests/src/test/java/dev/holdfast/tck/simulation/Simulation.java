@@ -74,6 +74,7 @@ final class Simulation {
   private final SimulatedStore store;
   private final InvariantChecker checker;
   private final List<SimulatedClient> clients = new ArrayList<>();
+  @SuppressWarnings("UndefinedEquals") // A CompletableFuture equals only itself.
   private final Map<CompletableFuture<?>, String> futures = new LinkedHashMap<>();
   private final int lockCount;
   private final boolean verbose;
@@ -165,7 +166,7 @@ final class Simulation {
   private void changePermits(Action action, int number) {
     if (operator != null) {
       RequestId id = new RequestId("operator-" + permitChanges++);
-      var unused = operator.session.changePermits(new PermitsChange(id, SEMAPHORE, action, number));
+      var _ = operator.session.changePermits(new PermitsChange(id, SEMAPHORE, action, number));
     }
   }
 
@@ -225,7 +226,7 @@ final class Simulation {
             List<FakeOrderedSession> sessions = List.copyOf(server.sessions.values());
             if (!sessions.isEmpty()) {
               SequenceFloor floor = sessions.get(randomInt(sessions.size())).entries.floor();
-              var unused = floor.raise(server.highestSequence() + randomInt(10));
+              var _ = floor.raise(server.highestSequence() + randomInt(10));
             }
           });
     }
@@ -263,7 +264,7 @@ final class Simulation {
   }
 
   private void advanceAndCheck(Duration duration) {
-    boolean unused =
+    boolean _ =
         time.runUntil(
             () -> {
               checker.check();
@@ -310,7 +311,7 @@ final class Simulation {
   }
 
   void schedule(Duration delay, Runnable action) {
-    var unused = time.schedule(action, delay.toNanos());
+    var _ = time.schedule(action, delay.toNanos());
   }
 
   void trace(Supplier<String> event) {

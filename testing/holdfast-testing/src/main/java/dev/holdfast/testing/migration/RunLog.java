@@ -62,7 +62,7 @@ public final class RunLog {
       CompletionService<Boolean> loops = new ExecutorCompletionService<>(threads);
       Phaser rounds = new Phaser(instances.length);
       for (Instance instance : instances) {
-        var unused = loops.submit(() -> loop(instance, rounds));
+        var _ = loops.submit(() -> loop(instance, rounds));
       }
       for (int i = 0; i < instances.length; i++) {
         loops.take().get();

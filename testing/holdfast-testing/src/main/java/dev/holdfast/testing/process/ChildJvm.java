@@ -45,7 +45,6 @@ public final class ChildJvm {
   private final List<String> arguments;
   private final List<String> options = new ArrayList<>();
   private final Map<String, String> environment = new HashMap<>();
-  private Path home = Path.of(System.getProperty("java.home"));
   private boolean usesClassArchive;
 
   private ChildJvm(Class<?> main, List<String> arguments) {
@@ -56,12 +55,6 @@ public final class ChildJvm {
   /** Returns a builder for a JVM that runs the given main class. */
   public static ChildJvm of(Class<?> main, String... arguments) {
     return new ChildJvm(main, List.of(arguments));
-  }
-
-  /** Uses another JVM, whose home folder contains {@code bin/java}. */
-  public ChildJvm home(Path javaHome) {
-    home = javaHome;
-    return this;
   }
 
   /** Adds JVM options, such as {@code -Xmx64m}. */
@@ -88,7 +81,7 @@ public final class ChildJvm {
   /** Starts the JVM. It is killed when this JVM exits. */
   public LineProcess start() {
     List<String> command = new ArrayList<>();
-    command.add(home.resolve(Path.of("bin", "java")).toString());
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(SHORT_LIVED);
     command.addAll(options);
     command.addAll(

@@ -144,7 +144,7 @@ public final class ClassArchive {
                 jars)
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("log").toFile());
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         Spawner.start(dump).onExit().thenAccept(ended -> publish(ended, merged, partial));
   }
 

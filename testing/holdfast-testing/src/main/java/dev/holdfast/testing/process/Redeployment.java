@@ -46,7 +46,7 @@ public final class Redeployment {
     List<String> shared = arguments[1].isEmpty() ? List.of() : List.of(arguments[1].split(",", -1));
     if (!shared.isEmpty()) {
       // Loads the drivers, as a container does when it starts.
-      var unused = DriverManager.getDrivers();
+      var _ = DriverManager.getDrivers();
     }
     List<WeakReference<ClassLoader>> loaders = new ArrayList<>();
     for (int i = 0; i < DEPLOYMENTS; i++) {

@@ -152,10 +152,8 @@ public enum DatabaseProgram {
       return Stream.concat(common, Stream.of(options)).toList();
     }
 
-    /**
-     * The server runs as the current user, because MySQL is installed in that user's cache folder,
-     * which other users may not be able to read.
-     */
+    // The server runs as the current user, because MySQL is installed in that user's cache folder,
+    // which other users may not be able to read.
     @Override
     boolean runsUnprivileged() {
       return false;

@@ -129,9 +129,8 @@ final class MavenLog {
     Build build = builds.computeIfAbsent(module, name -> new Build(name, elapsed.get()));
     buildByThread.put(thread, build);
     build.startGoal(elapsed.get(), goal.contains("surefire"));
-    // A parent POM gets no line. It runs neither, except for the execution that it declares.
-    if (execution.equals("default-resources")
-        || (goal.contains("surefire") && !execution.equals("virtual-threads"))) {
+    // A parent POM gets no line. It runs neither of these.
+    if (execution.equals("default-resources") || goal.contains("surefire")) {
       running.put(module, build);
     }
     // Maven does not log the end of a module, so dev/test runs this goal last in each.

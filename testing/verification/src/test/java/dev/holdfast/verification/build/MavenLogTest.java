@@ -68,7 +68,7 @@ class MavenLogTest {
         List.of(
             "[two] [INFO] --- maven-surefire-plugin:3.6.1:test (default-test) @ redis ---",
             "[one] [INFO] --- enforcer:3.7.0:display-info (default-cli) @ core ---",
-            "[two] [INFO] --- maven-surefire-plugin:3.6.1:test (virtual-threads) @ redis ---",
+            "[two] [INFO] --- maven-surefire-plugin:3.6.1:test (other-line) @ redis ---",
             "[two] [INFO] --- maven-jar-plugin:3.5.1:jar (default-jar) @ redis ---",
             "[two] [INFO] --- enforcer:3.7.0:display-info (default-cli) @ redis ---")) {
       now = now.plusSeconds(10);

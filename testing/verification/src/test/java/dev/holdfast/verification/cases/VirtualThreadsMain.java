@@ -11,7 +11,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * The child process of {@code VirtualThreadsTest}: locks from many virtual threads and prints the
- * number of failed checks. It starts the threads by reflection, so that it compiles for Java 17.
+ * number of failed checks.
  */
 // Closing the client releases whatever a failed test still holds.
 @SuppressWarnings("LockNotBeforeTry")
@@ -38,16 +38,11 @@ final class VirtualThreadsMain {
     }
   }
 
-  private static Thread startVirtualThread(Runnable task) throws ReflectiveOperationException {
-    Method method = Thread.class.getMethod("startVirtualThread", Runnable.class);
-    return (Thread) method.invoke(null, task);
-  }
-
   private void lockAndUnlock() throws Exception {
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < THREADS; i++) {
       int name = i % NAMES;
-      threads.add(startVirtualThread(() -> work(name)));
+      threads.add(Thread.startVirtualThread(() -> work(name)));
     }
     for (Thread thread : threads) {
       thread.join();
@@ -76,11 +71,11 @@ final class VirtualThreadsMain {
    * Checks that no later thread becomes the owner of a lock whose thread ended without unlocking.
    */
   private void checkOwnershipIsNotInherited() throws Exception {
-    startVirtualThread(() -> client.lock("left").lock()).join();
+    Thread.startVirtualThread(() -> client.lock("left").lock()).join();
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < LATER_THREADS; i++) {
       threads.add(
-          startVirtualThread(() -> {
+          Thread.startVirtualThread(() -> {
             DistributedLock lock = client.lock("left");
             if (lock.isHeldByCurrentThread() || lock.tryLock()) {
               failures.incrementAndGet();

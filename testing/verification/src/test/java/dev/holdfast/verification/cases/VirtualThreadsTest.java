@@ -3,7 +3,6 @@ package dev.holdfast.verification.cases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.process.ChildJvm;
-import dev.holdfast.testing.process.Jdks;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.RedisServer;
 import java.nio.file.Path;
@@ -20,10 +19,9 @@ class VirtualThreadsTest {
 
   @Test
   void virtualThreads_ownTheirLocks() {
-    Path home = Jdks.withVirtualThreads();
     try (RedisServer server = RedisServer.start();
         LineProcess child =
-            ChildJvm.of(VirtualThreadsMain.class, server.uri()).home(home).start()) {
+            ChildJvm.of(VirtualThreadsMain.class, server.uri()).start()) {
       assertThat(child.await("failures ", Duration.ofSeconds(100))).isEqualTo("failures 0");
       assertThat(child.awaitExit(Duration.ofSeconds(10))).isZero();
     }

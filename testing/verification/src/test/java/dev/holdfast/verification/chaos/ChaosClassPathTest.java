@@ -28,7 +28,7 @@ class ChaosClassPathTest {
             .findFirst()
             .orElseThrow();
     String[] arguments = {
-      "--multi-release", "17", "--missing-deps", "-cp", classPath, "target/classes", testingModule
+      "--multi-release", "25", "--missing-deps", "-cp", classPath, "target/classes", testingModule
     };
     StringWriter report = new StringWriter();
     PrintWriter out = new PrintWriter(report, true);

@@ -48,7 +48,7 @@ final class JavaRunner {
   List<String> compile(JavaProgram program, String source) {
     DiagnosticCollector<JavaFileObject> diagnostics = new DiagnosticCollector<>();
     List<String> options =
-        List.of("-d", folder.toString(), "-proc:none", "-parameters", "--release", "17");
+        List.of("-d", folder.toString(), "-proc:none", "-parameters", "--release", "25");
     COMPILER
         .getTask(null, FILES, diagnostics, options, null, List.of(new Source(program, source)))
         .call();

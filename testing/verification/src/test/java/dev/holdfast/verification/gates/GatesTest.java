@@ -41,25 +41,14 @@ class GatesTest {
   @ParameterizedTest
   @EnumSource
   void faultyModule_failsWithTheMessageOfTheViolatedCheck(Gate gate) {
-    assumeTrue(isEnforced(gate), "Not enforced on the compiling JDK; see the root pom.xml.");
-
     assertThat(summaryOf(gate.module())).contains("FAILURE");
     assertThat(sectionOf(gate.module())).contains(gate.message());
-  }
-
-  private static boolean isEnforced(Gate gate) {
-    int compiler = Integer.getInteger("compiling.jdk");
-    return switch (gate) {
-      case NO_WARNING, DOCUMENTED_API -> compiler == 17;
-      case FORMAT -> compiler < 25;
-      default -> true;
-    };
   }
 
   /** A module's line in the reactor summary. */
   private static String summaryOf(String module) {
     return log.lines()
-        .filter(line -> line.startsWith("[INFO] " + module + " ."))
+        .filter(line -> line.contains("] " + module + " ."))
         .findFirst()
         .orElseThrow(() -> new AssertionError("No summary of " + module + " in\n" + log));
   }

@@ -24,10 +24,10 @@ enum Caller {
     void run() throws Exception;
   }
 
-  private Executor executor() throws ReflectiveOperationException {
+  private Executor executor() {
     return this == POOL_WORKER
         ? ForkJoinPool.commonPool()
-        : (Executor) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+        : Executors.newVirtualThreadPerTaskExecutor();
   }
 
   private void run(Work work) throws Exception {
@@ -88,7 +88,7 @@ enum Caller {
   }
 
   /** On a worker, this adds the task to that worker's own queue. */
-  CompletableFuture<Void> start(Work work) throws ReflectiveOperationException {
+  CompletableFuture<Void> start(Work work) {
     return CompletableFuture.runAsync(
         () -> {
           try {

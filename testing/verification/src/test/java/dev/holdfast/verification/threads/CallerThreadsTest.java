@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.LockClient;
 import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.process.ChildJvm;
-import dev.holdfast.testing.process.Jdks;
 import dev.holdfast.testing.process.LineProcess;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -23,8 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs every primitive and Spring's three forms on a pool's worker that has queued tasks, and on
- * virtual threads. It needs a child JVM: with two cores, JDK 17 uses the common pool only if its
- * parallelism is set at the start.
+ * virtual threads. It needs a child JVM: the parallelism of the common pool is set at the start.
  */
 class CallerThreadsTest {
 
@@ -39,31 +37,26 @@ class CallerThreadsTest {
 
   @Test
   void poolWorker_runsNoOtherTaskWhileItWaits() {
-    run(Caller.POOL_WORKER, Store.REDIS, currentJdk());
+    run(Caller.POOL_WORKER, Store.REDIS);
   }
 
   @Tag("slow")
   @ParameterizedTest
   @CsvSource({
-    "POOL_WORKER, REDIS, true",
-    "POOL_WORKER, POSTGRESQL, false",
-    "POOL_WORKER, ETCD, false",
-    "POOL_WORKER, ZOOKEEPER, false",
-    "VIRTUAL_THREAD, REDIS, true",
-    "VIRTUAL_THREAD, POSTGRESQL, true",
-    "VIRTUAL_THREAD, ETCD, true",
-    "VIRTUAL_THREAD, ZOOKEEPER, true"
+    "POOL_WORKER, POSTGRESQL",
+    "POOL_WORKER, ETCD",
+    "POOL_WORKER, ZOOKEEPER",
+    "VIRTUAL_THREAD, REDIS",
+    "VIRTUAL_THREAD, POSTGRESQL",
+    "VIRTUAL_THREAD, ETCD",
+    "VIRTUAL_THREAD, ZOOKEEPER"
   })
-  @CiCases({"POOL_WORKER, REDIS", "POOL_WORKER, POSTGRESQL", "VIRTUAL_THREAD, REDIS"})
-  void otherThreadsAndStores_passTheSameSteps(Caller caller, Store store, boolean newerJdk) {
-    run(caller, store, newerJdk ? Jdks.withVirtualThreads() : currentJdk());
+  @CiCases({"POOL_WORKER, POSTGRESQL", "VIRTUAL_THREAD, REDIS"})
+  void otherThreadsAndStores_passTheSameSteps(Caller caller, Store store) {
+    run(caller, store);
   }
 
-  private static Path currentJdk() {
-    return Path.of(System.getProperty("java.home"));
-  }
-
-  private static void run(Caller caller, Store store, Path jdk) {
+  private static void run(Caller caller, Store store) {
     try (DatabaseServer database = DatabaseServer.start(DatabaseProgram.POSTGRESQL);
         RedisServer redis = store == Store.REDIS ? RedisServer.start() : null;
         EtcdServer etcd = store == Store.ETCD ? EtcdServer.start() : null;
@@ -77,7 +70,6 @@ class CallerThreadsTest {
           };
       try (LineProcess child =
           ChildJvm.of(Main.class, caller.name(), uri + OPTIONS, database.jdbcUrl())
-              .home(jdk)
               .options("-Djava.util.concurrent.ForkJoinPool.common.parallelism=3")
               .start()) {
         assertThat(child.awaitExit(Duration.ofSeconds(110))).as("%s", child.errorLines()).isZero();

@@ -352,7 +352,7 @@ class EntityWarningsTest {
     var saved =
         service.future(() -> {
           Coupon coupon = reduced();
-          return start.thenApply(unused -> coupons.save(coupon));
+          return start.thenApply(_ -> coupons.save(coupon));
         });
     start.complete(null);
     assertThat(saved.join().stock).isEqualTo(9);

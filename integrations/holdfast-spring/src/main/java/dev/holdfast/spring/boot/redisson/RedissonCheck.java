@@ -167,7 +167,7 @@ public final class RedissonCheck implements SmartInitializingSingleton {
    */
   private static boolean isExclusiveOnly(LockClient client) {
     try {
-      var unused = client.readWriteLock("probe");
+      var _ = client.readWriteLock("probe");
       return false;
     } catch (UnsupportedOperationException exclusiveOnly) {
       return true;

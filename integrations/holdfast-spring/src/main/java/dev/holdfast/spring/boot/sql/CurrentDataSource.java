@@ -22,7 +22,7 @@ final class CurrentDataSource extends ConnectingDataSource {
   CurrentDataSource(Supplier<DataSource> copies, LockTables tables) {
     this.copies = copies;
     this.tables = tables;
-    var unused = copies.get();
+    var _ = copies.get();
   }
 
   @Override

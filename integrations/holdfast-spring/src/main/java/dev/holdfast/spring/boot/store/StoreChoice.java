@@ -163,7 +163,7 @@ public final class StoreChoice {
       return null;
     }
     try {
-      var unused = StoreAddress.parse(url);
+      var _ = StoreAddress.parse(url);
       return new Store(url.strip(), null);
     } catch (IllegalArgumentException malformed) {
       throw new HoldfastConfigurationException(
@@ -278,7 +278,7 @@ public final class StoreChoice {
 
   private void requireValid(String url, String property) {
     try {
-      var unused = StoreAddress.parse(url.strip());
+      var _ = StoreAddress.parse(url.strip());
     } catch (IllegalArgumentException malformed) {
       throw new HoldfastConfigurationException(
           "The address of the lock store is invalid: " + malformed.getMessage(),

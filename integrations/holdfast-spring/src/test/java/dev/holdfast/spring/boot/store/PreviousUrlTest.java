@@ -32,7 +32,7 @@ class PreviousUrlTest {
   private static void assertLocksPreviousStore(AssertableApplicationContext context)
       throws InterruptedException {
     try (LockClient old = LockClient.connect(PREVIOUS);
-        Lease unused = TestContexts.client(context).lock("a").acquire(Duration.ofSeconds(30))) {
+        Lease _ = TestContexts.client(context).lock("a").acquire(Duration.ofSeconds(30))) {
       assertThat(old.lock("a").tryAcquire(Duration.ZERO)).isEmpty();
     }
   }

@@ -65,7 +65,6 @@ class LateWorkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("virtual-threads")
   void schedulerThatAwaitsTermination(boolean virtualThreads) {
     assertJobCompletes(
         awaitingTermination("scheduling", virtualThreads).withBean(Scheduling.class),
@@ -76,7 +75,6 @@ class LateWorkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("virtual-threads")
   void executorThatAwaitsTermination(boolean virtualThreads) {
     assertJobCompletes(
         awaitingTermination("execution", virtualThreads),
@@ -85,7 +83,6 @@ class LateWorkTest {
   }
 
   private ApplicationContextRunner awaitingTermination(String kind, boolean virtualThreads) {
-    assumeTrue(!virtualThreads || Runtime.version().feature() >= 21, "Needs virtual threads");
     return runner()
         .withConfiguration(
             AutoConfigurations.of(

@@ -83,6 +83,6 @@ final class JobApplication {
             System.out.println("ended " + method);
           }
         };
-    var unused = scheduler.schedule(run, Instant.EPOCH);
+    var _ = scheduler.schedule(run, Instant.EPOCH);
   }
 }

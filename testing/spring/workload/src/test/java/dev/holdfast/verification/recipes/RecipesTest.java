@@ -265,7 +265,7 @@ class RecipesTest {
   void longWork_isInterruptedByALoss_andStartsNoFurtherBatch() {
     Runnable losing =
         () -> {
-          Future<?> unused =
+          Future<?> _ =
               threads.submit(() -> green.bean(LockClient.class).lock("import").forceUnlock());
           assertThatThrownBy(() -> new CountDownLatch(1).await())
               .isInstanceOf(InterruptedException.class);
