@@ -37,11 +37,11 @@ server_gone() {
   [ -z "$(find "$HOLDFAST_STATE_DIR" -maxdepth 1 -name 'run*')" ]
 }
 
-# Prints the java of JAVA_HOME and of each installed Java 17 or newer.
+# Prints the java of JAVA_HOME and of each installed Java 25 or newer.
 installed_javas() {
   local home
   for home in ${JAVA_HOME:+"$JAVA_HOME"} /usr/lib/jvm/*; do
-    if grep -qsE '^JAVA_VERSION="(1[7-9]|[2-9][0-9])' "$home/release"; then
+    if grep -qsE '^JAVA_VERSION="(2[5-9]|[3-9][0-9])' "$home/release"; then
       readlink -f "$home/bin/java"
     fi
   done | sort -u
