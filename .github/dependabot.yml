@@ -27,9 +27,6 @@ updates:
       - dependency-name: 'org.jetbrains.kotlin*'
       - dependency-name: 'net.javacrumbs.shedlock:*'
       - dependency-name: 'org.redisson:*'
-      # The last versions that run on JDK 17.
-      - dependency-name: 'com.google.errorprone:*'
-      - dependency-name: 'com.google.googlejavaformat:*'
       # Only patches: these stay on the lines of the supported Spring Boot versions.
       - dependency-name: 'org.springframework*'
         update-types: ['version-update:semver-minor']

@@ -50,12 +50,6 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - run: echo "HOLDFAST_TEST_JDK25=$JAVA_HOME" >>"$GITHUB_ENV"
-      # The last one becomes JAVA_HOME.
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
       # Each part downloads other libraries.
       - uses: actions/cache@v4
         with:

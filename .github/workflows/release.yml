@@ -40,7 +40,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [servers, soak, jdk25]
+        check: [servers, soak]
     steps:
       - uses: actions/checkout@v7
         with:
@@ -50,12 +50,6 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - run: echo "HOLDFAST_TEST_JDK25=$JAVA_HOME" >>"$GITHUB_ENV"
-      # The last one becomes JAVA_HOME.
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -66,7 +60,6 @@ jobs:
           case $CHECK in
             servers) dev/test-servers valkey redis8 mysql postgres ;;
             soak) dev/soak --store redis --duration 20m ;;
-            jdk25) dev/test --jdk "$HOLDFAST_TEST_JDK25" -pl '!holdfast-kotlin' ;;
           esac
       - if: ${{ failure() }}
         uses: actions/upload-artifact@v6
@@ -91,6 +84,11 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
+      # Debian 12 has no package of this JDK.
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
       - run: dev/test-servers etcd
       - if: ${{ failure() }}
         uses: actions/upload-artifact@v6
@@ -117,11 +115,14 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: dev/dist
       - run: HOLDFAST_TEST_DIST=target/dist dev/test-dist reproducible
       - name: Write the release notes
         run: |
+          # The Maven that dev/dist used may not be the runner's.
+          . dev/lib/ensure.sh
+          ensure_maven
           {
             echo "See the [changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
             printf '\nThe packages can be reproduced with dev/dist and these tools:\n\n'
@@ -148,6 +149,10 @@ jobs:
         with:
           artifact-ids: ${{ needs.build.outputs.artifact }}
           path: target/dist
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
       - name: Sign and upload
         env:
           HOLDFAST_PUBLISH_NAMESPACE: ${{ vars.HOLDFAST_PUBLISH_NAMESPACE }}
