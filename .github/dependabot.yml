@@ -27,6 +27,8 @@ updates:
       - dependency-name: 'org.jetbrains.kotlin*'
       - dependency-name: 'net.javacrumbs.shedlock:*'
       - dependency-name: 'org.redisson:*'
+      # See decision 0001.
+      - dependency-name: 'net.jqwik:*'
       # Only patches: these stay on the lines of the supported Spring Boot versions.
       - dependency-name: 'org.springframework*'
         update-types: ['version-update:semver-minor']
