@@ -247,6 +247,11 @@
             <groupId>org.apache.yetus</groupId>
             <artifactId>audience-annotations</artifactId>
           </exclusion>
+          <exclusion>
+            <!-- Only for finding servers through DNS SRV records. -->
+            <groupId>dnsjava</groupId>
+            <artifactId>dnsjava</artifactId>
+          </exclusion>
         </exclusions>
       </dependency>
       <dependency>

@@ -76,7 +76,7 @@ public abstract class SqlDialect {
     return UnsupportedDialect.INSTANCE;
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public final boolean isSupported() {
     return this != unsupported();
   }

@@ -135,7 +135,7 @@ public final class DemoRunner implements Demos {
         : "kills servers";
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private int runAll(List<Demo> demos, DemoRequest request) throws Exception {
     Optional<String> problem = connectionProblem(request.store());
     if (problem.isPresent()) {

@@ -56,7 +56,7 @@ final class BatchAcquisition {
    *
    * @param inOrder at most {@link #SIZE_MAX} members
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   static List<MemberRequest> batchablePrefix(List<MemberRequest> inOrder) {
     LeaseServices client = inOrder.get(0).member().client();
     LockStore store = client.context().store();

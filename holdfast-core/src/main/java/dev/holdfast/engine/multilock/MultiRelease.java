@@ -55,7 +55,7 @@ final class MultiRelease {
                 : new CompletionException(cause));
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private static void throwMostSevere(List<RuntimeException> failures) {
     if (failures.isEmpty()) {
       return;

@@ -83,7 +83,7 @@ public final class SessionManager {
     return opening;
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private void clearIfCurrent(CompletableFuture<ClientSession> attempt) {
     mutex.lock();
     try {

@@ -143,7 +143,7 @@ public final class JdbcGuard {
   }
 
   /** Returns the highest accepted token afterwards. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private long record(Connection connection, String resource, long token, long tokenToRecord)
       throws SQLException {
     ResourceNames.check(resource);

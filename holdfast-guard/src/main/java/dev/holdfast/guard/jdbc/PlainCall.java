@@ -66,7 +66,7 @@ final class PlainCall extends FencedCall {
    * Throws the exception for a call that has failed and rolled back, unless that is the failure
    * itself.
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void explain(Exception failure, boolean workReturned) throws SQLException {
     RuntimeException report = firstRejection();
     if (report == null && isFromDatabase(failure)) {

@@ -42,7 +42,7 @@ public final class SpyDataSource extends DriverManagerDataSource {
     return getConnection();
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private Object spy(Object target, Class<?> type, Connection real, String preparedSql) {
     return Proxy.newProxyInstance(
         getClass().getClassLoader(),

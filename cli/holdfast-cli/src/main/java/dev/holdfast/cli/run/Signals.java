@@ -45,7 +45,7 @@ final class Signals {
       }
     }
 
-    @SuppressWarnings("ReferenceEquality")
+    @SuppressWarnings("ReferenceEquality") // Compares identities.
     Object handlerFor(Runnable action) {
       return Proxy.newProxyInstance(
           Signals.class.getClassLoader(),

@@ -56,7 +56,7 @@ public final class AutoCommit {
   }
 
   /** Whether the application takes auto-commit to be on. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public boolean isOn() throws SQLException {
     if (isEmulated() || connection.getAutoCommit()) {
       return true;
@@ -87,7 +87,7 @@ public final class AutoCommit {
   }
 
   /** Called before a statement, which must not join the transaction of another call's stream. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void finishStreamsOfOthers(@Nullable FencedCall call) {
     if (!streaming.isEmpty() && call != emulatingCall) {
       finish();

@@ -59,7 +59,7 @@ public final class CallChain extends AbstractList<FencedCall> implements RandomA
   }
 
   /** Whether the call is in this chain. If so, the call's own chain is a prefix of this one. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public boolean includes(FencedCall call) {
     int index = call.callChain.size - 1;
     return index < size && calls.get(index) == call;

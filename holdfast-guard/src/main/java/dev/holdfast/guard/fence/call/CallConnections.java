@@ -52,7 +52,7 @@ public final class CallConnections {
    * Whether a wrapper has lent the same session twice, and the application has set its read-only
    * flag through the other handle.
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   boolean sharesReadOnlyFlag(TrackedConnection own) {
     TrackedConnection other = lastReadOnly;
     if (other == null || !other.isReadOnly() || other.source != own.source) {
@@ -94,7 +94,7 @@ public final class CallConnections {
   }
 
   /** The open transactions of the other connections from the same data source. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   List<FencedTransaction> siblingsOf(TrackedConnection own) {
     return stream()
         .filter(it -> it != own && it.source == own.source)

@@ -118,7 +118,7 @@ public final class StatementAdmission {
    * Whether the transaction belongs to the fenced method's caller. The call has suspended it, but
    * can still use it by lazily loading an entity.
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private boolean isCallersTransaction(FencedCall call) {
     FencedTransaction open = transaction();
     return open.joinedCall() != null
@@ -141,7 +141,7 @@ public final class StatementAdmission {
         null);
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private void fenceStatement(FencedCall call, SqlKind next) throws SQLException {
     if (transaction().owner() != call && transaction().hasRunStatements()) {
       endEarlierQueries(call, transaction());

@@ -246,7 +246,7 @@ public final class TrackedConnection {
    *
    * @param inCallback whether a completion callback made the call; Spring would commit its writes
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public void callEnded(FencedCall call, boolean inCallback, boolean returnedNormally) {
     if (transaction.joinedCall() != null) {
       // The joined transaction keeps the lock, so it stays fenced after the call.

@@ -237,7 +237,7 @@ public final class TransactionOpener {
   }
 
   /** Where the open transaction has obtained this call's proof, if it has. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public @Nullable DatabaseAddress provenAddress(FencedCall call) {
     return fence != null && provenCall == call ? fence.address() : null;
   }

@@ -47,7 +47,7 @@ final class Session {
   /** Seata passes only the queries for MySQL's lock rows on unchanged. */
   final boolean parsedBySeata;
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   Session(Fencer fencer, Connection lent, SqlDialect dialect) throws SQLException {
     this.fencer = fencer;
     this.table = fencer.table;

@@ -80,7 +80,7 @@ public final class TransactionFence implements AutoCloseable {
   }
 
   /** Whether {@link #open} or {@link #openLate} has covered exactly these claims. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public boolean covers(List<? extends Claim> claims) {
     return proof != null && proven == claims;
   }
@@ -227,7 +227,7 @@ public final class TransactionFence implements AutoCloseable {
   }
 
   /** Whether both transactions are on one server and in one schema. Costs each a round trip. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public boolean isInSamePlace(TransactionFence other) throws SQLException {
     if (session.dialect != other.session.dialect || !session.dialect.isSupported()) {
       return false;

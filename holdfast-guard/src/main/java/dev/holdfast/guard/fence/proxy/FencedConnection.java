@@ -238,7 +238,7 @@ public final class FencedConnection implements InvocationHandler {
   }
 
   /** Answers the methods that concern the proxy itself. Returns null for any other. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   static @Nullable Object answerForProxy(
       Object proxy, String name, @Nullable Object firstArgument) {
     boolean isOwnType = firstArgument instanceof Class<?> type && type.isInstance(proxy);

@@ -46,7 +46,7 @@ final class Hold {
     this.lease = lease;
     this.previous = previous;
     // Ignore the result: if the lease has already ended, unlock() will report that.
-    boolean unused = expireAfter(ttl);
+    boolean _ = expireAfter(ttl);
   }
 
   /**
@@ -156,7 +156,7 @@ final class Hold {
     if (holdCount > 0 && !superseded) {
       if (holdCount == resumeTtlAtCount && ttl.equals(Expiry.NEVER)) {
         // Ignore the result: if the lease has ended, the last unlock will report that.
-        boolean unused = expireAfter(suspendedTtl);
+        boolean _ = expireAfter(suspendedTtl);
       }
       return;
     }

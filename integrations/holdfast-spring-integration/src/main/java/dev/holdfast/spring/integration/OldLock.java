@@ -123,7 +123,7 @@ final class OldLock {
     Throwable cause = failure;
     for (int depth = 0; cause != null && depth < CAUSE_DEPTH_MAX; depth++) {
       if (cause instanceof InterruptedException interrupt) {
-        boolean unused = Thread.interrupted();
+        boolean _ = Thread.interrupted();
         throw interrupt;
       }
       cause = cause.getCause();
@@ -160,7 +160,7 @@ final class OldLock {
   void unlock() {
     // Clear the interrupt flag during the unlock, because connection pools and Redis clients can
     // fail calls from an interrupted thread.
-    var unused =
+    var _ =
         Uninterruptibles.call(() -> {
           registry.obtain(key).unlock();
           return true;

@@ -46,12 +46,12 @@ class RegistryLock implements Lock {
    * @param ttl the time after which the lock expires
    */
   final void lockWithTtl(Duration ttl) {
-    boolean unused = tryReenter(ttl) || registerHold(acquireUninterruptibly(FOREVER, ttl), ttl);
+    boolean _ = tryReenter(ttl) || registerHold(acquireUninterruptibly(FOREVER, ttl), ttl);
   }
 
   @Override
   public final void lockInterruptibly() throws InterruptedException {
-    boolean unused = tryLockWithTtl(FOREVER, expiry.defaultTtl());
+    boolean _ = tryLockWithTtl(FOREVER, expiry.defaultTtl());
   }
 
   @Override

@@ -104,7 +104,7 @@ class ComponentsTest {
     await().atMost(TIMEOUT).until(() -> events.size() == 1);
     LockView leader = PROCESSES.other.lock("leader:" + role).inspect();
 
-    var unused =
+    var _ =
         PROCESSES.other.revoke(
             leader.name(), leader.holders().get(0).fencingToken(), RevokeMode.FORCE, TIMEOUT);
 

@@ -89,7 +89,7 @@ class HoldfastLockRegistryTest {
 
   private void revoke() throws InterruptedException {
     LockView.Holder holder = PROCESSES.other.lock("test:" + key).inspect().holders().get(0);
-    var unused =
+    var _ =
         PROCESSES.other.revoke(
             "test:" + key, holder.fencingToken(), RevokeMode.FORCE, Duration.ofSeconds(1));
     await("the holder to detect the lost lock")

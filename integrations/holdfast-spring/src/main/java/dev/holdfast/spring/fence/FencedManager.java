@@ -92,7 +92,7 @@ final class FencedManager {
   }
 
   /** Rejects the call if the manager's data source has lost or bypasses its proxy. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void requireProxy(MethodCall call) throws SQLException {
     if (reliesOnWrapper) {
       // The database was down at startup, or the probe has found a fault.

@@ -224,7 +224,7 @@ public final class Fencing {
         beans.getBeanProvider(TestTransactions.class).getIfAvailable() != null);
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private Setup attach(String methodName) {
     // Looking up beans may create them, so it happens outside the monitor.
     TransactionManager primary = beans.getBeanProvider(TransactionManager.class).getIfUnique();

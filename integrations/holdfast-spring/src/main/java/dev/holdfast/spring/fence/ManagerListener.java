@@ -214,7 +214,7 @@ final class ManagerListener implements TransactionExecutionListener {
    * Returns the transaction if a fenced call has joined it, and remembers that call, or that of a
    * hold, for {@link #finishCompleting}.
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private @Nullable JoinedTransaction startCompleting(TransactionExecution transaction) {
     JoinedTransaction joined = transaction.isNewTransaction() ? JoinedTransaction.current() : null;
     if (joined == null || joined.manager.source != manager.source) {
@@ -265,7 +265,7 @@ final class ManagerListener implements TransactionExecutionListener {
     return openTransaction;
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private static @Nullable OpenTransaction find(TransactionExecution transaction) {
     MethodCall call = MethodCall.current();
     return call == null

@@ -196,7 +196,7 @@ final class MethodCall extends FencedCall {
   }
 
   /** Returns the exception to throw to the caller of a method that has failed. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   Throwable translateFailure(Throwable failure, Class<?> declaringClass) {
     RuntimeException rejection = rejection();
     if (rejection == null && failure instanceof Exception) {
@@ -254,7 +254,7 @@ final class MethodCall extends FencedCall {
                 cause instanceof SQLException || isOfDataAccessApi(cause) || isRejection(cause));
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private static boolean isApplications(Throwable failure, Class<?> declaringClass) {
     ProtectionDomain application = declaringClass.getProtectionDomain();
     StackTraceElement[] trace = failure.getStackTrace();

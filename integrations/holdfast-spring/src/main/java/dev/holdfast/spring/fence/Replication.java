@@ -89,7 +89,7 @@ final class Replication extends ReplicaWait {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private @Nullable DatabaseAddress defaultAddress(FencedManager manager) throws SQLException {
     try {
       return manager.defaultSource.address(ADDRESS_WAIT);
@@ -162,7 +162,7 @@ final class Replication extends ReplicaWait {
   }
 
   /** The default target of each transaction manager's data source, except for the replica. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private List<DataSource> candidates() {
     return call.setup.managers().stream()
         .flatMap(manager -> Stream.ofNullable(manager.defaultSource.target()))

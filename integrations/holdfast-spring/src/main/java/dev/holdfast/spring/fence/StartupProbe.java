@@ -85,7 +85,7 @@ record StartupProbe(
    * @param create whether to create the guard table now, if the settings allow it
    * @return the reason why no call can be fenced there, if any
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   @Nullable String run(DataSource proxy, boolean create) throws SQLException {
 
     String refusal =

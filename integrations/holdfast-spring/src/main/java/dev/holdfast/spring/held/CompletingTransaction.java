@@ -125,7 +125,7 @@ final class CompletingTransaction implements HeldLocks.Scope {
       }
     }
 
-    @SuppressWarnings("ReferenceEquality")
+    @SuppressWarnings("ReferenceEquality") // Compares identities.
     private static void pop(TransactionExecution execution) {
       CompletingTransaction innermost = innermost();
       if (innermost != null && innermost.status == execution) {

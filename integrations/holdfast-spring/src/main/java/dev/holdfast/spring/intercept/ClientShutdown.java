@@ -57,7 +57,7 @@ public final class ClientShutdown
    * that runs it has the client injected. In a conflict, the earlier of these rules wins.
    */
   @Override
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public void onApplicationEvent(ContextClosedEvent event) {
     if (event.getApplicationContext().getAutowireCapableBeanFactory() != factory) {
       return;

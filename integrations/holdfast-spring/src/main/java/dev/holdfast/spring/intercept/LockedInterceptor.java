@@ -47,7 +47,7 @@ public final class LockedInterceptor
 
   /** Looks up the beans that calls need during shutdown, while Spring still provides them. */
   @Override
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public void onApplicationEvent(ContextClosedEvent event) {
     if (event.getApplicationContext().getAutowireCapableBeanFactory() == beans) {
       acquisition.calls().closing = true;

@@ -23,7 +23,7 @@ public record TemplateLock(
   private static final Optional<Duration> RENEWED = Optional.empty();
 
   /** The multi-lock of locks that all belong to {@code locking}. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public static HoldfastLock combine(Locking locking, List<HoldfastLock> locks) {
     if (locks.isEmpty()
         || !locks.stream()

@@ -278,7 +278,7 @@ final class EntityMerge {
   }
 
   /** Whether an attribute, possibly inside an embeddable, has or had this collection. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   boolean references(Object collection, boolean whenLoaded) {
     return Values.associations(types, whenLoaded ? loaded : current).stream()
         .anyMatch(it -> it == collection);
@@ -294,7 +294,7 @@ final class EntityMerge {
     replace(types, loaded, collection, replacement);
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private int replace(Type[] types, Object[] parts, Object collection, Object replacement) {
     for (int i = 0; i < types.length; i++) {
       if (parts[i] == collection) {

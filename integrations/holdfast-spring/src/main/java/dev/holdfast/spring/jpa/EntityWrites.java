@@ -50,7 +50,7 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
     void run(String role, PersistentCollection<?> collection, CollectionRows rows);
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   Pending pending() {
     Object[] current = persister().getValues(instance);
     Object[] loaded = entry.getLoadedState();
@@ -99,7 +99,7 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
   }
 
   /** False if the value always looks changed, as when a getter wraps a collection. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private boolean isComparable(int i) {
     Object copy = copy(i, value(i));
     return type(i).isCollectionType() ? copy == value(i) : !isWritten(i, copy, value(i));
@@ -178,7 +178,7 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
   }
 
   /** Whether replacing one value with the other makes a flush write anything. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private boolean isWritten(
       Type type,
       CascadeStyle cascade,
@@ -220,7 +220,7 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
   }
 
   /** An inner lock's refresh may since have updated the other parts of a changed embeddable. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private @Nullable Object rebase(Type type, Change change, @Nullable Object loaded) {
     if (change.loaded == loaded || Values.isUnfetched(change.loaded)) {
       return change.value;

@@ -123,7 +123,7 @@ final class RolledBackArguments {
     return session.getPersistenceContextInternal().getEntry(entity);
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private static boolean differs(EntityEntry entry, Object entity, Object[] earlier) {
     Type[] types = entry.getPersister().getPropertyTypes();
     Object[] values = entry.getPersister().getValues(entity);

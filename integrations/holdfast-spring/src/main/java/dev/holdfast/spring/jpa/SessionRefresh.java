@@ -79,7 +79,7 @@ final class SessionRefresh implements Serializable {
     return refresh;
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private static @Nullable SessionRefresh find(SessionImplementor session) {
     return session.getProperties().get(PROPERTY) instanceof SessionRefresh it
             && it.session == session

@@ -228,7 +228,7 @@ final class StoredState implements AutoCloseable {
   }
 
   /** Returns the entry of the entity's copy, or null if its row was not found. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   @Nullable EntityEntry entry(EntityMerge entity) {
     Object copy = context.getEntity(entity.entry.getEntityKey());
     EntityEntry entry =

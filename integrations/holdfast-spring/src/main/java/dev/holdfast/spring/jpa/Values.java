@@ -77,7 +77,7 @@ final class Values {
   }
 
   /** Whether the value is the placeholder for an unloaded lazy attribute of an enhanced entity. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   static boolean isUnfetched(@Nullable Object value) {
     return value == LazyPropertyInitializer.UNFETCHED_PROPERTY;
   }
@@ -94,7 +94,7 @@ final class Values {
    * Whether two values would be stored identically. Collections always compare as equal, because
    * they are merged separately.
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   boolean same(Type type, @Nullable Object one, @Nullable Object other) {
     return one == other || Objects.equals(comparisonKey(type, one), comparisonKey(type, other));
   }
@@ -224,7 +224,7 @@ final class Values {
 
   private record UnsavedEntityKey(Object entity) {
     @Override
-    @SuppressWarnings("ReferenceEquality")
+    @SuppressWarnings("ReferenceEquality") // Compares identities.
     public boolean equals(@Nullable Object other) {
       return other instanceof UnsavedEntityKey that && entity == that.entity;
     }

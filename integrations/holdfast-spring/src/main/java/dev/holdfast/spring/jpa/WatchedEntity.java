@@ -40,7 +40,7 @@ final class WatchedEntity {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void onUpdate(PreUpdateEvent event) {
     if (event.getPersister() == type && key.equals(new EntityKey(event.getId(), type))) {
       writer = event.getEntity();
@@ -55,7 +55,7 @@ final class WatchedEntity {
         || (copy != null && context.getEntry(copy).getStatus().isDeletedOrGone());
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void settle() {
     if (saved.isEmpty() && type.isMutable()) {
       saved = writer == entity ? List.of(read(entity)) : List.of(read(entity), read(writer));
@@ -68,7 +68,7 @@ final class WatchedEntity {
         .anyMatch(i -> saved.stream().allMatch(it -> differs(it.get(i), now.get(i).value)));
   }
 
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private boolean differs(Value old, @Nullable Object now) {
     if (old.value == now || old.value == null || now == null) {
       return old.value != now;

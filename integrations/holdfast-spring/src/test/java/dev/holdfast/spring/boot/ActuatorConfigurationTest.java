@@ -119,7 +119,7 @@ class ActuatorConfigurationTest {
   }
 
   @Test
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void mockedClient_doesNotFailStartup() {
     LockClient mock =
         (LockClient)
@@ -175,7 +175,7 @@ class ActuatorConfigurationTest {
   }
 
   @Test
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void reactiveLockWait_isAChildOfTheSubscribersObservation() {
     ObservationRegistry registry = ObservationRegistry.create();
     List<Observation.Context> stopped = new CopyOnWriteArrayList<>();

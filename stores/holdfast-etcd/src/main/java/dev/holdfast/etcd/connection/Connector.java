@@ -108,7 +108,7 @@ final class Connector {
    * After a failed call, tries the host name's other addresses. The current channel stays in use
    * until another address connects.
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void onCallFailed(ManagedChannel channel) {
     serial.run(() -> {
       if (channel == currentChannel && !routes.isIpLiteral()) {

@@ -308,7 +308,7 @@ final class Member {
       this.lateWaitNanos = lateWaitNanos;
     }
 
-    @SuppressWarnings("ReferenceEquality")
+    @SuppressWarnings("ReferenceEquality") // Compares identities.
     void start(ManagedChannel channel, ClientCall<?, ?> call) {
       schedule(call, sentNanos, timeoutNanos);
       var _ =

@@ -110,7 +110,7 @@ public final class ShardSweeper {
    * Sweeps a server that is out of memory, including recently used resources, until a step removes
    * nothing. Joins such a sweep if one is already running. Never fails.
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   CompletionStage<Void> reclaimMemory(ShardConnection connection) {
     CompletableFuture<Void> candidate = new CompletableFuture<>();
     CompletableFuture<Void> current =

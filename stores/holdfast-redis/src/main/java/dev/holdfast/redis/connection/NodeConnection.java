@@ -97,7 +97,7 @@ public final class NodeConnection {
       () -> CompletableFuture.completedFuture(false);
 
   /** Wraps newly opened connections. With RESP3, both arguments are the same connection. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   NodeConnection(
       Endpoint server,
       StatefulRedisPubSubConnection<String, String> pubSubConnection,
@@ -122,7 +122,7 @@ public final class NodeConnection {
    * Registers the listeners, and fails this connection if it was closed before they were
    * registered.
    */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void start() {
     pubSubConnection.addListener(
         new RedisPubSubAdapter<>() {

@@ -55,7 +55,7 @@ final class NodeConnectionPool {
   }
 
   /** Returns the open or pending connection to a server, or starts a new one. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private CompletableFuture<NodeConnection> getOrConnect(Endpoint server) {
     CompletableFuture<NodeConnection> candidate = new CompletableFuture<>();
     CompletableFuture<NodeConnection> current =

@@ -88,7 +88,7 @@ public final class ClusterPrimaryLocator implements PrimaryLocator {
   }
 
   /** Fetches the current slot map from any server. */
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   public CompletableFuture<SlotMap> fetchSlotMap() {
     CompletableFuture<SlotMap> candidate = new CompletableFuture<>();
     CompletableFuture<SlotMap> current =

@@ -57,7 +57,7 @@ final class CrossClientMultiLockContract {
   }
 
   @Test
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void busyMember_leavesTheOthersFree_inEitherOrder() throws Exception {
     TestThread holder = fixture.thread();
     for (DistributedLock busy : List.of(first, second)) {
@@ -74,7 +74,7 @@ final class CrossClientMultiLockContract {
   }
 
   @Test
-  @SuppressWarnings("ReferenceEquality")
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void whileWaitingForOneMember_theOthersAreHeldOnlyBriefly() throws Exception {
     TestThread holder = fixture.thread();
     for (DistributedLock busy : List.of(first, second)) {

@@ -154,7 +154,7 @@ class PermitsTest {
     CompletableFuture<Long> patient;
     CompletableFuture<String> patientReactive;
 
-    try (var unused = resizer.lock("lower:permits").acquire();
+    try (var _ = resizer.lock("lower:permits").acquire();
         var unusedToo = resizer.lock("higher:permits").acquire()) {
       patientReactive =
           exports.reactive("higher", Mono.fromSupplier(() -> "of " + total("higher"))).toFuture();

@@ -259,7 +259,7 @@ class RedissonIdiomsTest {
     DistributedSemaphore ported = holdfast.semaphore(name);
     assertThat(ported.trySetPermits(1)).isEqualTo(original.trySetPermits(1)).isTrue();
     original.acquire(200, MILLISECONDS);
-    var unused = ported.leaseTime(Duration.ofMillis(200)).acquire();
+    var _ = ported.leaseTime(Duration.ofMillis(200)).acquire();
     String id = original.tryAcquire(30, 600, SECONDS);
     var unusedPermit = ported.leaseTime(LONG).note(id).acquire();
     assertThat(ported.availablePermits()).isEqualTo(original.availablePermits()).isZero();

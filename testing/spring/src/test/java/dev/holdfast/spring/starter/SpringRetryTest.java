@@ -113,6 +113,7 @@ class SpringRetryTest {
   }
 
   static class PaymentsForAnyException extends Payments {
+    @SuppressWarnings("deprecation") // Applications still write this form.
     @Retryable(Exception.class)
     @Override
     public void pay(Runnable work) {

@@ -55,7 +55,7 @@ final class SurefireReports {
   Details read(String testClass, int skipped) {
     return modules.stream()
         .filter(module -> report(module, testClass).exists())
-        .max(Comparator.comparing(module -> report(module, testClass).lastModified()))
+        .max(Comparator.comparingLong(module -> report(module, testClass).lastModified()))
         .flatMap(module -> parse(report(module, testClass)).map(it -> details(module, it, skipped)))
         .orElse(Details.NONE);
   }

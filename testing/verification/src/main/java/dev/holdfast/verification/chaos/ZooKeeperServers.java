@@ -83,7 +83,7 @@ final class ZooKeeperServers implements StoreServers {
   public List<String> leftovers() {
     try (ZooKeeper client = ensemble.leader().client()) {
       List<String> paths = new ArrayList<>();
-      ZKUtil.visitSubTreeDFS(client, "/", false, (code, path, unused, name) -> paths.add(path));
+      ZKUtil.visitSubTreeDFS(client, "/", false, (code, path, _, name) -> paths.add(path));
       // Only holder and waiter nodes count. Their empty parent nodes remain until the server
       // deletes them.
       paths.removeIf(path -> !path.matches("/hf/(lock|semaphore)/.+~lock--?\\d+"));

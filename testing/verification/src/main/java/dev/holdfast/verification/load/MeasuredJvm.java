@@ -111,7 +111,7 @@ public final class MeasuredJvm implements AutoCloseable {
     // the CLI's logger, which is on this class path, does not format suppressed messages.
     System.err.println(MessageFormat.format("Ready as process {0}", ProcessHandle.current().pid()));
     // Likewise, a driver's first message to java.util.logging loads all time zones.
-    String unused = new SimpleFormatter().format(new LogRecord(Level.INFO, ""));
+    String _ = new SimpleFormatter().format(new LogRecord(Level.INFO, ""));
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {

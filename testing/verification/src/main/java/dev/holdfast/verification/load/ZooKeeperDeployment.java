@@ -70,7 +70,7 @@ final class ZooKeeperDeployment implements Deployment {
     for (String child : children) {
       leaves.addAll(leaves(client, path + "/" + child));
     }
-    return leaves;
+    return List.copyOf(leaves);
   }
 
   @Override

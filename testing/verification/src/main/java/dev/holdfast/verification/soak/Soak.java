@@ -84,7 +84,7 @@ public final class Soak implements Callable<Integer> {
     return new CommandLine(new Soak())
         .registerConverter(Duration.class, Soak::parseDuration)
         .registerConverter(LoadStore.class, Soak::parseStore)
-        .setParameterExceptionHandler((e, unused) -> usageError(String.valueOf(e.getMessage())))
+        .setParameterExceptionHandler((e, _) -> usageError(String.valueOf(e.getMessage())))
         .execute(arguments);
   }
 

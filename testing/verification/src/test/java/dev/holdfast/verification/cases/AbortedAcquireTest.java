@@ -44,20 +44,20 @@ class AbortedAcquireTest {
     LOCK {
       @Override
       void attempt(LockClient client, String name) throws InterruptedException {
-        boolean unused = client.lock(name).tryLock(WAIT);
+        boolean _ = client.lock(name).tryLock(WAIT);
       }
     },
     FAIR_LOCK {
       @Override
       void attempt(LockClient client, String name) throws InterruptedException {
-        boolean unused = client.fairLock(name).tryLock(WAIT);
+        boolean _ = client.fairLock(name).tryLock(WAIT);
       }
     },
     READ_LOCK {
       @Override
       void attempt(LockClient client, String name) throws InterruptedException {
         DistributedReadWriteLock lock = client.readWriteLock(name);
-        boolean unused = lock.readLock().tryLock(WAIT);
+        boolean _ = lock.readLock().tryLock(WAIT);
       }
     },
     DOWNGRADE {
@@ -73,7 +73,7 @@ class AbortedAcquireTest {
     SEMAPHORE {
       @Override
       void attempt(LockClient client, String name) throws InterruptedException {
-        Optional<Permits> unused = client.semaphore(name).tryAcquire(1, WAIT);
+        Optional<Permits> _ = client.semaphore(name).tryAcquire(1, WAIT);
       }
     };
 

@@ -32,7 +32,7 @@ public abstract class JdbcDepositor implements Depositor {
       incrementAndCommit(connection, lease, onStep);
     } finally {
       // Ignores a failed release, which would hide whether the transaction has committed.
-      var unused = lease.closeAsync();
+      var _ = lease.closeAsync();
     }
   }
 

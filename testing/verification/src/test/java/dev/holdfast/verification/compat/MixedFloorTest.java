@@ -130,7 +130,7 @@ class MixedFloorTest implements UsesReleases {
       long floor;
       long raised;
       try (LockClient current = LockClient.connect(uri(server))) {
-        var unused = nextToken(current, "old");
+        var _ = nextToken(current, "old");
         floor = raiseByADay(current);
         raised = nextToken(current, "job");
       }
@@ -139,7 +139,7 @@ class MixedFloorTest implements UsesReleases {
       sql.executeUpdate("INSERT INTO holdfast_session VALUES ('expired', 1)");
 
       try (LockClient sweeper = Version.of(Release.V0_3).connect(uri(server))) {
-        var unused = nextToken(sweeper, "opens-a-session");
+        var _ = nextToken(sweeper, "opens-a-session");
         await()
             .atMost(WAIT)
             .until(() ->
@@ -200,7 +200,7 @@ class MixedFloorTest implements UsesReleases {
     List<Long> tokens = new ArrayList<>();
     for (int round = 0; round < 5; round++) {
       tokens.add(nextToken(older, "shared"));
-      var unused = raiseByADay(current);
+      var _ = raiseByADay(current);
       tokens.add(nextToken(older, "shared"));
       tokens.add(nextToken(current, "shared"));
     }

@@ -90,7 +90,7 @@ final class JavaRunner {
       // loader.
       thread.setContextClassLoader(loader);
       thread.start();
-      Object unused = task.get(RUN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      Object _ = task.get(RUN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       return output.toString(StandardCharsets.UTF_8);
     } catch (ExecutionException failure) {
       Throwable cause = failure.getCause();

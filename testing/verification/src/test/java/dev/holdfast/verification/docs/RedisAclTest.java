@@ -152,7 +152,7 @@ class RedisAclTest {
       try (LockClient client = LockClient.connect(uri(server));
           LockClient readOnly = LockClient.connect(uri(server, "holdfast-inspect"))) {
         Lease lease = client.lock("a").acquire();
-        var unused = client.lock("a").acquireAsync();
+        var _ = client.lock("a").acquireAsync();
         await()
             .atMost(Duration.ofSeconds(30))
             .until(() -> !((List<?>) raw.command("ACL", "LOG")).isEmpty());

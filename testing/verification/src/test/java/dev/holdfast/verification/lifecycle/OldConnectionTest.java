@@ -198,7 +198,7 @@ class OldConnectionTest {
       try (LockClient client = LockClient.connect(arguments[0])) {
         client.lock("held").lockInterruptibly();
         System.out.println("holding");
-        var unused = System.in.read();
+        var _ = System.in.read();
         try {
           System.out.println("result " + client.lock("next").tryLock());
         } catch (RuntimeException failure) {

@@ -22,7 +22,7 @@ final class Sections {
 
   synchronized void enter(Lease lease, boolean exclusive) {
     String name = lease.name();
-    Map<Lease, Boolean> holders = inside.computeIfAbsent(name, unused -> new IdentityHashMap<>());
+    Map<Lease, Boolean> holders = inside.computeIfAbsent(name, _ -> new IdentityHashMap<>());
     if (holders.containsValue(true) || (exclusive && !holders.isEmpty())) {
       report(lease + " overlaps " + holders.keySet());
     }

@@ -165,7 +165,7 @@ final class OverloadedApplication {
         slots.acquireUninterruptibly();
         CompletableFuture<Lease> request = client.lock(prefix + i).acquireAsync(LONG);
         track(request, this::keep);
-        var unused = request.whenComplete((lease, failure) -> slots.release());
+        var _ = request.whenComplete((lease, failure) -> slots.release());
       }
       counters.add(PENDING, -1);
     });
@@ -205,7 +205,7 @@ final class OverloadedApplication {
     counters.add(PROBES_PENDING);
     CompletableFuture<Lease> request = newLock().acquireAsync(LONG);
     track(request, this::closeLater);
-    var unused =
+    var _ =
         request.whenComplete((lease, failure) -> {
           counters.add(PROBES_SERVED, failure == null ? 1 : 0);
           counters.add(PROBES_PENDING, -1);
@@ -219,7 +219,7 @@ final class OverloadedApplication {
   private <T> void track(CompletableFuture<T> request, Consumer<? super T> onGrant) {
     counters.add(REQUESTS);
     counters.add(PENDING);
-    var unused =
+    var _ =
         request.whenComplete((grant, failure) -> {
           if (failure == null) {
             counters.add(SERVED);
@@ -251,7 +251,7 @@ final class OverloadedApplication {
   }
 
   private void closeAsync(Lease lease) {
-    var unused = lease.closeAsync().whenComplete((nothing, failure) -> onClosed(failure));
+    var _ = lease.closeAsync().whenComplete((nothing, failure) -> onClosed(failure));
   }
 
   private void close(AutoCloseable grant) {

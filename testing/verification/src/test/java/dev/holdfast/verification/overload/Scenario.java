@@ -101,10 +101,8 @@ enum Scenario {
       }
     }
 
-    /**
-     * Allows {@code 2 * size} retained objects, a quarter of the up to {@code 8 * size} calls,
-     * because the client keeps a bounded number of requests whose outcome is unknown.
-     */
+    // Allows 2 * size retained objects, a quarter of the up to 8 * size calls,
+    // because the client keeps a bounded number of requests whose outcome is unknown.
     @Override
     int retainedMax(int size) {
       return 2 * size;
@@ -154,10 +152,8 @@ enum Scenario {
       fixture.send(Command.BLOCKING_BURST, size);
     }
 
-    /**
-     * The client's callback thread pool grows while callbacks block, and they block longer on a
-     * busy machine.
-     */
+    // The client's callback thread pool grows while callbacks block, and they block longer on a
+    // busy machine.
     @Override
     int addedThreadsMax(int size) {
       return super.addedThreadsMax(size) + size / 8;

@@ -226,7 +226,7 @@ class DocumentedLimitsTest {
       DistributedSemaphore semaphore = client.semaphore("counted");
       semaphore.trySetPermits(501);
       for (int i = 0; i < 501; i++) {
-        var unused = semaphore.acquire();
+        var _ = semaphore.acquire();
       }
 
       LockSummary summary = client.list("counted").toList().get(0);
@@ -257,7 +257,7 @@ class DocumentedLimitsTest {
         RawRedis raw = server.raw();
         LockClient client = LockClient.connect(server.uri() + "?timeout=1m")) {
       DistributedLock lock = client.lock("a");
-      var unused = lock.acquire();
+      var _ = lock.acquire();
       // Write waiters directly into the queue (:q:) and the waiter details (:w:), which is much
       // faster than sending requests. They reuse the holder's session, the fifth field of the
       // lock's key (:l:).

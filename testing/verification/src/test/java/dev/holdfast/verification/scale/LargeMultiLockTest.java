@@ -107,7 +107,7 @@ class LargeMultiLockTest {
       throws Exception {
     DistributedLock all = members(client, 0, SIZE);
     Callable<Lease> allButLast = () -> members(other, 0, SIZE - 1).acquire(Duration.ZERO);
-    try (Lease unused = other.lock(name(SIZE - 1)).acquire(WAIT)) {
+    try (Lease _ = other.lock(name(SIZE - 1)).acquire(WAIT)) {
       assertThat(all.tryLock()).isFalse();
       allButLast.call().close();
       assertThat(all.tryAcquire(Duration.ofMillis(100))).isEmpty();
@@ -136,7 +136,7 @@ class LargeMultiLockTest {
       await().atMost(WAIT).until(() -> client.status().held().size() == SIZE / 2 + 1);
       network.forEach(TcpProxy::refuse);
       network.forEach(TcpProxy::cut);
-      var unused = middle.closeAsync();
+      var _ = middle.closeAsync();
 
       assertThatThrownBy(() -> attempt.get(60, SECONDS))
           .hasCauseInstanceOf(StoreUnavailableException.class);

@@ -71,7 +71,7 @@ class ManyNamesTest {
             case 2 -> CompletableFuture.completedFuture(lock.isHeldByCurrentThread());
             default -> lock.acquireAsync(LONG).thenAccept(Lease::close);
           };
-      var unused =
+      var _ =
           result.whenComplete((done, failure) -> {
             if (failure != null) {
               failures.add(failure);

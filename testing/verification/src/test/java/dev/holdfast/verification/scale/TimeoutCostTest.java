@@ -67,7 +67,7 @@ class TimeoutCostTest {
     try (LockClient holder = connect("memory://timeouts");
         LockClient caller = connect("memory://timeouts")) {
       for (int i = 0; i < names; i++) {
-        var unused = holder.lock("name-" + i).acquire();
+        var _ = holder.lock("name-" + i).acquire();
       }
       long startNanos = System.nanoTime();
       int failuresWithDetails = 0;
@@ -91,7 +91,7 @@ class TimeoutCostTest {
       DistributedSemaphore semaphore = client.semaphore("wide");
       semaphore.trySetPermits(260);
       for (int i = 0; i < 260; i++) {
-        var unused = semaphore.acquire();
+        var _ = semaphore.acquire();
       }
 
       LockNotAcquiredException failure =
@@ -109,7 +109,7 @@ class TimeoutCostTest {
         RawRedis raw = server.raw();
         LockClient reader = connect(server.uri());
         LockClient caller = connect(server.uri())) {
-      var unused = reader.readWriteLock("a").readLock().acquire();
+      var _ = reader.readWriteLock("a").readLock().acquire();
       for (int i = 0; i < QueueHead.LISTED_MAX; i++) {
         raw.command("ZADD", "{hf:0}:h:a", "1", "dead-" + i);
         raw.command("HSET", "{hf:0}:w:a", "dead-" + i, "h gone 1 1 0000000000000 thread");

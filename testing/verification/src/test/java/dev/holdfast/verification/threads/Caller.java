@@ -58,7 +58,7 @@ enum Caller {
             }
           };
       for (int i = 0; i < QUEUED_TASKS; i++) {
-        var unused = start(queued);
+        var _ = start(queued);
       }
       try {
         work.run();
@@ -75,7 +75,7 @@ enum Caller {
     var failures = new AtomicInteger();
     run(() -> {
       for (int i = 0; i < count; i++) {
-        var unused =
+        var _ =
             start(tasks.apply(i))
                 .whenComplete((result, failure) -> {
                   failures.addAndGet(failure == null ? 0 : 1);

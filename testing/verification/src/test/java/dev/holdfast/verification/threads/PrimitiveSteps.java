@@ -67,7 +67,7 @@ record PrimitiveSteps(Caller caller, String storeUri, LockClient client, LockCli
   }
 
   private void busyLocks() throws Exception {
-    try (Lease unused = other.lock("busy").acquire()) {
+    try (Lease _ = other.lock("busy").acquire()) {
       assertThat(client.lock("busy").tryLock(50, MILLISECONDS)).isFalse();
       assertThat(multiLock("busy", "free").tryAcquire(SHORT)).isEmpty();
     }
@@ -155,7 +155,7 @@ record PrimitiveSteps(Caller caller, String storeUri, LockClient client, LockCli
           assertThat(latch.trySetCount(1)).isTrue();
           held.countDown();
           rivals.await();
-          var unused = caller.start(latch::countDown);
+          var _ = caller.start(latch::countDown);
           assertThat(latch.await(30_000, MILLISECONDS)).isTrue();
         };
     Work rival =

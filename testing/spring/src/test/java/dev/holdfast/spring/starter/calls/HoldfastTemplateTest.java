@@ -250,7 +250,7 @@ class HoldfastTemplateTest extends CallsFixture {
 
     for (Runnable call : List.of(work, () -> inTransaction(work::run))) {
       CompletableFuture<Void> waiter;
-      try (Lease unused = other.lock("a").acquire()) {
+      try (Lease _ = other.lock("a").acquire()) {
         waiter = CompletableFuture.runAsync(call);
         await().until(() -> !other.lock("a").inspect().queue().isEmpty());
       }

@@ -17,6 +17,7 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -148,7 +149,7 @@ final class Bank extends AbstractBank {
                   TenantProvider.install(app, library.tenancy);
                 }
               })
-          .wrapped(unused -> library.dataSource(target -> lenders.get(target).get()));
+          .wrapped(_ -> library.dataSource(target -> lenders.get(target).get()));
     }
 
     private static Supplier<DataSource> lender(
@@ -345,7 +346,7 @@ final class Bank extends AbstractBank {
     }
     Map<String, Invoker> invokers = new LinkedHashMap<>();
     Front.TEMPLATES.forEach(it -> invokers.put(it.name(), transactionalInvoker(it.service(this))));
-    return invokers;
+    return Collections.unmodifiableMap(invokers);
   }
 
   private static Invoker transactionalInvoker(Service service) {

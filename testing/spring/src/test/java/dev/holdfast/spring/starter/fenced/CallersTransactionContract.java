@@ -136,7 +136,7 @@ abstract class CallersTransactionContract {
         client.revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);
       } else {
         bank.endSession();
-        client.lock("finds the session ended").run(Duration.ofMinutes(1), unused -> {});
+        client.lock("finds the session ended").run(Duration.ofMinutes(1), _ -> {});
       }
     } catch (InterruptedException e) {
       throw new AssertionError(e);

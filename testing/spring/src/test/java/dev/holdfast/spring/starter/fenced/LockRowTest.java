@@ -74,7 +74,7 @@ class LockRowTest {
       proxy.blackHole();
       bank.endSession();
       try (LockClient successor = LockClient.connect(url)) {
-        successor.lock(id).run(WAIT, unused -> {});
+        successor.lock(id).run(WAIT, _ -> {});
       } catch (InterruptedException e) {
         throw new AssertionError(e);
       }
@@ -130,7 +130,7 @@ class LockRowTest {
                               event.run();
                             }));
         depositThen.accept(() -> {
-          var unused = other.lock(id).acquireAsync(WAIT).thenCompose(Lease::closeAsync);
+          var _ = other.lock(id).acquireAsync(WAIT).thenCompose(Lease::closeAsync);
           await().until(() -> other.lock(id).inspect().queue().size() == 1);
         });
         assertThatThrownBy(() -> depositThen.accept(() -> network.takeOver(bank, id)))

@@ -25,7 +25,7 @@ class OrdinaryPoolTest {
     tomcat.setDefaultAutoCommit(false);
     tomcat.setInitialSize(1);
     try (Bank bank =
-        new Bank.Setup(tomcat.getUrl(), Access.JDBC).wrapped(unused -> tomcat).start()) {
+        new Bank.Setup(tomcat.getUrl(), Access.JDBC).wrapped(_ -> tomcat).start()) {
       String id = bank.openAccount();
       assertThat(bank.balance(id)).isZero();
       bank.externalJdbc.update("UPDATE account SET balance = 1");

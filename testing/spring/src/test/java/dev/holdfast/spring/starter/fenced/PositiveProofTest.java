@@ -556,7 +556,7 @@ class PositiveProofTest {
             .beans(
                 new DataSourceTransactionManager(new DriverManagerDataSource(second)),
                 new JdbcTemplate(down));
-    try (Bank unused = setup.start()) {
+    try (Bank _ = setup.start()) {
       await().until(() -> output.getAll().contains("is missing in database '" + name + "'"));
     }
   }

@@ -86,7 +86,7 @@ class UnknownPrimaryTest {
   void commitBetweenTheReadAndTheFirstWrite_isNotOverwritten(Database database) {
     // The applications use the replica as their primary.
     try (Site site = site(database);
-        WritableReplica unused = new WritableReplica(site);
+        WritableReplica _ = new WritableReplica(site);
         Bank stale = Bank.Setup.on(site, Target.REPLICA).start();
         Bank next = Bank.Setup.on(site, Target.REPLICA).start()) {
       stale.calls.transactional("b", () -> stale.deposit("b", 1));
@@ -133,7 +133,7 @@ class UnknownPrimaryTest {
   @EnumSource(names = {"POSTGRESQL", "MARIADB", "MYSQL"})
   void commitAfterARolledBackFirstWrite_isNotOverwritten(Database database) {
     try (Site site = site(database);
-        WritableReplica unused = new WritableReplica(site);
+        WritableReplica _ = new WritableReplica(site);
         Wrapper wrapper =
             new Wrapper(
                 new Traits(Set.copyOf(Traits.DYNAMIC_DATASOURCE)),
@@ -269,7 +269,7 @@ class UnknownPrimaryTest {
   void replicaOfAnUnreachablePrimary_isNotRead() {
     AtomicBoolean down = new AtomicBoolean(true);
     try (Site site = site(Database.MARIADB);
-        WritableReplica unused = new WritableReplica(site)) {
+        WritableReplica _ = new WritableReplica(site)) {
       DataSource primary =
           new DriverManagerDataSource(site.url(Target.PRIMARY)) {
             @Override

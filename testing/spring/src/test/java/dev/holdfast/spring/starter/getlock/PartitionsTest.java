@@ -99,7 +99,7 @@ class PartitionsTest {
         };
     Partitions stalled = group(first, id, fenced).stopTimeout(TIMEOUT).start(stale);
     Lease lease = hasRead.get(TIMEOUT.toSeconds(), SECONDS);
-    var unused = stalled.closeAsync();
+    var _ = stalled.closeAsync();
     second
         .bean(LockClient.class)
         .revoke(lease.name(), lease.fencingToken(), RevokeMode.FORCE, Duration.ZERO);

@@ -454,7 +454,7 @@ final class AdvisedApplication implements AutoCloseable {
           Lease lease = lock.acquire();
           release = has(Trait.KEEP) ? () -> Locks.releaseAfterTransaction(lease) : lease::close;
         } else {
-          var unused =
+          var _ =
               Locks.acquireForTransaction(
                   context.getBean(LockClient.class), "counter", Duration.ofMinutes(1));
           release = () -> {};

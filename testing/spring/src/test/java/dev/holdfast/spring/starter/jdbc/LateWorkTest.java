@@ -69,7 +69,7 @@ class LateWorkTest {
     assertJobCompletes(
         awaitingTermination("scheduling", virtualThreads).withBean(Scheduling.class),
         (context, job) -> {
-          var unused = context.getBean(TaskScheduler.class).schedule(job, Instant.now());
+          var _ = context.getBean(TaskScheduler.class).schedule(job, Instant.now());
         });
   }
 

@@ -240,7 +240,7 @@ class MigrationAdviceTest {
   }
 
   private void exportWith(HoldfastTemplate holdfast) {
-    var unused =
+    var _ =
         holdfast
             .lock("template")
             .atLeast(Duration.ofMinutes(5))

@@ -85,6 +85,7 @@ class DiscardedChangesTest extends ShopFixture {
         "INSERT INTO ledger_phones (ledger_id, phones) VALUES (1, '1'), (1, '2')");
   }
 
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   private void make(Change change) {
     switch (change) {
       case FIELD -> wallet().balance++;
@@ -286,7 +287,7 @@ class DiscardedChangesTest extends ShopFixture {
     wallet().address.street = "Low";
     service.withoutTransaction(() -> {
       shop.execute("UPDATE wallet SET city = 'Bath'");
-      service.programmaticWith("", unused -> {});
+      service.programmaticWith("", _ -> {});
     });
     shop.transaction(() -> {});
     assertThat(shop.queryColumn("SELECT street || city FROM wallet")).containsExactly("LowBath");

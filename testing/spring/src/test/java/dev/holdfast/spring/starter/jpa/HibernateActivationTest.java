@@ -120,7 +120,7 @@ class HibernateActivationTest {
       var manager = new JpaTransactionManager(context.getBean(EntityManagerFactory.class));
       var transaction = manager.getTransaction(null);
       try {
-        var unused =
+        var _ =
             Locks.acquireForTransaction(context.getBean(LockClient.class), "a", Duration.ZERO);
       } finally {
         manager.rollback(transaction);

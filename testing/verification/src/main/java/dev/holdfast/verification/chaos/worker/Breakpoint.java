@@ -57,7 +57,7 @@ public final class Breakpoint {
     long startNanos = System.nanoTime();
     while (!cleared && System.nanoTime() - startNanos < timeoutNanos) {
       // A pending interrupt would make this loop spin.
-      boolean unused = Thread.interrupted();
+      boolean _ = Thread.interrupted();
       LockSupport.parkNanos(POLL_NANOS);
     }
   }

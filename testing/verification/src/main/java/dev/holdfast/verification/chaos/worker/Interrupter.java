@@ -26,7 +26,7 @@ final class Interrupter {
     if (!interrupt.cancel(false)) {
       awaitRun(interrupt);
     }
-    boolean unused = Thread.interrupted();
+    boolean _ = Thread.interrupted();
   }
 
   private static void awaitRun(ScheduledFuture<?> interrupt) {

@@ -102,7 +102,7 @@ public final class Worker {
     List<Thread> threads = startThreads();
     Thread hook = new Thread(() -> finishWorkOnSigterm(threads), "drain");
     Runtime.getRuntime().addShutdownHook(hook);
-    var unused =
+    var _ =
         timer.scheduleAtFixedRate(this::printStats, 0, STATS_MILLIS, TimeUnit.MILLISECONDS);
     out.println("ready");
     try (BufferedReader in =

@@ -101,7 +101,7 @@ class PoolIsolationTest {
   @AfterEach
   void stop() {
     try (hikari;
-        DruidDataSource unused = druid) {
+        DruidDataSource _ = druid) {
       if (bank != null) {
         bank.close();
       }
@@ -252,7 +252,7 @@ class PoolIsolationTest {
   }
 
   private void start(DataSource bean) {
-    bank = new Bank.Setup(url, Access.JDBC).wrapped(unused -> bean).start();
+    bank = new Bank.Setup(url, Access.JDBC).wrapped(_ -> bean).start();
   }
 
   private void startWithWrappedBean(DataSource pool) {
@@ -260,7 +260,7 @@ class PoolIsolationTest {
     bank =
         new Bank.Setup(url, Access.JDBC)
             .initializer(app -> app.registerBean("pool", DataSource.class, () -> pool))
-            .wrapped(unused -> wrapper)
+            .wrapped(_ -> wrapper)
             .start();
     wrapper.setTargetDataSource(bank.context.getBean("pool", DataSource.class));
   }

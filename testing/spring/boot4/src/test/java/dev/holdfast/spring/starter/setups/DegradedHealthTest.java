@@ -225,7 +225,7 @@ class DegradedHealthTest {
           .isInstanceOf(HoldfastException.class);
       assertDegraded(client, reason);
       // Some stores can still report a busy lock. That is no recovery.
-      var unused = catchThrowable(() -> client.lock("busy").tryAcquire(Duration.ZERO));
+      var _ = catchThrowable(() -> client.lock("busy").tryAcquire(Duration.ZERO));
       assertDegraded(client, reason);
 
       end.run();

@@ -214,7 +214,7 @@ class BatchRecipeTest {
       first.launch(
           day,
           inSecondChunk(() -> {
-            deployment.concurrently(1, unused -> second.launch(day));
+            deployment.concurrently(1, _ -> second.launch(day));
             meanwhile.set(executions());
           }));
 

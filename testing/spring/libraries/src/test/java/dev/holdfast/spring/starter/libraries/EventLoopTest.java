@@ -118,7 +118,7 @@ class EventLoopTest {
       case VERTX -> {
         Vertx vertx = Vertx.vertx();
         resources.add(vertx::close);
-        yield task -> vertx.runOnContext(unused -> task.run());
+        yield task -> vertx.runOnContext(_ -> task.run());
       }
       case RXJAVA -> io.reactivex.rxjava3.schedulers.Schedulers.computation()::scheduleDirect;
       case UNDERTOW -> {

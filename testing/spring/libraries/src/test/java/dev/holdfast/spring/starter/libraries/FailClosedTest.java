@@ -63,7 +63,7 @@ class FailClosedTest {
 
   @AfterEach
   void close() throws Exception {
-    try (LockClient unused = locks) {
+    try (LockClient _ = locks) {
       if (jta.getTransaction() != null) {
         jta.rollback();
       }
@@ -128,7 +128,7 @@ class FailClosedTest {
       assertThat(commitFailure).isNotNull();
 
       // The pool replaces the aborted connection.
-      var unused = lease.closeAsync();
+      var _ = lease.closeAsync();
       depositClosingTheLeaseFirst(pool);
       assertThat(database.balance(account)).isEqualTo(101);
     }

@@ -143,7 +143,7 @@ class KafkaBatchTest {
             "spring.kafka.consumer.auto-commit-interval=100ms");
     shop.listener.onSales(List.of());
     shop.sell("sales", 0, RECORDS, PRODUCTS);
-    try (Lease unused = other.lock("product:99").acquire()) {
+    try (Lease _ = other.lock("product:99").acquire()) {
       shop.consume();
       eventually().until(() -> shop.failures.size() > 2);
       assertThat(committed("stock")).isZero();
@@ -177,7 +177,7 @@ class KafkaBatchTest {
     KafkaShop first = startShop(KafkaShop.class, "spring.kafka.consumer.client-id=b");
     KafkaShop second = startShop(KafkaShop.class, "spring.kafka.consumer.client-id=a");
     first.sell("sales", 0, 10, 1);
-    try (Lease unused = other.lock("product:0").acquire()) {
+    try (Lease _ = other.lock("product:0").acquire()) {
       first.consume();
       eventually().until(() -> !first.failures.isEmpty());
       second.consume();
@@ -193,7 +193,7 @@ class KafkaBatchTest {
   void applicationsOwnFactories_doNotDropABatchWhoseLockIsBusy() throws Exception {
     KafkaShop shop = startShop(OwnFactories.class);
     shop.sell("sales", 0, 10, 1);
-    try (Lease unused = other.lock("product:0").acquire()) {
+    try (Lease _ = other.lock("product:0").acquire()) {
       shop.consume();
       eventually().until(() -> shop.failures.size() > DEFAULT_ATTEMPTS || committed("stock") > 0);
     }
@@ -208,7 +208,7 @@ class KafkaBatchTest {
     OwnErrorHandler shop = startShop(OwnErrorHandler.class);
     shop.sell("sales", 0, 10, 1);
     shop.sell("other", 0, 1, 1);
-    try (Lease unused = other.lock("product:0").acquire()) {
+    try (Lease _ = other.lock("product:0").acquire()) {
       shop.consume();
       eventually().until(() -> shop.failures.size() > 1 && committed("other") == 1);
     }

@@ -61,7 +61,7 @@ class KafkaShop implements InitializingBean {
   /** Sends sales of one item each, for the products from 0 to {@code products - 1} in turn. */
   void sell(String topic, int partition, int sales, int products) {
     for (int i = 0; i < sales; i++) {
-      var unused = kafka.send(topic, partition, String.valueOf(i % products), "1");
+      var _ = kafka.send(topic, partition, String.valueOf(i % products), "1");
     }
     kafka.flush();
   }
