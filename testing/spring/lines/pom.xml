@@ -19,7 +19,7 @@
   <description>Runs tests of the starters with each line's own libraries; not published</description>
 
   <modules>
-    <module>3.2</module>
+    <module>3.4</module>
   </modules>
 
   <properties>
@@ -292,7 +292,6 @@
         </property>
       </activation>
       <modules>
-        <module>3.4</module>
         <module>3.5</module>
         <module>4.0</module>
         <module>4.1</module>

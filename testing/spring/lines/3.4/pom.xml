@@ -18,5 +18,32 @@
   <properties>
     <spring-boot.version>3.4.13</spring-boot.version>
     <line.phase>test</line.phase>
+    <!-- This line has the oldest of other libraries' internals. -->
+    <line.tests>
+      CollectionRefreshTest, EntityRefreshTest, FencingTest$PostgresqlJpa, HibernateActivationTest,
+      DataSourcesTest#poolSettings*+poolsOnAnother*+credentialsAdapter*,
+      PausedJobsTest#twoInstances*, RedisClientTest#reactiveApplication*, RedissonBeanTest,
+      SpringRetryTest
+    </line.tests>
   </properties>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>test-starter</id>
+            <configuration>
+              <systemPropertyVariables>
+                <!-- Otherwise Mockito cannot mock a class of Java 25 with this Byte Buddy. -->
+                <net.bytebuddy.experimental>true</net.bytebuddy.experimental>
+              </systemPropertyVariables>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -22,7 +22,7 @@ import org.xml.sax.helpers.DefaultHandler;
 /** Reads what only Surefire's XML reports have: why a test was skipped, and what it logged. */
 final class SurefireReports {
 
-  /** As in {@code testing/spring/lines/3.2}. */
+  /** As in {@code testing/spring/lines/3.4}. */
   private static final int MODULE_DEPTH_MAX = 4;
 
   /**

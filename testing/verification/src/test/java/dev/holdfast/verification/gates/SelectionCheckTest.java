@@ -67,7 +67,7 @@ class SelectionCheckTest {
 
   @Test
   void reportOfAModuleFourFoldersDeep_isFound() throws IOException {
-    writeSurefireReport("testing/spring/lines/3.2", "dev.x.LockTest", PASSED);
+    writeSurefireReport("testing/spring/lines/3.4", "dev.x.LockTest", PASSED);
     try (LineProcess check = check("-Dtest=LockTest")) {
       assertThat(check.awaitExit(WAIT)).isZero();
     }
