@@ -59,7 +59,7 @@ class MockedBeansTest {
     assertThat(warnings).singleElement().asString().contains("and no proxy");
   }
 
-  /** Replaces a bean as {@code @MockitoBean} does, which Spring Boot 3.2 lacks. */
+  /** Replaces a bean as {@code @MockitoBean} does, in a context whose startup may fail. */
   private static ApplicationContextRunner replace(Class<?> type, Object replacement) {
     return new ApplicationContextRunner()
         .withConfiguration(

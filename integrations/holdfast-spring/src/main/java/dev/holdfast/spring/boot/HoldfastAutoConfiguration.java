@@ -224,7 +224,7 @@ public class HoldfastAutoConfiguration {
               builder.previousStore(previous.url());
             }
             if (store.ssl() != null) {
-              ReloadingTls.apply(store.ssl(), bundles.getIfAvailable(), environment, builder);
+              ReloadingTls.apply(store.ssl(), bundles.getIfAvailable(), builder);
             }
             credentials.ifAvailable(builder::credentials);
             listeners.orderedStream().forEach(builder::listener);

@@ -24,7 +24,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
@@ -106,17 +105,12 @@ class PartitionsLifecycleTest {
 
   @Test
   void member_joinsAfterTheRunners_evenIfAChildIsReadyEarlier() {
-    // In Spring Boot 3.2.0, a child also calls the runners of its parent.
-    AtomicBoolean called = new AtomicBoolean();
     Consumer<GenericApplicationContext> runner =
         context ->
             context.registerBean(
                 ApplicationRunner.class,
                 () ->
                     arguments -> {
-                      if (called.getAndSet(true)) {
-                        return;
-                      }
                       builder(Child.class).parent(context).run().close();
                       events.add("joined " + joined(context));
                       events.add(context.getBean(Partitions.class).status().name());

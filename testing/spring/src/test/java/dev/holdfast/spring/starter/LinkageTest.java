@@ -30,12 +30,9 @@ class LinkageTest {
           "HibernateVersions: CollectionEntry.postInitialize",
           "HibernateVersions: LoadQueryInfluencers.getFilterParameterValue",
           "HibernateVersions: PersistenceContext.removeEntityHolder",
-          // See ReadOnlyEndpointAutoConfiguration.
-          "LocksEndpoint: Endpoint.defaultAccess",
           "RedisDetailsAutoConfiguration: Cluster.getSslBundle",
           "RedisDetailsAutoConfiguration: Sentinel.getSslBundle",
           "RedisDetailsAutoConfiguration: Standalone.getSslBundle",
-          "ReloadingTls: SslBundles.getBundleNames",
           "LettucePubSub: RedisPubSubAsyncCommands.ssubscribe",
           "LettucePubSub: RedisPubSubAsyncCommands.sunsubscribe");
 

@@ -122,7 +122,7 @@ class StoreReportTest {
     String properties =
         (path == null ? HOST : URL + path) + (property == null ? "" : DATABASE + property);
     for (boolean springData : List.of(true, false)) {
-      boolean old = springData && SpringBootVersion.getVersion().matches("3[.][2-4][.].*");
+      boolean old = springData && SpringBootVersion.getVersion().startsWith("3.4.");
       int used = old ? oldUsed : newUsed;
       String ignored = old ? oldIgnored : newIgnored;
       if (ignored == null) {

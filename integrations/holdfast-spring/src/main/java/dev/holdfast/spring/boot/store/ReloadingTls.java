@@ -4,8 +4,6 @@ import dev.holdfast.LockClientBuilder;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.security.KeyStore;
-import java.util.List;
-import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.KeyManagerFactorySpi;
@@ -14,12 +12,9 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.TrustManagerFactorySpi;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.ssl.NoSuchSslBundleException;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.SslManagerBundle;
-import org.springframework.core.env.Environment;
-import org.springframework.util.ClassUtils;
 
 /**
  * Key and trust manager factories that follow the reloads of an SSL bundle. The lock client gets
@@ -50,16 +45,13 @@ public final class ReloadingTls {
    * its reloads.
    */
   public static void apply(
-      SslBundle bundle,
-      @Nullable SslBundles registry,
-      Environment environment,
-      LockClientBuilder builder) {
+      SslBundle bundle, @Nullable SslBundles registry, LockClientBuilder builder) {
     Factories initial = Factories.of(bundle);
     ReloadingTls tls = new ReloadingTls(initial);
     if (registry != null) {
       // Spring's connection details provide the bundle but not its name, so search the registry for
       // it.
-      for (String name : bundleNames(registry, environment)) {
+      for (String name : registry.getBundleNames()) {
         if (registry.getBundle(name).equals(bundle)) {
           registry.addBundleUpdateHandler(name, updated -> tls.reload(name, updated));
         }
@@ -76,30 +68,6 @@ public final class ReloadingTls {
             ? null
             : new TrustManagerFactory(
                 tls.new ReloadingTrustSpi(), trust.getProvider(), trust.getAlgorithm()) {});
-  }
-
-  /**
-   * Before Spring Boot 3.4, the registry cannot list its bundles, so their names are taken from the
-   * properties.
-   */
-  private static List<String> bundleNames(SslBundles registry, Environment environment) {
-    if (ClassUtils.hasMethod(SslBundles.class, "getBundleNames")) {
-      return registry.getBundleNames();
-    }
-    return Stream.of("holdfast.ssl.bundle", "spring.data.redis.ssl.bundle")
-        .map(property -> environment.getProperty(property, ""))
-        .filter(name -> isRegistered(name, registry))
-        .distinct()
-        .toList();
-  }
-
-  private static boolean isRegistered(String name, SslBundles registry) {
-    try {
-      registry.getBundle(name);
-      return true;
-    } catch (NoSuchSslBundleException unknown) {
-      return false;
-    }
   }
 
   private void reload(String name, SslBundle updated) {

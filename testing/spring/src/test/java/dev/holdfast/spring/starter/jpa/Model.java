@@ -208,7 +208,7 @@ final class Model {
     int sold;
   }
 
-  /** Not a record, which the Hibernate of Spring Boot 3.2 rejects as an id class. */
+  /** Not a record, which Hibernate 6.3 rejects as an id class. */
   static class SlotId implements Serializable {
     int room;
     int period;
