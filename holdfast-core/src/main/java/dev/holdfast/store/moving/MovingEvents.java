@@ -99,8 +99,7 @@ final class MovingEvents {
     if (request.prompted && request.sequences == null && !engine.hasEnded()) {
       engine.onRefused(id);
       if (request.prompted && delayNanos <= PROMPT_NANOS_MAX) {
-        var _ =
-            context.scheduler().schedule(() -> prompt(id, request, 2 * delayNanos), delayNanos);
+        var _ = context.scheduler().schedule(() -> prompt(id, request, 2 * delayNanos), delayNanos);
       }
     }
   }

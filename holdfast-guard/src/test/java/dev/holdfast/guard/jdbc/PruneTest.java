@@ -226,8 +226,7 @@ class PruneTest {
     try (PrunedTable table = new PrunedTable(GuardDatabase.POSTGRESQL)) {
       table.fill("order:", 2500);
       table.age();
-      DataSource source =
-          table.before(table.deletion(), _ -> Thread.currentThread().interrupt());
+      DataSource source = table.before(table.deletion(), _ -> Thread.currentThread().interrupt());
       try {
         assertThat(table.guard.prune(source, WEEK)).isEqualTo(1000);
       } finally {

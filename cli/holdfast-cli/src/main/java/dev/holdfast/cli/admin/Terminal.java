@@ -8,7 +8,8 @@ final class Terminal {
   private Terminal() {}
 
   /** Whether standard input and output are both terminals. */
-  @SuppressWarnings("SystemConsoleNull") // It is null without a terminal, unless jdk.console is set.
+  @SuppressWarnings(
+      "SystemConsoleNull") // It is null without a terminal, unless jdk.console is set.
   static boolean isPresent() {
     Console console = System.console();
     return console != null && console.isTerminal();

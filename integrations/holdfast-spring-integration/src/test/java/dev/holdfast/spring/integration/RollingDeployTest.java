@@ -301,8 +301,7 @@ class RollingDeployTest {
   void leaseLost_unlockStillReleasesTheOldLock() throws Exception {
     lock.lock();
     long token = client.lock("app:" + key).inspect().holders().get(0).fencingToken();
-    var _ =
-        DATABASE.connect().revoke("app:" + key, token, RevokeMode.FORCE, Duration.ofSeconds(1));
+    var _ = DATABASE.connect().revoke("app:" + key, token, RevokeMode.FORCE, Duration.ofSeconds(1));
     await().atMost(Duration.ofSeconds(30)).until(() -> client.status().held().isEmpty());
     both.expireUnusedOlderThan(0);
 

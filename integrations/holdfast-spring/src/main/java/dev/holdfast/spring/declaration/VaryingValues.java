@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Date;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -105,8 +105,7 @@ public final class MinimumHoldLeases {
     cluster.schedule(
         () -> {
           if (!cluster.isClosed()) {
-            var _ =
-                cleanup.apply(new MinimumHoldLeases(cluster, cluster.rpcClient().deadline()));
+            var _ = cleanup.apply(new MinimumHoldLeases(cluster, cluster.rpcClient().deadline()));
           }
         },
         remaining.plus(remaining.dividedBy(100)).toNanos());

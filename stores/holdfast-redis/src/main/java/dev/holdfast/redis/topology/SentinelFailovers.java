@@ -55,8 +55,7 @@ final class SentinelFailovers {
     if (earlier != null) {
       earlier.end();
     }
-    Scheduler.Timer _ =
-        scheduler.schedule(failover::expire, Switchover.SUSPENSION_MAX.toNanos());
+    Scheduler.Timer _ = scheduler.schedule(failover::expire, Switchover.SUSPENSION_MAX.toNanos());
     failover.poll();
   }
 

@@ -199,8 +199,7 @@ final class FaultyConnection {
               .schedule(
                   () -> onTimeout(type, lockName, callSocket, response),
                   effectiveTimeout.toNanos());
-      var _ =
-          response.whenComplete((result, failure) -> onCompleted(callSocket, callId, timer));
+      var _ = response.whenComplete((result, failure) -> onCompleted(callSocket, callId, timer));
       if (fault.requestArrives()) {
         callSocket.sendToStore(
             () -> deliver(callSocket, fault, response, send), fault.requestDelay());

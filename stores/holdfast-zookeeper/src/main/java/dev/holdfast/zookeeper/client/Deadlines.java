@@ -22,8 +22,10 @@ final class Deadlines {
   private record Pending(String path, long sentNanos, long deadlineNanos, boolean needsTest) {}
 
   private final StoreContext context;
+
   @SuppressWarnings("UndefinedEquals") // A CompletableFuture equals only itself.
   private final Map<CompletableFuture<?>, Pending> pending = new ConcurrentHashMap<>();
+
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final long timeoutNanos;
   private final long idleTimeoutNanos;

@@ -116,16 +116,16 @@ public final class SessionHandle {
       return;
     }
     switch (state) {
-case SyncConnected -> {
-      connectedAtNanos = clock.getAsLong();
-      disconnectedAtNanos = null;
-      onActivity();
-      connected.complete(null);
-}
-case Disconnected -> onConnectionLoss();
-case AuthFailed -> connected.completeExceptionally(failure(Code.AUTHFAILED, "/", ""));
-default -> {}
-}
+      case SyncConnected -> {
+        connectedAtNanos = clock.getAsLong();
+        disconnectedAtNanos = null;
+        onActivity();
+        connected.complete(null);
+      }
+      case Disconnected -> onConnectionLoss();
+      case AuthFailed -> connected.completeExceptionally(failure(Code.AUTHFAILED, "/", ""));
+      default -> {}
+    }
     Watcher current = watcher;
     if (current != null) {
       current.process(event);

@@ -54,8 +54,10 @@ final class LatchSimulation {
   private final VirtualTime time;
   private final MemorySpaceView storeState;
   private final List<SimulatedLatchClient> clients = new ArrayList<>();
+
   @SuppressWarnings("UndefinedEquals") // A CompletableFuture equals only itself.
   private final Map<CompletableFuture<?>, String> futures = new LinkedHashMap<>();
+
   private final boolean verbose;
   private @Nullable Round currentRound;
   private boolean recovering;

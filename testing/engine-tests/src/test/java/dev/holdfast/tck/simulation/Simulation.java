@@ -74,8 +74,10 @@ final class Simulation {
   private final SimulatedStore store;
   private final InvariantChecker checker;
   private final List<SimulatedClient> clients = new ArrayList<>();
+
   @SuppressWarnings("UndefinedEquals") // A CompletableFuture equals only itself.
   private final Map<CompletableFuture<?>, String> futures = new LinkedHashMap<>();
+
   private final int lockCount;
   private final boolean verbose;
 

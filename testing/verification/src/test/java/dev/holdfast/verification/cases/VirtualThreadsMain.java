@@ -2,7 +2,6 @@ package dev.holdfast.verification.cases;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

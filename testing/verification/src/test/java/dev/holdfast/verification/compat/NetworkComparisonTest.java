@@ -169,8 +169,7 @@ class NetworkComparisonTest implements UsesReleases {
       return new NetworkComparison(ofBaseline, ofCandidate, spareSockets);
     } finally {
       phases.arriveAndDeregister();
-      var _ =
-          threads.invokeAll(clients.stream().map(c -> Executors.callable(c::close)).toList());
+      var _ = threads.invokeAll(clients.stream().map(c -> Executors.callable(c::close)).toList());
     }
   }
 

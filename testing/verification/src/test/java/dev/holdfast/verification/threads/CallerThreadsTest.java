@@ -12,7 +12,6 @@ import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.ZooKeeperNode;
 import dev.holdfast.verification.threads.Caller.Work;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;

@@ -24,8 +24,7 @@ class OrdinaryPoolTest {
     tomcat.setUrl(database.create());
     tomcat.setDefaultAutoCommit(false);
     tomcat.setInitialSize(1);
-    try (Bank bank =
-        new Bank.Setup(tomcat.getUrl(), Access.JDBC).wrapped(_ -> tomcat).start()) {
+    try (Bank bank = new Bank.Setup(tomcat.getUrl(), Access.JDBC).wrapped(_ -> tomcat).start()) {
       String id = bank.openAccount();
       assertThat(bank.balance(id)).isZero();
       bank.externalJdbc.update("UPDATE account SET balance = 1");

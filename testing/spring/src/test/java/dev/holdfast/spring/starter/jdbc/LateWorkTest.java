@@ -3,7 +3,6 @@ package dev.holdfast.spring.starter.jdbc;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.spring.Locked;
 import dev.holdfast.testing.server.DatabaseProgram;

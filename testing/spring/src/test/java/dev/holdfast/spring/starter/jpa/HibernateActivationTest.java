@@ -120,8 +120,7 @@ class HibernateActivationTest {
       var manager = new JpaTransactionManager(context.getBean(EntityManagerFactory.class));
       var transaction = manager.getTransaction(null);
       try {
-        var _ =
-            Locks.acquireForTransaction(context.getBean(LockClient.class), "a", Duration.ZERO);
+        var _ = Locks.acquireForTransaction(context.getBean(LockClient.class), "a", Duration.ZERO);
       } finally {
         manager.rollback(transaction);
       }

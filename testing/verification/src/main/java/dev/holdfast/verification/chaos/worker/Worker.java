@@ -102,8 +102,7 @@ public final class Worker {
     List<Thread> threads = startThreads();
     Thread hook = new Thread(() -> finishWorkOnSigterm(threads), "drain");
     Runtime.getRuntime().addShutdownHook(hook);
-    var _ =
-        timer.scheduleAtFixedRate(this::printStats, 0, STATS_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = timer.scheduleAtFixedRate(this::printStats, 0, STATS_MILLIS, TimeUnit.MILLISECONDS);
     out.println("ready");
     try (BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
