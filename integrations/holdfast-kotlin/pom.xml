@@ -18,26 +18,23 @@
 
   <properties>
     <automatic.module.name>dev.holdfast.kotlin</automatic.module.name>
-    <!-- The last compiler line that can target Kotlin 1.9. It also runs on JDK 25. -->
-    <kotlin-compiler.version>2.2.21</kotlin-compiler.version>
     <!-- The compiler daemon would outlive the build. -->
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
-    <!-- The lowest libraries we support: those of Spring Boot 3.2. -->
-    <kotlin.version>1.9.25</kotlin.version>
-    <coroutines.version>1.7.3</coroutines.version>
-    <!-- The other versions in the tests: those of Spring Boot 3.2.0, 4.1 and 4.2. -->
-    <spring.oldest.version>6.1.1</spring.oldest.version>
-    <spring.boot41.version>7.0.11</spring.boot41.version>
-    <kotlin.boot41.version>2.3.21</kotlin.boot41.version>
-    <coroutines.boot41.version>1.10.2</coroutines.boot41.version>
-    <kotlin.newest.version>2.4.21</kotlin.newest.version>
+    <!-- The lowest that we support, those of Spring Boot 4.1. Java 25 needs Kotlin 2.3. -->
+    <kotlin.language>2.3</kotlin.language>
+    <kotlin.version>2.3.21</kotlin.version>
+    <coroutines.version>1.10.2</coroutines.version>
+    <!-- The compiler, and the other versions in the tests. -->
+    <kotlin.newest.language>2.5</kotlin.newest.language>
+    <kotlin.newest.version>2.5.0</kotlin.newest.version>
     <coroutines.newest.version>1.11.0</coroutines.newest.version>
-    <!-- The profiles "ci" and "full" compile the tests again, with the newest compiler. -->
+    <spring.boot41.version>7.0.12</spring.boot41.version>
+    <!-- The profiles "ci" and "full" compile the tests again, in the newest language version. -->
     <newest.compile.phase>none</newest.compile.phase>
     <newest.test.phase>none</newest.test.phase>
     <newest.tests>**/*Test.java</newest.tests>
     <newest.classes>${project.build.directory}/test-classes-newest</newest.classes>
-    <mutiny.version>2.9.5</mutiny.version>
+    <mutiny.version>3.3.2</mutiny.version>
     <ktlint.version>1.8.0</ktlint.version>
   </properties>
 
@@ -68,7 +65,7 @@
         <!-- The standard library and the coroutines ask for different ones. -->
         <groupId>org.jetbrains</groupId>
         <artifactId>annotations</artifactId>
-        <version>23.0.0</version>
+        <version>26.1.0</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -197,15 +194,14 @@
       <plugin>
         <groupId>org.jetbrains.kotlin</groupId>
         <artifactId>kotlin-maven-plugin</artifactId>
-        <version>${kotlin-compiler.version}</version>
+        <version>${kotlin.newest.version}</version>
         <configuration>
-          <languageVersion>1.9</languageVersion>
-          <apiVersion>1.9</apiVersion>
+          <languageVersion>${kotlin.language}</languageVersion>
+          <apiVersion>${kotlin.language}</apiVersion>
           <jvmTarget>${maven.compiler.release}</jvmTarget>
           <javaParameters>true</javaParameters>
           <args>
             <arg>-Werror</arg>
-            <arg>-Xsuppress-version-warnings</arg>
             <arg>-Xjdk-release=${maven.compiler.release}</arg>
           </args>
         </configuration>
@@ -227,43 +223,17 @@
               <goal>test-compile</goal>
             </goals>
           </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- A module can have only one version of Kotlin's plugin, so this starts the compiler. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.2.0</version>
-        <dependencies>
-          <dependency>
-            <groupId>org.jetbrains.kotlin</groupId>
-            <artifactId>kotlin-compiler</artifactId>
-            <version>${kotlin.newest.version}</version>
-          </dependency>
-        </dependencies>
-        <executions>
           <execution>
             <id>newest-kotlin</id>
             <phase>${newest.compile.phase}</phase>
             <goals>
-              <goal>run</goal>
+              <goal>test-compile</goal>
             </goals>
             <configuration>
-              <skip>${maven.test.skip}</skip>
-              <target>
-                <delete dir="${newest.classes}"/>
-                <java classname="org.jetbrains.kotlin.cli.jvm.K2JVMCompiler"
-                      classpathref="maven.plugin.classpath" fork="true" failonerror="true">
-                  <jvmarg line="${test.jvm}"/>
-                  <arg line="-language-version 2.4 -Werror -java-parameters -no-stdlib"/>
-                  <arg value="-Xjdk-release=${maven.compiler.release}"/>
-                  <arg value="-classpath"/>
-                  <arg pathref="maven.test.classpath"/>
-                  <arg value="-d"/>
-                  <arg file="${newest.classes}"/>
-                  <arg file="${project.build.testSourceDirectory}"/>
-                </java>
-              </target>
+              <languageVersion>${kotlin.newest.language}</languageVersion>
+              <apiVersion>${kotlin.newest.language}</apiVersion>
+              <!-- Maven warns that this is read-only, but obeys it. -->
+              <testOutput>${newest.classes}</testOutput>
             </configuration>
           </execution>
         </executions>
@@ -277,41 +247,6 @@
         <executions>
           <execution>
             <!-- Each line of Spring invokes suspend functions in its own way. -->
-            <id>spring-6.1</id>
-            <phase>${matrix.phase}</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <classpathDependencyExcludes>
-                <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
-              </classpathDependencyExcludes>
-              <additionalClasspathDependencies>
-                <additionalClasspathDependency>
-                  <groupId>org.springframework</groupId>
-                  <artifactId>spring-webmvc</artifactId>
-                  <version>${spring.oldest.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>org.springframework</groupId>
-                  <artifactId>spring-jdbc</artifactId>
-                  <version>${spring.oldest.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>org.springframework</groupId>
-                  <artifactId>spring-r2dbc</artifactId>
-                  <version>${spring.oldest.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>org.springframework</groupId>
-                  <artifactId>spring-webflux</artifactId>
-                  <version>${spring.oldest.version}</version>
-                </additionalClasspathDependency>
-              </additionalClasspathDependencies>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- With the libraries of Kotlin 2. -->
             <id>spring-7.0</id>
             <phase>${matrix.phase}</phase>
             <goals>
@@ -320,8 +255,6 @@
             <configuration>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
-                <classpathDependencyExclude>org.jetbrains.kotlin:*</classpathDependencyExclude>
-                <classpathDependencyExclude>org.jetbrains.kotlinx:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
@@ -344,21 +277,11 @@
                   <artifactId>spring-webflux</artifactId>
                   <version>${spring.boot41.version}</version>
                 </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>org.jetbrains.kotlin</groupId>
-                  <artifactId>kotlin-reflect</artifactId>
-                  <version>${kotlin.boot41.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>org.jetbrains.kotlinx</groupId>
-                  <artifactId>kotlinx-coroutines-reactor</artifactId>
-                  <version>${coroutines.boot41.version}</version>
-                </additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>
           </execution>
           <execution>
-            <!-- The tests as the newest compiler has compiled them. -->
+            <!-- The tests in the newest language version, with the newest libraries. -->
             <id>newest-kotlin</id>
             <phase>${newest.test.phase}</phase>
             <goals>

@@ -3,6 +3,7 @@ package dev.holdfast.kotlin
 import dev.holdfast.LockLostException
 import dev.holdfast.LockNotAcquiredException
 import dev.holdfast.ReentrantWaitException
+import kotlinx.coroutines.CancellationException
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineStart
 import kotlinx.coroutines.Dispatchers
@@ -137,7 +138,7 @@ class NestedCallsTest : RedisFixture() {
         failureOf<LockLostException> {
             client.withLock(name) {
                 revoke()
-                runCatching { awaitCancellation() }
+                failureOf<CancellationException> { awaitCancellation() }
                 withContext(NonCancellable) { client.withLock(name) { increment() } }
             }
         }

@@ -5,6 +5,7 @@ import dev.holdfast.LockClient
 import dev.holdfast.LockLostException
 import dev.holdfast.LockNotAcquiredException
 import dev.holdfast.LossReason
+import kotlinx.coroutines.CancellationException
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineStart
 import kotlinx.coroutines.Dispatchers
@@ -163,13 +164,13 @@ class WithLockTest : RedisFixture() {
         failureOf<LockLostException> {
             client.withLock(name) {
                 revoke()
-                runCatching { awaitCancellation() }
+                failureOf<CancellationException> { awaitCancellation() }
             }
         }
         val own = failureOf<ArithmeticException> {
             client.withLock(name) {
                 revoke()
-                runCatching { awaitCancellation() }
+                failureOf<CancellationException> { awaitCancellation() }
                 throw ArithmeticException()
             }
         }

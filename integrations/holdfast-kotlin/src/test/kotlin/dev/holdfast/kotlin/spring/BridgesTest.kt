@@ -19,15 +19,16 @@ import java.util.Optional
 
 private const val UNLOCKED = "is @Locked, but calls through its generic supertype take no lock"
 
-/** Whether the tests are compiled as Kotlin 2.4, and not as 1.9. */
+/** Whether the tests are compiled as Kotlin 2.4 or newer. */
 val bridgesHaveAnnotations =
-    BridgesTest::class.java.getAnnotation(Metadata::class.java).metadataVersion[0] >= 2
+    BridgesTest::class.java.getAnnotation(Metadata::class.java).metadataVersion
+        .let { (major, minor) -> KotlinVersion(major, minor).isAtLeast(2, 4) }
 
 private fun current(): String = Locks.currentLease().map { it.name() }.orElse("")
 
 /**
  * A call through a supertype takes the lock of a direct call, or startup warns. The build compiles
- * this as Kotlin 1.9, and as 2.4, which copies annotations to bridge methods.
+ * this in the lowest and the newest language version: from 2.4, bridge methods have annotations.
  */
 class BridgesTest : ProgramFixture() {
     private val locked = Outcome("item:7")
