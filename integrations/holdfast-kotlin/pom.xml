@@ -28,7 +28,7 @@
     <kotlin.newest.language>2.5</kotlin.newest.language>
     <kotlin.newest.version>2.5.0</kotlin.newest.version>
     <coroutines.newest.version>1.11.0</coroutines.newest.version>
-    <spring.boot41.version>7.0.12</spring.boot41.version>
+    <spring.boot41.version>7.0.11</spring.boot41.version>
     <!-- The profiles "ci" and "full" compile the tests again, in the newest language version. -->
     <newest.compile.phase>none</newest.compile.phase>
     <newest.test.phase>none</newest.test.phase>
