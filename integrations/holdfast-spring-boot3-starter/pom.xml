@@ -14,7 +14,7 @@
   <artifactId>holdfast-spring-boot3-starter</artifactId>
 
   <name>Holdfast starter for Spring Boot 3</name>
-  <description>Starter for Spring Boot 3.4.13 to 3.5</description>
+  <description>Starter for Spring Boot 3.4.4 to 3.5</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.spring.boot3</automatic.module.name>

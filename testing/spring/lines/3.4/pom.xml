@@ -16,7 +16,7 @@
   <name>Holdfast on Spring Boot 3.4</name>
 
   <properties>
-    <spring-boot.version>3.4.13</spring-boot.version>
+    <spring-boot.version>3.4.4</spring-boot.version>
     <line.phase>test</line.phase>
     <!-- This line has the oldest of other libraries' internals. -->
     <line.tests>

@@ -24,7 +24,7 @@ public final class BootVersionCheck
               + version
               + ".",
           "Replace the dependency with dev.holdfast:holdfast-spring-boot3-starter, which needs"
-              + " Spring Boot 3.4.13 or newer.");
+              + " Spring Boot 3.4.4 or newer.");
     }
   }
 }

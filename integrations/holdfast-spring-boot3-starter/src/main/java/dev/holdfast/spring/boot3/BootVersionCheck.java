@@ -22,14 +22,14 @@ public final class BootVersionCheck
   }
 
   static void check(String version) {
-    boolean tooOld = version.matches("(2|3\\.[0-3]|3\\.4\\.([0-9]|1[0-2]))\\b.*");
+    boolean tooOld = version.matches("(2|3\\.[0-3]|3\\.4\\.[0-3])\\b.*");
     if (tooOld || !version.startsWith("3.")) {
       throw new HoldfastConfigurationException(
-          "holdfast-spring-boot3-starter needs Spring Boot 3.4.13 to 3.5, and this is Spring Boot "
+          "holdfast-spring-boot3-starter needs Spring Boot 3.4.4 to 3.5, and this is Spring Boot "
               + version
               + ".",
           tooOld
-              ? "Upgrade to Spring Boot 3.4.13 or newer."
+              ? "Upgrade to Spring Boot 3.4.4 or newer."
               : "Replace the dependency with dev.holdfast:holdfast-spring-boot-starter.");
     }
   }

@@ -20,18 +20,18 @@ class BootVersionCheckTest {
     "3.3.13, Upgrade",
     "3.4.0-RC1, Upgrade",
     "3.4.9, Upgrade",
-    "3.4.12, Upgrade",
+    "3.4.3, Upgrade",
     "4.0.0, Replace"
   })
   void otherVersions_areRefusedWithTheRequiredOnes(String version, String action) {
     assertThatThrownBy(() -> BootVersionCheck.check(version))
-        .hasMessageContainingAll("3.4.13 to 3.5", version)
+        .hasMessageContainingAll("3.4.4 to 3.5", version)
         .isInstanceOfSatisfying(
             HoldfastConfigurationException.class, it -> assertThat(it.action()).startsWith(action));
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"3.4.13", "3.4.20", "3.5.0", "3.5.17-SNAPSHOT"})
+  @ValueSource(strings = {"3.4.4", "3.4.13", "3.5.0", "3.5.17-SNAPSHOT"})
   void supportedVersions_areAccepted(String version) {
     assertThatNoException().isThrownBy(() -> BootVersionCheck.check(version));
   }

@@ -20,8 +20,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Pub/sub over RESP3. Works around two limitations of Lettuce 6.3, the version that Spring Boot 3.2
- * and 3.3 use:
+ * Pub/sub over RESP3. Works around two limitations of Lettuce 6.3:
  *
  * <ul>
  *   <li>It has no sharded pub/sub. Ordinary pub/sub is no substitute, since it would miss what

@@ -77,7 +77,7 @@ class NpmRedlockTest {
     }
     Process npm =
         new ProcessBuilder(
-                "npm", "install", "--no-audit", "--no-fund", "redlock@4.2.0", "ioredis@5")
+                "npm", "install", "--no-audit", "--no-fund", "redlock@4.2.0", "ioredis@6")
             .directory(folder.toFile())
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("npm.log").toFile())
