@@ -32,6 +32,9 @@ public final class ChildProcesses implements AutoCloseable {
           "-Xmx64m",
           "-XX:-UsePerfData",
           "-Xlog:disable",
+          // Otherwise a failure's report begins with the JVM's warnings about Netty.
+          "--enable-native-access=ALL-UNNAMED",
+          "--sun-misc-unsafe-memory-access=allow",
           "-Dio.lettuce.core.jfr=false");
 
   private final Set<Process> processes = ConcurrentHashMap.newKeySet();

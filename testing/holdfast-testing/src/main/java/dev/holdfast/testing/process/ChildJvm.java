@@ -27,7 +27,13 @@ public final class ChildJvm {
           .filter("-XX:+UseTransparentHugePages"::equals)
           .toList();
 
-  /** Options that save CPU time in a JVM that lives for seconds. */
+  /** A class archive must be built with the same setting, or the JVM reports a mismatch. */
+  static final String NATIVE_ACCESS = "--enable-native-access=ALL-UNNAMED";
+
+  /**
+   * Options that save CPU time in a JVM that lives for seconds. Like the CLI's start script, they
+   * also permit what Netty and JNA do, about which the JVM would warn on standard error.
+   */
   public static final List<String> SHORT_LIVED =
       Stream.concat(
               HUGE_PAGES.stream(),
@@ -38,6 +44,8 @@ public final class ChildJvm {
                   "-XX:-UsePerfData",
                   "-XX:+UnlockDiagnosticVMOptions",
                   "-XX:-BytecodeVerificationRemote",
+                  NATIVE_ACCESS,
+                  "--sun-misc-unsafe-memory-access=allow",
                   "-Dio.lettuce.core.jfr=false"))
           .toList();
 

@@ -137,6 +137,7 @@ public final class ClassArchive {
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
+                ChildJvm.NATIVE_ACCESS,
                 "-Xshare:dump",
                 "-XX:SharedClassListFile=" + merged,
                 "-XX:SharedArchiveFile=" + partial,
