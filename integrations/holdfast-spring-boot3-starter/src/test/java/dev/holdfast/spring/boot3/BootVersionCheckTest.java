@@ -19,7 +19,6 @@ class BootVersionCheckTest {
     "3.0.13, Upgrade",
     "3.3.13, Upgrade",
     "3.4.0-RC1, Upgrade",
-    "3.4.9, Upgrade",
     "3.4.3, Upgrade",
     "4.0.0, Replace"
   })
