@@ -79,6 +79,13 @@
       <artifactId>dynamic-datasource-spring-boot4-starter</artifactId>
       <version>4.5.0</version>
       <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <!-- The manifest of its driver names a missing jar, about which the compiler warns. -->
+          <groupId>com.oracle.database.spring</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.apache.shardingsphere</groupId>
