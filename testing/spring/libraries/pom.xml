@@ -90,7 +90,8 @@
     <dependency>
       <groupId>org.apache.shardingsphere</groupId>
       <artifactId>shardingsphere-jdbc</artifactId>
-      <version>5.5.3</version>
+      <!-- 5.5.3 closes a query's result when the fencing proxy restores auto-commit. -->
+      <version>5.5.2</version>
       <scope>test</scope>
     </dependency>
     <dependency>
