@@ -14,7 +14,7 @@
     <holdfast.version>1.0.0-SNAPSHOT</holdfast.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.compiler.parameters>true</maven.compiler.parameters>
-    <quarkus.platform.version>4.0.2.1</quarkus.platform.version>
+    <quarkus.platform.version>3.40.2.1</quarkus.platform.version>
   </properties>
 
   <dependencyManagement>
