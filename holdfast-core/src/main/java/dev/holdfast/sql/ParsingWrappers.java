@@ -37,6 +37,11 @@ public final class ParsingWrappers {
     return SHARDING_CONNECTION != null;
   }
 
+  /** ShardingSphere 5.5.3 closes a connection's results when its auto-commit is turned on. */
+  public static boolean autoCommitClosesResults(Connection connection) throws SQLException {
+    return find(connection, SHARDING_CONNECTION) != null;
+  }
+
   /** Why a check and the writes could commit separately on this connection; null if they cannot. */
   public static @Nullable String refusal(Connection connection) throws SQLException {
     Object logical = find(connection, SHARDING_CONNECTION);

@@ -3,6 +3,7 @@ package dev.holdfast.guard.fence.call;
 import dev.holdfast.guard.fence.protocol.TransactionFence;
 import dev.holdfast.guard.fence.protocol.TransactionLength;
 import dev.holdfast.guard.fence.statement.SqlKind;
+import dev.holdfast.sql.ParsingWrappers;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
 import dev.holdfast.sql.SqlTransactions;
@@ -34,6 +35,12 @@ public final class AutoCommit {
 
   /** The statements whose results a commit would close. The transaction ends after the last. */
   private final Set<Object> streaming = new HashSet<>();
+
+  /**
+   * A committed statement whose results would be closed by turning auto-commit on. That waits until
+   * the statement is closed, or the next one runs.
+   */
+  private @Nullable Object unread;
 
   /** The call that has begun the emulated transaction. */
   private @Nullable FencedCall emulatingCall;
@@ -89,7 +96,7 @@ public final class AutoCommit {
   /** Called before a statement, which must not join the transaction of another call's stream. */
   @SuppressWarnings("ReferenceEquality") // Compares identities.
   void finishStreamsOfOthers(@Nullable FencedCall call) {
-    if (!streaming.isEmpty() && call != emulatingCall) {
+    if (unread != null || (!streaming.isEmpty() && call != emulatingCall)) {
       finish();
     }
   }
@@ -183,13 +190,18 @@ public final class AutoCommit {
       if (!isEmulated()) {
         begin(call, kind, streams ? TransactionLength.OPEN_ENDED : TransactionLength.STATEMENT);
       }
+      boolean restoreLater = !exposed && ParsingWrappers.autoCommitClosesResults(connection);
       Object result = execution.run();
       if (streams) {
         streaming.add(statement);
         streamBlocksConnection = dialect.has(Trait.BLOCKING_STREAMS);
       } else {
         tracked.transaction().checks.commit(kind.mayWrite());
-        restore();
+        if (restoreLater) {
+          unread = statement;
+        } else {
+          restore();
+        }
       }
       return result;
     } catch (SQLException | RuntimeException | Error failure) {
@@ -209,7 +221,8 @@ public final class AutoCommit {
 
   /** Called when a statement or its result set has been closed. */
   void resultClosed(Object statement) {
-    if (streaming.remove(statement) && streaming.isEmpty() && !exposed) {
+    if (statement.equals(unread)
+        || (streaming.remove(statement) && streaming.isEmpty() && !exposed)) {
       finish();
     }
   }
@@ -312,6 +325,7 @@ public final class AutoCommit {
 
   private void restore() throws SQLException {
     emulatingCall = null;
+    unread = null;
     SqlReset pending = reset;
     reset = null;
     if (pending != null) {

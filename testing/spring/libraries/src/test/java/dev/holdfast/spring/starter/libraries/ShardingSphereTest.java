@@ -14,6 +14,8 @@ import dev.holdfast.testing.server.DatabaseProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -96,6 +99,11 @@ class ShardingSphereTest {
       add(id, amount, afterRead);
     }
 
+    @Locked(name = "account:#{#id}", fenced = true)
+    public void withConnection(long id, ConnectionCallback<?> work) {
+      jdbc.execute(work);
+    }
+
     private void add(long id, long amount, Runnable afterRead) {
       long balance =
           jdbc.queryForObject("SELECT balance FROM account WHERE id = ?", Long.class, id);
@@ -142,6 +150,60 @@ class ShardingSphereTest {
       deployment.concurrently(16, i -> (i % 2 == 0 ? first : second).deposit(id, 1, () -> {}));
 
       assertThat(database.balance(id)).isEqualTo(16);
+    }
+
+    @Test
+    void deposits_concurrentWithAutoCommit_allCount() {
+      long id = database.openAccount(0);
+
+      deployment.concurrently(
+          16, i -> (i % 2 == 0 ? first : second).depositWithAutoCommit(id, 1, () -> {}));
+
+      assertThat(database.balance(id)).isEqualTo(16);
+    }
+
+    @Test
+    void statementThatStaysOpen_commitsEachWriteAtOnce() {
+      long id = database.openAccount(0);
+
+      first.withConnection(
+          id,
+          connection -> {
+            try (Statement statement = connection.createStatement()) {
+              for (int expected = 1; expected <= 2; expected++) {
+                statement.executeUpdate(
+                    "UPDATE account SET balance = balance + 1 WHERE id = " + id);
+                assertThat(database.balance(id)).isEqualTo(expected);
+                assertThat(connection.getAutoCommit()).isTrue();
+              }
+            }
+            return null;
+          });
+    }
+
+    @Test
+    void staleHolder_whoseQueryIsStillOpen_isRejected() throws InterruptedException {
+      long id = database.openAccount(0);
+
+      assertRejected(
+          id,
+          deployment.overtake(
+              pause ->
+                  first.withConnection(
+                      id,
+                      connection -> {
+                        try (Statement query = connection.createStatement();
+                            ResultSet row =
+                                query.executeQuery("SELECT balance FROM account WHERE id = " + id);
+                            Statement update = connection.createStatement()) {
+                          assertThat(row.next()).isTrue();
+                          long balance = row.getLong(1) + 100;
+                          pause.run();
+                          return update.executeUpdate(
+                              "UPDATE account SET balance = " + balance + " WHERE id = " + id);
+                        }
+                      }),
+              () -> second.depositWithAutoCommit(id, 1, () -> {})));
     }
 
     @Test
