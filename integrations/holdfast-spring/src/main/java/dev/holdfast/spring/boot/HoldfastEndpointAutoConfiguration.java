@@ -9,6 +9,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 
 /** Configures the {@code locks} endpoint if Actuator is present. */
 @AutoConfiguration(after = HoldfastAutoConfiguration.class)
@@ -19,20 +20,26 @@ public class HoldfastEndpointAutoConfiguration {
   /** Called by Spring. */
   public HoldfastEndpointAutoConfiguration() {}
 
-  @Bean
-  // This condition is on the method because Spring loads all class-level conditions before it
-  // evaluates any, which would fail without Actuator.
-  @ConditionalOnAvailableEndpoint(endpoint = LocksEndpoint.class)
-  @ConditionalOnMissingBean
-  LocksEndpoint holdfastLocksEndpoint(LockClient client) {
-    return new LocksEndpoint(client);
-  }
+  /**
+   * Spring reads this class only if Actuator is present. It loads all conditions of a class before
+   * it evaluates any, and Spring 7.0.1 also loads the enums in the annotations of its methods.
+   */
+  @Configuration(proxyBeanMethods = false)
+  static class Endpoints {
 
-  @Bean
-  @ConditionalOnBean(LocksEndpoint.class)
-  @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
-  @ConditionalOnMissingBean
-  LocksEndpointWebExtension holdfastLocksEndpointWebExtension(LocksEndpoint endpoint) {
-    return new LocksEndpointWebExtension(endpoint);
+    @Bean
+    @ConditionalOnAvailableEndpoint(endpoint = LocksEndpoint.class)
+    @ConditionalOnMissingBean
+    LocksEndpoint holdfastLocksEndpoint(LockClient client) {
+      return new LocksEndpoint(client);
+    }
+
+    @Bean
+    @ConditionalOnBean(LocksEndpoint.class)
+    @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
+    @ConditionalOnMissingBean
+    LocksEndpointWebExtension holdfastLocksEndpointWebExtension(LocksEndpoint endpoint) {
+      return new LocksEndpointWebExtension(endpoint);
+    }
   }
 }
