@@ -16,7 +16,7 @@
   <name>Holdfast on Spring Boot 4.1</name>
 
   <properties>
-    <spring-boot.version>4.1.4</spring-boot.version>
+    <spring-boot.version>4.1.3</spring-boot.version>
     <line.phase>test</line.phase>
     <line.starter>holdfast-spring-boot-starter</line.starter>
     <line.module>boot4</line.module>
