@@ -294,6 +294,10 @@ class ShardingSphereTest {
                   databases[0].name,
                   program == POSTGRESQL ? "*.*.*" : "*.*",
                   databases.length - 1));
+      if (program == MARIADB) {
+        // ShardingSphere lacks MariaDB's system schema, and would fail at its own start.
+        yaml.append("props: {proxy-frontend-database-protocol-type: MySQL}\n");
+      }
       Path file = Files.writeString(folder.resolve("sharding.yaml"), yaml);
       return new String[] {
         "spring.datasource.driver-class-name=org.apache.shardingsphere.driver.ShardingSphereDriver",
