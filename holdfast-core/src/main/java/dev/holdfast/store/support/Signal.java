@@ -163,7 +163,7 @@ final class Signal {
       return true;
     }
 
-    /** In a pool that is stopping, JDK 17 would spin until this is true. */
+    /** In a pool that is stopping, the JDK would otherwise throw {@code InterruptedException}. */
     @Override
     public boolean isReleasable() {
       return ForkJoinTask.getPool().isTerminating();
