@@ -37,10 +37,10 @@ public final class AutoCommit {
   private final Set<Object> streaming = new HashSet<>();
 
   /**
-   * A committed statement whose results would be closed by turning auto-commit on. That waits until
-   * the statement is closed, or the next one runs.
+   * Whether the last statement has committed, but turning auto-commit on would close its results.
+   * That waits for the next statement, the connection's return or the end of the call.
    */
-  private @Nullable Object unread;
+  private boolean restorePending;
 
   /** The call that has begun the emulated transaction. */
   private @Nullable FencedCall emulatingCall;
@@ -87,16 +87,21 @@ public final class AutoCommit {
   }
 
   /** A stream that the method returns keeps its transaction, because no check can run beside it. */
-  void callEnded() {
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
+  void callEnded(FencedCall call) {
+    if (restorePending && call != emulatingCall) {
+      // The enclosing call may still read its results.
+      return;
+    }
     if (exposed || streaming.isEmpty() || !streamBlocksConnection) {
       stop();
     }
   }
 
-  /** Called before a statement, which must not join the transaction of another call's stream. */
+  /** Called before a statement. Restores auto-commit, unless this call is streaming. */
   @SuppressWarnings("ReferenceEquality") // Compares identities.
   void finishStreamsOfOthers(@Nullable FencedCall call) {
-    if (unread != null || (!streaming.isEmpty() && call != emulatingCall)) {
+    if (restorePending || (!streaming.isEmpty() && call != emulatingCall)) {
       finish();
     }
   }
@@ -198,7 +203,7 @@ public final class AutoCommit {
       } else {
         tracked.transaction().checks.commit(kind.mayWrite());
         if (restoreLater) {
-          unread = statement;
+          restorePending = true;
         } else {
           restore();
         }
@@ -221,8 +226,7 @@ public final class AutoCommit {
 
   /** Called when a statement or its result set has been closed. */
   void resultClosed(Object statement) {
-    if (statement.equals(unread)
-        || (streaming.remove(statement) && streaming.isEmpty() && !exposed)) {
+    if (streaming.remove(statement) && streaming.isEmpty() && !exposed) {
       finish();
     }
   }
@@ -325,7 +329,7 @@ public final class AutoCommit {
 
   private void restore() throws SQLException {
     emulatingCall = null;
-    unread = null;
+    restorePending = false;
     SqlReset pending = reset;
     reset = null;
     if (pending != null) {

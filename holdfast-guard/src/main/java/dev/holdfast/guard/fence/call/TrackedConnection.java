@@ -256,7 +256,7 @@ public final class TrackedConnection {
       trackingCall = null;
     }
     if (autoCommit.isEmulated() && (transaction.owner() == call || transaction.owner() == null)) {
-      autoCommit.callEnded();
+      autoCommit.callEnded(call);
     }
     if (transaction.owner() == call && !autoCommit.isEmulated()) {
       transaction.end.callEnded(call, inCallback, returnedNormally);

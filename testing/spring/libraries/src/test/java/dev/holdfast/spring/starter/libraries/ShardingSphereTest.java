@@ -182,6 +182,46 @@ class ShardingSphereTest {
     }
 
     @Test
+    void openResult_survivesANestedCall() {
+      long id = database.openAccount(7);
+      long other = database.openAccount(0);
+
+      first.withConnection(
+          id,
+          connection -> {
+            try (Statement query = connection.createStatement();
+                ResultSet row =
+                    query.executeQuery("SELECT balance FROM account WHERE id = " + id)) {
+              first.depositWithAutoCommit(other, 1, () -> {});
+              assertThat(row.next()).isTrue();
+              assertThat(row.getLong(1)).isEqualTo(7);
+            }
+            return null;
+          });
+
+      assertThat(database.balance(other)).isOne();
+    }
+
+    @Test
+    void closingAnEarlierResult_leavesTheLaterOneOpen() {
+      long id = database.openAccount(7);
+
+      first.withConnection(
+          id,
+          connection -> {
+            try (Statement query = connection.createStatement()) {
+              ResultSet earlier =
+                  query.executeQuery("SELECT balance FROM account WHERE id = " + id);
+              ResultSet later = query.executeQuery("SELECT balance FROM account WHERE id = " + id);
+              earlier.close();
+              assertThat(later.next()).isTrue();
+              assertThat(later.getLong(1)).isEqualTo(7);
+            }
+            return null;
+          });
+    }
+
+    @Test
     void staleHolder_whoseQueryIsStillOpen_isRejected() throws InterruptedException {
       long id = database.openAccount(0);
 
