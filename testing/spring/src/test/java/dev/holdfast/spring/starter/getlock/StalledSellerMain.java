@@ -12,7 +12,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 
 /**
@@ -68,6 +71,14 @@ final class StalledSellerMain {
     }
   }
 
+  /**
+   * Returns the property that fills a pool at its start. HikariCP can miss a request to grow during
+   * a burst, and that borrower would time out, because stalled sales return no connection.
+   */
+  static String filledPool(int connections) {
+    return "spring.datasource.hikari.minimum-idle=" + connections;
+  }
+
   /** Takes the JDBC URL and the store. Each line of input starts a sale, or resumes one. */
   public static void main(String[] arguments) throws IOException {
     Map<Access, Shop> shops = new EnumMap<>(Access.class);
@@ -79,6 +90,7 @@ final class StalledSellerMain {
               List.of(Spy.class),
               "holdfast.url=" + arguments[1],
               "logging.level.root=off",
+              filledPool(Order.values().length * Stall.values().length + 2),
               Shop.FENCING);
       // Loads classes, which must not use up a lease time.
       String id = shop.fenced(true).newProduct();
@@ -112,7 +124,9 @@ final class StalledSellerMain {
               });
       return "sold";
     } catch (RuntimeException failure) {
-      return failure.toString().replace('\n', ' ');
+      return Stream.iterate((Throwable) failure, Objects::nonNull, Throwable::getCause)
+          .map(it -> it.toString().replace('\n', ' '))
+          .collect(Collectors.joining("; caused by "));
     }
   }
 
