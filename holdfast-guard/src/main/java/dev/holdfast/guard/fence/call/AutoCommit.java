@@ -98,9 +98,12 @@ public final class AutoCommit {
     }
   }
 
-  /** Called before a statement. Restores auto-commit, unless this call is streaming. */
+  /**
+   * A statement needs auto-commit restored, and must not join the transaction of another call's
+   * stream.
+   */
   @SuppressWarnings("ReferenceEquality") // Compares identities.
-  void finishStreamsOfOthers(@Nullable FencedCall call) {
+  void beforeStatement(@Nullable FencedCall call) {
     if (restorePending || (!streaming.isEmpty() && call != emulatingCall)) {
       finish();
     }

@@ -108,7 +108,7 @@ public final class TrackedStatement {
           null);
     }
     FencedCall call = connection.runningCall();
-    connection.autoCommit.finishStreamsOfOthers(call);
+    connection.autoCommit.beforeStatement(call);
     RowCounts counts = call == null ? RowCounts.NONE : RowCounts.of(sql);
     if (call != null && counts.readsPrevious() && !kind.writes() && wouldFollowOurQuery(call)) {
       if (counts != RowCounts.ONLY_FOUND_ROWS || call.connections.isPreviousResultLost()) {

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -190,8 +191,7 @@ class ShardingSphereTest {
           id,
           connection -> {
             try (Statement query = connection.createStatement();
-                ResultSet row =
-                    query.executeQuery("SELECT balance FROM account WHERE id = " + id)) {
+                ResultSet row = selectBalance(query, id)) {
               first.depositWithAutoCommit(other, 1, () -> {});
               assertThat(row.next()).isTrue();
               assertThat(row.getLong(1)).isEqualTo(7);
@@ -210,9 +210,8 @@ class ShardingSphereTest {
           id,
           connection -> {
             try (Statement query = connection.createStatement()) {
-              ResultSet earlier =
-                  query.executeQuery("SELECT balance FROM account WHERE id = " + id);
-              ResultSet later = query.executeQuery("SELECT balance FROM account WHERE id = " + id);
+              ResultSet earlier = selectBalance(query, id);
+              ResultSet later = selectBalance(query, id);
               earlier.close();
               assertThat(later.next()).isTrue();
               assertThat(later.getLong(1)).isEqualTo(7);
@@ -233,8 +232,7 @@ class ShardingSphereTest {
                       id,
                       connection -> {
                         try (Statement query = connection.createStatement();
-                            ResultSet row =
-                                query.executeQuery("SELECT balance FROM account WHERE id = " + id);
+                            ResultSet row = selectBalance(query, id);
                             Statement update = connection.createStatement()) {
                           assertThat(row.next()).isTrue();
                           long balance = row.getLong(1) + 100;
@@ -265,6 +263,10 @@ class ShardingSphereTest {
           deployment.overtake(
               pause -> first.depositWithAutoCommit(id, 100, pause),
               () -> second.depositWithAutoCommit(id, 1, () -> {})));
+    }
+
+    private static ResultSet selectBalance(Statement query, long id) throws SQLException {
+      return query.executeQuery("SELECT balance FROM account WHERE id = " + id);
     }
 
     private void assertRejected(long id, Failures failures) {
