@@ -91,7 +91,6 @@ final class HoldfastClient
   private final ConcurrentHashMap<ResourceId, LocalQueue> queues = new ConcurrentHashMap<>();
   private final List<ReentrantLock> mutexes =
       Stream.generate(ReentrantLock::new).limit(MUTEX_STRIPES).toList();
-  private final long recordTtlNanos;
   private final RequestIds requestIds = new RequestIds();
   private final ErrorDetailLimiters errorDetailLimiters = new ErrorDetailLimiters();
   private final Backlog backlog;
@@ -113,9 +112,6 @@ final class HoldfastClient
   HoldfastClient(ClientComponents components) {
     this.components = components;
     this.context = components.context();
-    // Without a TTL, use a value that is never reached but cannot overflow a deadline.
-    this.recordTtlNanos =
-        context.store().recordTtl().map(Duration::toNanos).orElse(Long.MAX_VALUE / 4);
     this.backlog = new Backlog(components.options().maxBacklog(), store());
     this.latches = new LatchRegistry(this, new Backlog(components.options().maxBacklog(), store()));
     this.retryLoops = new RetryLoops(context.time());
@@ -445,11 +441,6 @@ final class HoldfastClient
   @Override
   public ReentrantLock mutex(ResourceId resource) {
     return mutexes.get(Math.floorMod(resource.name().hashCode(), MUTEX_STRIPES));
-  }
-
-  @Override
-  public long recordTtlNanos() {
-    return recordTtlNanos;
   }
 
   @Override

@@ -95,11 +95,6 @@ final class MemoryStore implements LockStore {
     return COMMAND_TIMEOUT;
   }
 
-  @Override
-  public Optional<Duration> recordTtl() {
-    return Optional.empty();
-  }
-
   /** Supports read locks, semaphores and latches. */
   @Override
   public boolean sharesUnits() {

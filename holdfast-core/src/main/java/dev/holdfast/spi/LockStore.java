@@ -102,15 +102,6 @@ public interface LockStore {
   Duration commandTimeout();
 
   /**
-   * Returns the TTL of a resource's stored data. It counts from the last call by a holder or
-   * waiter, and is independent of the session. The engine resends each granted request after a
-   * quarter of this time to refresh that data, and never treats a lease as valid for longer.
-   *
-   * @return the TTL; empty if the data expires only with its session
-   */
-  Optional<Duration> recordTtl();
-
-  /**
    * Whether the store supports shared access, in which several requests hold units (permits, or
    * shares of a lock) of one resource at once. If not, it supports only exclusive locks, and other
    * calls fail with {@link dev.holdfast.StoreRefusedException}.

@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
       "holder's client keeps the lock after a release.",
       "",
       "WAITING counts a client's threads once one has waited a few seconds. Before",
-      "that, and for clients before 0.5, it counts the requests that they share.",
+      "that, it counts the requests that they share.",
       "Plain and Redlock locks have no queue, so their waiters are not counted.",
       "",
       "JSON fields: name, kind (lock, semaphore or latch), permits of a semaphore,",

@@ -19,9 +19,9 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "A hold or wait that has lasted a few seconds appears with its own thread, note",
-      "and token. Before that, and for clients before 0.5, an entry is a request that",
-      "several threads may share. A deadlock or probable cycle that includes the lock",
-      "is printed last; confirming it takes up to 10s.",
+      "and token. Before that, an entry is a request that several threads may share. A",
+      "deadlock or probable cycle that includes the lock is printed last; confirming it",
+      "takes up to 10s.",
       "",
       "JSON fields: name, kind (lock, semaphore or latch), permits of a semaphore,",
       "count of a latch, holders and queue. Holders and waiters have client, host,",

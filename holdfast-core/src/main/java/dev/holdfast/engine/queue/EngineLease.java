@@ -432,7 +432,8 @@ public final class EngineLease {
   private boolean leaseTimeEndedFirst() {
     long nowNanos = queue().context().time().nanos();
     long untilDeadlineNanos = untilDeadlineNanos(nowNanos);
-    return untilDeadlineNanos <= 0 && untilDeadlineNanos <= request.untilExpiryNanos(nowNanos);
+    return untilDeadlineNanos <= 0
+        && untilDeadlineNanos <= request.session().untilExpiryNanos(nowNanos);
   }
 
   /** Records the lease time with which the holder has extended the lease. */

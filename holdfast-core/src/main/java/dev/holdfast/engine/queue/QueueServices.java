@@ -10,9 +10,6 @@ public interface QueueServices extends SessionServices {
   /** The mutex of a resource's queue. Queues share mutexes, so a thread may hold only one. */
   ReentrantLock mutex(ResourceId resource);
 
-  /** How long the store keeps a lock's record (its holders and waiters) if no call refreshes it. */
-  long recordTtlNanos();
-
   GrantCache grantCache();
 
   /** Whether a thread is interrupted when it loses a lock that it owns. */

@@ -117,14 +117,8 @@ record RequestMember(StoreRequest request) implements SessionMember {
 
   @Override
   public void onConfirmed() {
-    RequestState state = request.state();
-    // Some stores expire a lock's record unless it is refreshed. Do so after a quarter of its TTL.
-    long ageNanos = queue().context().time().nanos() - request.recordRefreshedNanos();
-    boolean refreshDue =
-        (state == RequestState.GRANTED || state == RequestState.QUEUED)
-            && ageNanos > queue().client().recordTtlNanos() / 4;
-    if (state == RequestState.AWAITING_RENEWAL || refreshDue) {
-      queue().transition(effects -> request.onSessionConfirmed(refreshDue, effects));
+    if (request.state() == RequestState.AWAITING_RENEWAL) {
+      queue().transition(request::onSessionConfirmed);
     }
   }
 

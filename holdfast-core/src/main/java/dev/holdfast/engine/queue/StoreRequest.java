@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of one lock or semaphore request, from its creation until it is removed from
- * the store. The <i>record</i> is the store's data for the lock; in some stores it expires unless a
- * call refreshes it.
+ * the store.
  *
  * <p>Mutable fields are guarded by the queue's mutex. Lease checks and session events read the
  * volatile fields without it.
@@ -45,9 +44,7 @@ final class StoreRequest extends RequestDriver {
 
   private volatile RequestState state = RequestState.REQUESTING;
   // Also written when a call is sent, before the store can respond to it.
-  private volatile long recordRefreshedNanos;
   private volatile long firstSentNanos;
-  private volatile long lastSentNanos;
   private volatile boolean sent;
   private volatile int verificationsAtSend;
   // Created on first use, which for most requests is their release.
@@ -86,11 +83,6 @@ final class StoreRequest extends RequestDriver {
 
   RequestState state() {
     return state;
-  }
-
-  /** When the last call that refreshed the store's record was sent. */
-  long recordRefreshedNanos() {
-    return recordRefreshedNanos;
   }
 
   HandoffBudget budget() {
@@ -145,20 +137,9 @@ final class StoreRequest extends RequestDriver {
     return state == RequestState.REQUESTING;
   }
 
-  /** The shorter of the session's and the record's validity. Needs no mutex. */
+  /** How long the request's session is valid. Needs no mutex. */
   long remainingNanos(long nowNanos) {
-    return Math.min(session().remainingNanos(nowNanos), recordRemainingNanos(nowNanos));
-  }
-
-  /** Like {@link #remainingNanos}, but still tells when the validity ended once the session has. */
-  long untilExpiryNanos(long nowNanos) {
-    return Math.min(session().untilExpiryNanos(nowNanos), recordRemainingNanos(nowNanos));
-  }
-
-  private long recordRemainingNanos(long nowNanos) {
-    long recordTtlNanos = queue.client().recordTtlNanos();
-    // The record's validity has a safety margin of 2%.
-    return recordRefreshedNanos + recordTtlNanos - recordTtlNanos / 50 - nowNanos;
+    return session().remainingNanos(nowNanos);
   }
 
   boolean handoffAllowed(int handoffs, long nowNanos) {
@@ -223,7 +204,7 @@ final class StoreRequest extends RequestDriver {
     switch (state) {
       case REQUESTING, IN_DOUBT, QUEUED -> {
         if (hasJoinedSession()) {
-          sendRequest(Call.REQUEST, effects);
+          sendRequest(effects);
         } else {
           openSession(effects);
         }
@@ -265,7 +246,7 @@ final class StoreRequest extends RequestDriver {
     } else if (state == RequestState.SHRINKING || state == RequestState.RELEASING) {
       retry();
     } else if (state.isGranted()) {
-      // Only a refresh failed. The next successful renewal repeats it.
+      // A pushed grant has overtaken the failed call.
       resetBackoff();
     } else if (failure instanceof StoreRefusedException || client.closed()) {
       client.storeHealth().onAcquisitionFailed(resource(), failure);
@@ -285,31 +266,28 @@ final class StoreRequest extends RequestDriver {
 
   // ---- acquiring ---------------------------------------------------------------------------
 
-  private void sendRequest(Call call, Effects effects) {
+  private void sendRequest(Effects effects) {
     boolean firstCall = !reachedStore();
     // Only the first call carries the lease time: see leaseTimeStartsAtFirstSend.
     Request request = spec.toRequest(id(), resource(), firstCall ? leaseTime() : Optional.empty());
     BatchRequest.Part part = firstCall ? spec.batchPart() : null;
     ClientSession session = session();
     send(
-        call,
+        Call.REQUEST,
         /* usesSlot= */ part == null,
         sentNanos -> {
           sent = true;
-          lastSentNanos = sentNanos;
           verificationsAtSend = session.verifications();
           if (firstCall) {
             firstSentNanos = sentNanos;
-            recordRefreshedNanos = sentNanos;
           }
           return part == null ? session.store().request(request) : part.submit(session, request);
         },
-        (answer, next) -> onAnswer(call, answer, next),
+        this::onAnswer,
         effects);
   }
 
-  private void onAnswer(Call call, RequestAnswer answer, Effects effects) {
-    recordRefreshedNanos = lastSentNanos;
+  private void onAnswer(RequestAnswer answer, Effects effects) {
     if (answer instanceof RequestAnswer.Gone) {
       onSessionGone(effects);
       return;
@@ -340,8 +318,6 @@ final class StoreRequest extends RequestDriver {
         units = granted.units();
       }
       onGranted(granted.grant(), effects);
-    } else if (call == Call.REFRESH && state.isGranted()) {
-      loseAndRelease(effects);
     } else if (answer instanceof RequestAnswer.Queued queued) {
       onQueued(queued, effects);
     } else if (answer instanceof RequestAnswer.Refused) {
@@ -392,7 +368,7 @@ final class StoreRequest extends RequestDriver {
       // delivers the grant.
       state = RequestState.AWAITING_RENEWAL;
       if (!session().isSuspect(nowNanos)) {
-        onSessionConfirmed(/* refreshDue= */ false, effects);
+        onSessionConfirmed(effects);
       }
     } else if (state.isGranted() && grant.sequence() != budget.sequence()) {
       // A second grant: the store lost the first, and others may have held the lock in between.
@@ -414,23 +390,13 @@ final class StoreRequest extends RequestDriver {
     }
   }
 
-  /**
-   * Called when the session is known to be alive. Delivers a withheld grant, and refreshes the
-   * store's record if that is due.
-   */
-  void onSessionConfirmed(boolean refreshDue, Effects effects) {
+  /** Called when the session is known to be alive. Delivers a withheld grant. */
+  void onSessionConfirmed(Effects effects) {
     // The renewal may have been sent before a system suspend, in which case it does not prove that
     // the session is alive.
     if (state == RequestState.AWAITING_RENEWAL && !session().mayHaveBeenSuspended()) {
       state = RequestState.GRANTED;
       modeState().onGranted(this, effects);
-    }
-    if (state == RequestState.GRANTED && refreshDue && idle()) {
-      sendRequest(Call.REFRESH, effects);
-    } else if (state == RequestState.QUEUED && refreshDue) {
-      // Repeat the request to refresh the record. Most waiters are never polled, and a later grant
-      // would be valid only until the record expires.
-      advance(effects);
     }
   }
 
@@ -537,7 +503,7 @@ final class StoreRequest extends RequestDriver {
     }
   }
 
-  /** The store lost the grant. Releases anyway, because a refresh in flight may recreate it. */
+  /** The store lost the grant. Releases anyway, because a retry in flight may recreate it. */
   void loseAndRelease(Effects effects) {
     if (state.isGranted()) {
       withdraw(effects);

@@ -44,8 +44,6 @@ public abstract class RequestDriver {
     REQUEST(Priority.REQUEST),
     /** Updates a latch. Has priority over requests because, like a release, it unblocks waiters. */
     COMMAND(Priority.BACKGROUND),
-    /** Repeats a granted request, so that the store's record of the lock does not expire. */
-    REFRESH(Priority.BACKGROUND),
     /** A partial release: returns some permits, or downgrades a write lock to a read lock. */
     SHRINK(Priority.LEASE),
     RELEASE(Priority.LEASE),

@@ -100,11 +100,6 @@ public final class MovingStore implements LockStore, ReplacesConnections, Pauses
   }
 
   @Override
-  public Optional<Duration> recordTtl() {
-    return stores.stream().flatMap(store -> store.recordTtl().stream()).min(Duration::compareTo);
-  }
-
-  @Override
   public boolean sharesUnits() {
     return true;
   }

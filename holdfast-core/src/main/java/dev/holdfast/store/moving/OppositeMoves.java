@@ -27,7 +27,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Keeps locks usable beside a client whose two addresses are swapped. Each can get its first store
  * and then need the other's. A fixed order of the stores would prevent that, but deadlock with
- * correctly configured clients of release 0.4. Thread-safe; runs on store and timer threads.
+ * correctly configured clients of release 0.9. Thread-safe; runs on store and timer threads.
  */
 final class OppositeMoves {
 
@@ -36,7 +36,7 @@ final class OppositeMoves {
   private static final long ALERT_CHECK_NANOS = Duration.ofMillis(5).toNanos();
   private static final long CHECK_NANOS_MAX = Duration.ofSeconds(5).toNanos();
 
-  /** How long the older request waits for the younger to give way, which release 0.4 never does. */
+  /** How long the older request waits for the younger to give way. */
   private static final long PATIENCE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private static final int RETRIES_MAX = 5;

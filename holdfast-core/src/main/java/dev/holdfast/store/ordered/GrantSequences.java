@@ -66,7 +66,7 @@ final class GrantSequences {
     boolean exclusive = resource.kind() == ResourceKind.LOCK && holder.units() == Request.ALL;
     return known
         .map(CompletableFuture::completedFuture)
-        .orElseGet(() -> floor.readFor(holder, heldAt))
+        .orElseGet(() -> floor.readFor(heldAt))
         .thenCompose(seen -> floor.offsetFor(holder, exclusive, seen))
         .thenCompose(offset ->
             offset == holder.value().offset()

@@ -3,24 +3,14 @@ package dev.holdfast.store.ordered;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import dev.holdfast.StoreFinding;
-import dev.holdfast.StoreFinding.Status;
-import dev.holdfast.spi.DisplayText;
-import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.Token;
-import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.codec.FloorValue;
-import dev.holdfast.store.codec.KeyValueCodec;
 import dev.holdfast.store.support.CallLimiter;
 import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * Reads and raises the {@link FloorValue} of a store whose sequences derive from its revisions.
@@ -36,10 +26,9 @@ import java.util.stream.Stream;
  */
 public abstract class SequenceFloor {
 
-  /** Ends the session record of a client that applies the offset. Earlier releases omit it. */
+  /** Ends each session record. Release 0.9 refuses to raise tokens while a session lacks it. */
   public static final String SESSION_MARKER = " floor=1";
 
-  private static final long SESSION_CHECK_NANOS = Duration.ofSeconds(5).toNanos();
   private static final String REMEDY = "every client to Holdfast 0.4 or later";
 
   /** A revision at which no entry was created, and a version that was read at or after it. */
@@ -49,19 +38,16 @@ public abstract class SequenceFloor {
   private final CallLimiter tickets = new CallLimiter();
   private final Duration timeout;
   private final SharedReads<String, FloorValue> writes = new SharedReads<>();
-  private final SharedReads<String, Optional<String>> sessionChecks = new SharedReads<>();
   // What the next write has to achieve; 0 if nothing.
   private final AtomicLong requestedFloor = new AtomicLong();
   private final AtomicLong oldestRevision = new AtomicLong();
   // Only a hint: it may be outdated, or even ahead of a restored store.
   private volatile FloorValue lastSeen = FloorValue.NONE;
-  private volatile long nextSessionCheckNanos;
 
   /** Creates an instance that retries conflicting writes for up to {@code timeout}. */
   protected SequenceFloor(StoreContext context, Duration timeout) {
     this.context = context;
     this.timeout = timeout;
-    this.nextSessionCheckNanos = context.time().nanos();
   }
 
   /** Reads a version that is no older than anything that this connection has seen so far. */
@@ -72,9 +58,6 @@ public abstract class SequenceFloor {
 
   /** Uses up a revision in the given session, and reads the floor as soon as possible after it. */
   protected abstract CompletableFuture<Ticket> drawTicket(long session);
-
-  /** Reads the record of every live session. */
-  protected abstract CompletableFuture<List<String>> readSessions();
 
   /** The error for a request that retrying does not help. */
   protected abstract RuntimeException refused(String reason);
@@ -88,7 +71,7 @@ public abstract class SequenceFloor {
    *
    * @param heldAt a revision at which the entry held; 0 if unknown
    */
-  protected CompletableFuture<FloorValue> readFor(QueueEntry holder, long heldAt) {
+  protected CompletableFuture<FloorValue> readFor(long heldAt) {
     return read();
   }
 
@@ -146,7 +129,6 @@ public abstract class SequenceFloor {
   public final CompletableFuture<Void> raise(long floor) {
     Predicate<FloorValue> inForce = value -> value.exists() && value.floor() >= floor;
     return read()
-        .thenCompose(seen -> refuseEarlierReleases(seen).thenApply(checked -> seen))
         .thenCompose(seen -> writeUntil(inForce, seen, floor, deadline()))
         .thenAccept(value -> {});
   }
@@ -185,77 +167,5 @@ public abstract class SequenceFloor {
     FloorValue expected = lastSeen;
     return replace(
         expected, expected.formatNext(requestedFloor.getAndSet(0), oldestRevision.getAndSet(0)));
-  }
-
-  private CompletableFuture<Void> refuseEarlierReleases(FloorValue seen) {
-    long nowNanos = context.time().nanos();
-    if (seen.exists() && nowNanos - nextSessionCheckNanos < 0) {
-      return completedFuture(null);
-    }
-    return findEarlierReleases()
-        .thenAccept(found -> {
-          if (found.isPresent()) {
-            throw refused(found.get() + " and would ignore raised tokens; upgrade " + REMEDY);
-          }
-          nextSessionCheckNanos = nowNanos + SESSION_CHECK_NANOS;
-        });
-  }
-
-  private CompletableFuture<Optional<String>> findEarlierReleases() {
-    return sessionChecks.read(
-        "", () -> readSessions().thenApply(SequenceFloor::describeEarlierReleases));
-  }
-
-  private static Optional<String> describeEarlierReleases(List<String> sessions) {
-    List<String> earlier =
-        sessions.stream().filter(text -> !KeyValueCodec.parse(text).containsKey("floor")).toList();
-    return earlier.stream()
-        .findFirst()
-        .map(text -> DisplayText.escape(EntryValue.parse(text).party()))
-        .map(party ->
-            "the client '%s' (host %s, pid %s%s) runs an earlier release"
-                .formatted(
-                    party.client(),
-                    party.host(),
-                    party.pid(),
-                    earlier.size() == 1 ? "" : "; one of " + earlier.size()));
-  }
-
-  /** Checks that every session applies the floor. Has no finding if the store was never raised. */
-  public final CompletableFuture<List<StoreFinding>> diagnose() {
-    StoreCheck check = new StoreCheck("clients", "");
-    return read()
-        .thenCompose(seen ->
-            seen.exists()
-                ? findEarlierReleases().thenApply(found -> List.of(toFinding(check, found)))
-                : completedFuture(List.of()));
-  }
-
-  private static StoreFinding toFinding(StoreCheck check, Optional<String> earlierReleases) {
-    return earlierReleases.isEmpty()
-        ? check.ok("every session applies the raised tokens")
-        : check.problem(
-            Status.UNSAFE,
-            earlierReleases.get(),
-            "It ignores the raised tokens, so its tokens are lower than earlier holders'.",
-            "Upgrade " + REMEDY + ".");
-  }
-
-  /** Appends the result of {@link #diagnose}. Its failure is reported unless a server's is. */
-  public static CompletionStage<List<StoreFinding>> combine(
-      CompletionStage<List<StoreFinding>> servers, CompletionStage<List<StoreFinding>> clients) {
-    StoreFinding unknown =
-        new StoreCheck("clients", "")
-            .problem(
-                Status.UNKNOWN,
-                "the token floor or the sessions could not be read",
-                "A client that ignores raised tokens would go unnoticed.",
-                "Check the permissions for the prefix, and try again.");
-    return servers.thenCompose(found -> {
-      boolean failed = found.stream().anyMatch(each -> each.status() == Status.FAILED);
-      return clients
-          .exceptionally(failure -> failed ? List.of() : List.of(unknown))
-          .thenApply(more -> Stream.concat(found.stream(), more.stream()).toList());
-    });
   }
 }

@@ -69,12 +69,6 @@ class StoreRequestTest {
 
   private static final Duration TTL = Duration.ofMillis(600);
 
-  /**
-   * How long the store keeps a lock's data. Short enough that the client resends the granted
-   * request, to refresh that data, with each session renewal.
-   */
-  private static final Duration RECORD_TTL = Duration.ofMillis(700);
-
   private static final RequestAnswer GRANT = new RequestAnswer.Granted(new Grant(7, false));
 
   private final ManualTime time = new ManualTime();
@@ -409,11 +403,6 @@ class StoreRequestTest {
     }
 
     @Override
-    public long recordTtlNanos() {
-      return RECORD_TTL.toNanos();
-    }
-
-    @Override
     public boolean interruptOnLoss() {
       return false;
     }
@@ -559,11 +548,6 @@ class StoreRequestTest {
         int shard, Duration ttl, SessionListener listener) {
       this.listener = listener;
       return respond("open", this);
-    }
-
-    @Override
-    public Optional<Duration> recordTtl() {
-      return Optional.of(RECORD_TTL);
     }
 
     @Override

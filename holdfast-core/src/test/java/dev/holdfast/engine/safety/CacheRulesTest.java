@@ -10,7 +10,6 @@ import dev.holdfast.Lease;
 import dev.holdfast.spi.HoldAnswer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,15 +91,6 @@ class CacheRulesTest extends SafetyFixture {
     Lease first = acquireAndRelease(brieflyCached);
     time.pause(ofSeconds(5));
     assertThat(grantOf(acquire(brieflyCached))).isGreaterThan(grantOf(first));
-  }
-
-  @Test
-  void grantWhoseRecordMayHaveExpired_isNotReused() {
-    store.answerAll("recordTtl", () -> Optional.of(ofSeconds(5)));
-    DistributedLock expiring = connect(store::create).lock("k").cached(ofMinutes(1));
-    Lease first = acquireAndRelease(expiring);
-    time.pause(ofSeconds(5));
-    assertThat(grantOf(acquire(expiring))).isGreaterThan(grantOf(first));
   }
 
   @Test

@@ -12,7 +12,6 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.spi.HoldAnswer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -140,15 +139,6 @@ class JoiningReadersTest extends SafetyFixture {
   }
 
   // ---- the end of a shared grant ---------------------------------------------------------------
-
-  @Test
-  void grantWhoseRecordMayHaveExpired_isNotJoined() {
-    store.answerAll("recordTtl", () -> Optional.of(ofSeconds(5)));
-    DistributedLock expiring = connect(store::create).readWriteLock("k").readLock();
-    Lease first = acquire(expiring);
-    time.pause(ofSeconds(5));
-    assertThat(grantOf(acquire(expiring))).isGreaterThan(grantOf(first));
-  }
 
   @Test
   void grantThatOnlyAwaitsTheEndOfItsMinimumHold_isNotJoined() {

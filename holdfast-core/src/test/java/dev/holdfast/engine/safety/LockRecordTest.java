@@ -1,7 +1,5 @@
 package dev.holdfast.engine.safety;
 
-import static java.time.Duration.ofMillis;
-import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,8 +9,6 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.spi.StoreLease;
-import java.time.Duration;
-import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,34 +16,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** S3: a lease ends with its record in the store, even if its session lives on. */
 class LockRecordTest extends SafetyFixture {
-
-  /** The record's TTL of one minute, less 2%. */
-  private static final Duration RECORD_VALIDITY = ofMillis(58_800);
-
-  private DistributedLock lockWithExpiringRecord() {
-    store.answerAll("recordTtl", () -> Optional.of(ofMinutes(1)));
-    return connect(store::create).lock("k");
-  }
-
-  @Test
-  void failedRefreshes_endTheLease_beforeTheRecordExpires() {
-    Lease lease = acquire(lockWithExpiringRecord());
-    store.failAll("request");
-    time.advance(RECORD_VALIDITY.minusSeconds(1));
-    assertThat(lease.remaining()).isEqualTo(ofSeconds(1));
-  }
-
-  @Test
-  void slowRefresh_countsFromItsSending() {
-    Lease lease = acquire(lockWithExpiringRecord());
-    Runnable respond = store.delayNextResponse("request");
-    store.failAll("request");
-    // The refresh follows the second renewal.
-    time.advance(ofSeconds(24));
-    respond.run();
-    time.advance(RECORD_VALIDITY.minusSeconds(5));
-    assertThat(lease.remaining()).isEqualTo(ofSeconds(1));
-  }
 
   @Test
   void deletedRecord_isDetectedByTheNextRenewal() {

@@ -1,6 +1,5 @@
 package dev.holdfast.engine.safety;
 
-import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -20,7 +19,6 @@ import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.Token;
 import dev.holdfast.store.moving.MovingStore;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -181,14 +179,6 @@ class TwoStoresTest extends SafetyFixture {
   void shorterSessionTtl_applies(Side side) {
     link(side).answerAll("ttl", () -> ofSeconds(20));
     assertThat(acquire(moving).remaining()).isLessThan(ofSeconds(20));
-  }
-
-  @ParameterizedTest
-  @EnumSource
-  void shorterRecordTtl_applies(Side side) {
-    link(side).answerAll("recordTtl", () -> Optional.of(ofSeconds(20)));
-    link(other(side)).answerAll("recordTtl", () -> Optional.of(ofHours(1)));
-    assertThat(acquire(connectMoving().lock("k")).remaining()).isLessThan(ofSeconds(20));
   }
 
   @ParameterizedTest

@@ -40,11 +40,6 @@ final class StubStore implements LockStore {
   }
 
   @Override
-  public Optional<Duration> recordTtl() {
-    return Optional.empty();
-  }
-
-  @Override
   public boolean sharesUnits() {
     return true;
   }

@@ -8,7 +8,6 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.codec.FloorValue;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A token floor and its store's revision counter, which respond at once. */
@@ -16,7 +15,6 @@ final class ManualFloor extends SequenceFloor {
 
   long revision;
   FloorValue stored = FloorValue.NONE;
-  List<String> sessions = List.of();
   boolean failsReads;
   Runnable beforeTicket = () -> {};
 
@@ -57,11 +55,6 @@ final class ManualFloor extends SequenceFloor {
   protected CompletableFuture<Ticket> drawTicket(long session) {
     beforeTicket.run();
     return completedFuture(new Ticket(++revision, observe(stored)));
-  }
-
-  @Override
-  protected CompletableFuture<List<String>> readSessions() {
-    return completedFuture(sessions);
   }
 
   @Override

@@ -4,9 +4,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.holdfast.StoreRefusedException;
 import dev.holdfast.engine.session.ManualTime;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
@@ -241,13 +239,6 @@ class OrderedSessionTest {
     store.floor.conflicts = 2;
     assertThat(store.floor.raise(1000)).isCompleted();
     assertThat(acquire()).isGreaterThan(1000);
-  }
-
-  @Test
-  void raise_isRefusedWhileAClientWouldIgnoreIt() {
-    store.floor.sessions = List.of(value(OTHER).format());
-    assertThatThrownBy(store.floor.raise(1000)::join)
-        .hasCauseInstanceOf(StoreRefusedException.class);
   }
 
   @Test

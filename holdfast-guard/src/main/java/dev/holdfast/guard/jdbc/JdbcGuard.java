@@ -243,8 +243,7 @@ public final class JdbcGuard {
    * the application keeps using new lock names.
    *
    * <p><b>A deleted row no longer rejects older tokens.</b> Choose a time for which no writer can
-   * hold its lease or stay paused and no replica can lag, such as a week. While instances of
-   * Holdfast 0.8.0 or earlier use the table, a stale read can pass in some setups; see {@code
+   * hold its lease or stay paused and no replica can lag, such as a week. See {@code
    * docs/operating/pruning.md}.
    *
    * <p>Tokens are not timestamps, so each call notes the new and changed rows in a second table,

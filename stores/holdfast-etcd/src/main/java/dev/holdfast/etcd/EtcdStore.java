@@ -26,7 +26,6 @@ import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.ordered.PendingReleases;
-import dev.holdfast.store.ordered.SequenceFloor;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.ReplacesConnections;
 import java.time.Duration;
@@ -86,13 +85,8 @@ final class EtcdStore implements LockStore, ReplacesConnections {
   }
 
   @Override
-  public Optional<Duration> recordTtl() {
-    return Optional.empty();
-  }
-
-  @Override
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return SequenceFloor.combine(cluster.diagnose(ttl), cluster.floor().diagnose());
+    return cluster.diagnose(ttl);
   }
 
   @Override

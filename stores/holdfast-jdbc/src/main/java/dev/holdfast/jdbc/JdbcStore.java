@@ -71,11 +71,6 @@ final class JdbcStore implements LockStore, ReplacesConnections {
     return connector.options().timeout();
   }
 
-  @Override
-  public Optional<Duration> recordTtl() {
-    return Optional.empty();
-  }
-
   /** Whether a holder can be notified when another request starts to wait. */
   @Override
   public boolean notifiesHolders() {

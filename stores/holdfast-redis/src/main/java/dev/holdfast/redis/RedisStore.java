@@ -11,7 +11,6 @@ import dev.holdfast.redis.doctor.RedisDoctor;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.grace.MissingOptionWarning;
 import dev.holdfast.redis.grace.PauseMeter;
-import dev.holdfast.redis.layout.ShardCharset;
 import dev.holdfast.redis.layout.ShardKeys;
 import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.redis.options.RedisOptions.Reclaim;
@@ -58,18 +57,11 @@ import org.jspecify.annotations.Nullable;
 final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, PausesGrants {
 
   /**
-   * Version 0.1 clients may set this TTL on a lock's record (the key that stores its holder). This
-   * client removes the TTL by resending each held request before the TTL elapses.
-   */
-  private static final Duration LEGACY_RECORD_TTL = Duration.ofDays(1);
-
-  /**
    * How many shards {@link #connect()} tries. They are far apart in the slot range, so each is on a
    * different primary if the Cluster has at least three.
    */
   private static final int CONNECT_ATTEMPTS = 3;
 
-  private final ShardCharset charset = ShardCharset.ofThisJvm();
   private final RedisOptions options;
   private final RedisErrors errors;
   private final ConnectionManager connectionManager;
@@ -161,13 +153,8 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
   }
 
   @Override
-  public void checkName(String name) {
-    var _ = charset.shardOf(name, shards.size());
-  }
-
-  @Override
   public int shardOf(ResourceId resource) {
-    return charset.shardOf(resource.name(), shards.size());
+    return ShardKeys.shardOf(resource.name(), shards.size());
   }
 
   @Override
@@ -175,11 +162,6 @@ final class RedisStore implements LockStore, TtlLimit, ReplacesConnections, Paus
     return options.minReplicas() == 0
         ? options.timeout()
         : options.timeout().plus(options.minReplicasTimeout());
-  }
-
-  @Override
-  public Optional<Duration> recordTtl() {
-    return Optional.of(LEGACY_RECORD_TTL);
   }
 
   /** Whether a call failed only because its Cluster slot is migrating, or grants are paused. */

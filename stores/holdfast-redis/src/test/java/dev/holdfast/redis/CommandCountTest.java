@@ -117,18 +117,12 @@ class CommandCountTest {
       held.add(new Known(new RequestId("r" + i), Peer.lock("n" + i), true));
     }
     raw.command("DEL", "{hf:0}:l:n42");
-    raw.command("PEXPIRE", "{hf:0}:l:n7", "86400000");
     drainCommandCounts();
     assertThat(Peer.get(a.session().renew(held))).isEqualTo(RenewAnswer.RENEWED);
     assertThat(drainCommandCounts())
         .isEqualTo(
-            Map.of(
-                "evalsha", 1L, "time", 1L, "hmget", 1L, "get", 100L, "persist", 99L, "hdel", 1L,
-                "hset", 1L));
+            Map.of("evalsha", 1L, "time", 1L, "hmget", 1L, "get", 100L, "hdel", 1L, "hset", 1L));
     assertThat(a.log.events()).containsExactly(new Event.Missing(Set.of(new RequestId("r42"))));
-    assertThat(raw.command("PTTL", "{hf:0}:l:n7"))
-        .as("a TTL set by release 0.1 is removed")
-        .isEqualTo(-1L);
   }
 
   @Test

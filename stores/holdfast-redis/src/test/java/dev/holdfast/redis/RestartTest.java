@@ -215,9 +215,8 @@ class RestartTest {
 
   @Test
   @Tag("full")
-  void aclWithoutTheRosterKey_andAShortTimeout_failNoAcquisition() throws Exception {
-    String keys = "~{hf:0}:[siv] ~{hf:0}:[lqwh]:*";
-    String acl = RefusalTest.minimalAcl().replace("~{hf:*}:*", keys);
+  void minimalAcl_andAShortTimeout_failNoAcquisition() throws Exception {
+    String acl = RefusalTest.minimalAcl();
     redis =
         new RestartFixture(
             server().user("holdfast", acl).start(), "holdfast:s3cret@", "?timeout=500ms");

@@ -17,7 +17,6 @@ import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.codec.RevocationValue;
-import dev.holdfast.store.ordered.SequenceFloor;
 import dev.holdfast.store.support.ReplacesConnections;
 import dev.holdfast.zookeeper.admin.Inspector;
 import dev.holdfast.zookeeper.admin.Lister;
@@ -89,11 +88,6 @@ final class ZooKeeperStore implements LockStore, ReplacesConnections {
   }
 
   @Override
-  public Optional<Duration> recordTtl() {
-    return Optional.empty();
-  }
-
-  @Override
   public boolean notifiesHolders() {
     return !options.curatorLayout();
   }
@@ -112,10 +106,7 @@ final class ZooKeeperStore implements LockStore, ReplacesConnections {
 
   @Override
   public CompletionStage<List<StoreFinding>> diagnose(Duration ttl) {
-    return paths.curatorLayout()
-        ? connector.diagnose(ttl)
-        : SequenceFloor.combine(
-            connector.diagnose(ttl), sessions.query("", calls -> calls.floor().diagnose()));
+    return connector.diagnose(ttl);
   }
 
   @Override

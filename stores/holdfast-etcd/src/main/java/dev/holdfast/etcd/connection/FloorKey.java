@@ -4,14 +4,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.holdfast.etcd.wire.Compare;
 import dev.holdfast.etcd.wire.KeyRange;
-import dev.holdfast.etcd.wire.KeyValue;
 import dev.holdfast.etcd.wire.Op;
 import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.etcd.wire.TxnResult;
 import dev.holdfast.store.codec.FloorValue;
-import dev.holdfast.store.codec.KeyValueCodec;
-import dev.holdfast.store.ordered.QueueEntry;
 import dev.holdfast.store.ordered.SequenceFloor;
 import dev.holdfast.store.ordered.SessionGoneException;
 import dev.holdfast.store.ordered.SharedReads;
@@ -26,12 +23,11 @@ import java.util.stream.Stream;
  */
 public final class FloorKey extends SequenceFloor {
 
-  /** Ends the session record of a client that also raises entries that are older than the key. */
+  /** Ends each session record. Release 0.9 can ignore the floor while a session lacks it. */
   public static final String LIFT_MARKER = " lift=1";
 
   private final Cluster cluster;
   private final SharedReads<String, TxnResult> localReads = new SharedReads<>();
-  private final SharedReads<String, TxnResult> sessionReads = new SharedReads<>();
   private final SharedReads<String, TxnResult> reads = new SharedReads<>();
   // The revision of the last response if it lacked the key, or else 0. Not the highest such
   // revision, because a restore can make revisions repeat. Written by any thread.
@@ -87,18 +83,11 @@ public final class FloorKey extends SequenceFloor {
   }
 
   @Override
-  protected CompletableFuture<FloorValue> readFor(QueueEntry holder, long heldAt) {
+  protected CompletableFuture<FloorValue> readFor(long heldAt) {
     if (cluster.keys().isConcurrencyLayout() || (heldAt != 0 && heldAt <= absentAt)) {
       return completedFuture(FloorValue.NONE);
     }
-    return (heldAt == 0 ? readKey() : readKeySince(heldAt))
-        .thenCompose(response -> {
-          FloorValue value = decode(response);
-          long created = response.results().get(0).key().map(KeyValue::createRevision).orElse(0L);
-          return created < holder.sequence()
-              ? completedFuture(value)
-              : allLift(created).thenApply(all -> all ? value : FloorValue.NONE);
-        });
+    return (heldAt == 0 ? readKey() : readKeySince(heldAt)).thenApply(this::decode);
   }
 
   /** Does not wait for consensus, unless the member lags. */
@@ -106,19 +95,6 @@ public final class FloorKey extends SequenceFloor {
     return localReads
         .read("", () -> cluster.call(Rpcs.read(withRead(List.of()))))
         .thenCompose(local -> local.revision() >= revision ? completedFuture(local) : readKey());
-  }
-
-  /**
-   * Whether all sessions from before the key raise their entries from before it. Release 0.4 does
-   * not, so its waiter's token would fall behind a raised predecessor's. Once true, this stays
-   * true.
-   */
-  private CompletableFuture<Boolean> allLift(long keyCreated) {
-    return readSessionKeys()
-        .thenApply(sessions ->
-            sessions.stream()
-                .filter(session -> session.createRevision() < keyCreated)
-                .allMatch(session -> KeyValueCodec.parse(session.value()).containsKey("lift")));
   }
 
   @Override
@@ -145,22 +121,6 @@ public final class FloorKey extends SequenceFloor {
                 withRead(List.of(Op.put(key, text))),
                 withRead(List.of())))
         .thenApply(this::decode);
-  }
-
-  @Override
-  protected CompletableFuture<List<String>> readSessions() {
-    return readSessionKeys().thenApply(keys -> keys.stream().map(KeyValue::value).toList());
-  }
-
-  private CompletableFuture<List<KeyValue>> readSessionKeys() {
-    // The range also has the sessions' notices, whose keys are longer.
-    int keyLength = cluster.keys().session(0).length();
-    return sessionReads
-        .read("", () -> cluster.call(Rpcs.read(Op.getRange(cluster.keys().sessions(), 0))))
-        .thenApply(response ->
-            response.results().get(0).keys().stream()
-                .filter(stored -> stored.key().length() == keyLength)
-                .toList());
   }
 
   @Override

@@ -79,7 +79,7 @@ public final class MutableRow {
 
   /**
    * Forces a write if the version is below the floor. Every later grant then exceeds the floor,
-   * even if a client of 0.3 makes it, or one that has read the row before the floor was raised.
+   * even if its client has read the row before the floor was raised.
    */
   void storeFloor() {
     changed |= base.version() < floor;

@@ -5,6 +5,7 @@ import dev.holdfast.StoreFinding.Status;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.grace.GracePeriod;
 import dev.holdfast.redis.layout.ShardKeys;
+import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreCheck;
 import java.time.Duration;
@@ -31,7 +32,7 @@ final class GraceCheck {
   /** Has a finding only during a pause. Other checks report a failure of this call. */
   static CompletionStage<List<StoreFinding>> pause(ShardConnection connection, ShardKeys keys) {
     StoreCheck check = new StoreCheck("grace", connection.serverName());
-    return GracePeriod.awaitGrace(connection, keys, List.of(), List.of())
+    return SessionScripts.awaitGrace(connection, keys, List.of(), List.of())
         .thenApply(pause ->
             pause.stream()
                 .map(running ->

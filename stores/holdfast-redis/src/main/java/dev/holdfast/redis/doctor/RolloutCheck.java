@@ -9,7 +9,7 @@ import dev.holdfast.spi.StoreCheck;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Names the clients that keep the guarantee of {@code longestTtl} from holding, or may. */
+/** Names the clients that keep the guarantee of {@code longestTtl} from holding. */
 final class RolloutCheck {
 
   private static final StoreCheck CHECK = new StoreCheck("rollout", "");
@@ -23,7 +23,7 @@ final class RolloutCheck {
   /** Has no finding if nobody is known to use the option. */
   static List<StoreFinding> rate(List<LiveSession> sessions, boolean addressHasOption) {
     List<StoreFinding> findings = new ArrayList<>();
-    List<String> with = clients(sessions, OptionUse.PRESENT);
+    List<String> with = clients(sessions, /* withOption= */ true);
     if (!addressHasOption && with.isEmpty()) {
       return findings;
     }
@@ -32,18 +32,9 @@ final class RolloutCheck {
           CHECK.problem(
               Status.WARNING, "this address lacks longestTtl, unlike " + join(with), RISK, ADD));
     }
-    List<String> without = clients(sessions, OptionUse.ABSENT);
+    List<String> without = clients(sessions, /* withOption= */ false);
     if (!without.isEmpty()) {
       findings.add(CHECK.problem(Status.UNSAFE, "without longestTtl: " + join(without), RISK, ADD));
-    }
-    List<String> earlier = clients(sessions, OptionUse.NOT_REPORTED);
-    if (!earlier.isEmpty()) {
-      // Not UNKNOWN, which would fail --strict for a correct fleet of 0.6.
-      findings.add(
-          CHECK.ok(
-              "not checked, because releases before 0.7 do not report longestTtl: "
-                  + join(earlier)
-                  + ". The guarantee holds only if each runs 0.6 with that option"));
     }
     return findings.isEmpty()
         ? List.of(
@@ -58,9 +49,9 @@ final class RolloutCheck {
     return CHECK.problem(Status.UNKNOWN, error, RISK, "Correct this error, and check again.");
   }
 
-  private static List<String> clients(List<LiveSession> sessions, OptionUse use) {
+  private static List<String> clients(List<LiveSession> sessions, boolean withOption) {
     return sessions.stream()
-        .filter(session -> OptionUse.ofSession(session.id()) == use)
+        .filter(session -> session.id().endsWith(OptionUse.idSuffix(withOption)))
         .map(session -> GracePeriod.describeClient(session.description()))
         .sorted()
         .distinct()

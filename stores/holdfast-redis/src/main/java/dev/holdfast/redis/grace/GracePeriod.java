@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,7 +49,7 @@ public final class GracePeriod {
   private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
   private static final int ENDED_SESSIONS_MAX = 100;
 
-  /** Sent to each awaited session. To earlier releases, it names a request that does not exist. */
+  /** Sent to each awaited session. */
   private static final String AWAITED = "refused grace";
 
   private static final String PAUSED =
@@ -100,18 +99,6 @@ public final class GracePeriod {
     this.errors = errors;
     this.sessions = sessions;
     this.meter = meter;
-  }
-
-  /** Calls {@link SessionScripts#awaitGrace}, with the roster if the user may access it. */
-  public static CompletionStage<Optional<Pause>> awaitGrace(
-      ShardConnection connection, ShardKeys keys, List<String> attached, List<String> ended) {
-    String[] tables = keys.sessionsAndDescriptions();
-    // An ACL that lists the keys of an earlier release must not keep a pause from ending.
-    return SessionScripts.awaitGrace(connection, keys.withRoster(tables), attached, ended)
-        .exceptionallyCompose(failure ->
-            RedisErrors.isForbiddenKey(failure)
-                ? SessionScripts.awaitGrace(connection, tables, attached, ended)
-                : CompletableFuture.failedFuture(failure));
   }
 
   /** Says when a pause ends and whom it awaits. */
@@ -260,7 +247,7 @@ public final class GracePeriod {
   private CompletionStage<Optional<Pause>> send(ShardConnection connection) {
     Optional<List<String>> attached = sessions.attachedTo(connection);
     List<String> ended = attached.isPresent() ? endedSessions() : List.of();
-    return awaitGrace(connection, keys, attached.orElse(List.of()), ended)
+    return SessionScripts.awaitGrace(connection, keys, attached.orElse(List.of()), ended)
         .thenApply(pause -> {
           ended.forEach(unreported::remove);
           return pause;

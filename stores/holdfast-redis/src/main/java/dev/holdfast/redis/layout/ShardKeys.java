@@ -4,7 +4,6 @@ import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import io.lettuce.core.cluster.SlotHash;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -87,11 +86,7 @@ public final class ShardKeys {
    * Returns the shard of a name: its Cluster hash slot modulo the shard count. Must never change.
    */
   public static int shardOf(String name, int shards) {
-    return shardOf(name, shards, StandardCharsets.UTF_8);
-  }
-
-  static int shardOf(String name, int shards, Charset charset) {
-    return shards == 1 ? 0 : SlotHash.getSlot(name.getBytes(charset)) % shards;
+    return shards == 1 ? 0 : SlotHash.getSlot(name.getBytes(StandardCharsets.UTF_8)) % shards;
   }
 
   /** The slot of all keys and channels, in a Cluster. */

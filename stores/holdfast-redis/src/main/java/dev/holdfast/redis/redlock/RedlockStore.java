@@ -100,15 +100,6 @@ final class RedlockStore implements LockStore, ReplacesConnections {
     return call.compareTo(connectionTimeout) > 0 ? call : connectionTimeout;
   }
 
-  /**
-   * Returns empty: the session's renewal extends every key, so no key has a separate TTL that the
-   * client must refresh.
-   */
-  @Override
-  public Optional<Duration> recordTtl() {
-    return Optional.empty();
-  }
-
   @Override
   public List<String> warnings() {
     return connectionManager.warnings();

@@ -21,7 +21,7 @@ public final class Script {
   static final Script ACKNOWLEDGE_REVOCATION = new Script("acknowledge-revocation-1.lua");
   static final Script ACQUIRE_HASH = new Script("acquire-hash-1.lua");
   static final Script ACQUIRE_PLAIN = new Script("take-plain-2.lua");
-  static final Script AWAIT_GRACE = new Script("await-grace-2.lua");
+  static final Script AWAIT_GRACE = new Script("await-grace-3.lua");
   static final Script AWAIT_LATCH = new Script("await-latch-4.lua");
   static final Script BATCH_LOCKS = new Script("batch-locks-1.lua");
   static final Script CANCEL_LATCH_AWAIT = new Script("leave-latch-2.lua");

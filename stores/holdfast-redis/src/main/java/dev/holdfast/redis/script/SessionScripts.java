@@ -45,7 +45,7 @@ public final class SessionScripts {
     UNTOUCHED,
     /** Nothing was granted since the grace period began. */
     MARKED,
-    /** A client of an earlier release has acquired a lock in spite of the grace period. */
+    /** A lock was granted in spite of the grace period. */
     PAUSED
   }
 
@@ -150,13 +150,15 @@ public final class SessionScripts {
    */
   public static CompletionStage<Optional<Pause>> awaitGrace(
       ScriptRunner runner,
-      String[] keys,
+      ShardKeys keys,
       List<String> attachedSessions,
       List<String> endedSessions) {
     Object[] arguments =
         Stream.concat(Stream.of(String.join(" ", attachedSessions)), endedSessions.stream())
             .toArray();
-    return ScriptReply.run(runner, Script.AWAIT_GRACE, SessionScripts::parsePause, keys, arguments);
+    String[] names = keys.withRoster(keys.sessionsAndDescriptions());
+    return ScriptReply.run(
+        runner, Script.AWAIT_GRACE, SessionScripts::parsePause, names, arguments);
   }
 
   private static Optional<Pause> parsePause(ScriptReply reply) {

@@ -40,9 +40,6 @@ for place, request in ipairs(requests) do
   local holder = decodeRecord(redis.call('GET', records[place]) or '')
   if not holder or holder.request ~= request and holder.request ~= '' then
     missing = missing .. ' ' .. place
-  elseif holder.request == request then
-    -- An older client's script sets a TTL when it hands the lock off or polls it.
-    redis.call('PERSIST', records[place])
   end
 end
 

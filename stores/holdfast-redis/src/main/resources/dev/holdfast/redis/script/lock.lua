@@ -75,21 +75,9 @@ local function removeWaiter(lock, request)
   return queued
 end
 
--- Older clients set TTLs, which make keys evictable. They set one on the queue or the holders only
--- together with the waiters.
-local function removeTtls(semaphore, record, queue, waiters, holders)
-  if not semaphore then
-    redis.call('PERSIST', record)
-  end
-  if redis.call('PERSIST', waiters) == 1 then
-    redis.call('PERSIST', queue)
-    redis.call('PERSIST', holders)
-  end
-end
-
 -- For a lock that stays in use. Redis allows the first write even when it is out of memory.
 local function retain(lock)
-  removeTtls(lock.semaphore, lock.record, lock.queue, lock.waiters, lock.holders)
+  redis.call('PERSIST', lock.shard.sessions)
   addToIndex(lock.shard, lock.record)
 end
 

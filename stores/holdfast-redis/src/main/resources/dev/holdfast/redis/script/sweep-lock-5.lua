@@ -63,5 +63,9 @@ end
 if #dead >= 50 then
   return 'more'
 end
-retain(lock)
+-- Keys that release 0.1 has left expire within a day, with the holders that have joined since.
+for key = 2, 5 do
+  redis.call('PERSIST', KEYS[key])
+end
+addToIndex(shard, record)
 return 'kept'

@@ -47,9 +47,6 @@ local function tryAcquireShared(shard, record, queue, waiters, holders, request,
   redis.call('HSET', waiters, request, encodeSharer(shard.session, sequence, units, bound, about),
     '#', existing == 0 and units or needed)
   addToIndex(shard, record, sequence)
-  if existing == 1 then
-    removeTtls(semaphore, record, queue, waiters, holders)
-  end
   return 'shared ' .. sequence .. ' alone ' .. units
 end
 
@@ -86,7 +83,6 @@ local function tryReleaseShared(shard, record, queue, waiters, holders, request,
     redis.call('ZREM', holders, request)
     redis.call('HDEL', waiters, request)
     redis.call('HSET', waiters, '#', used)
-    removeTtls(semaphore, record, queue, waiters, holders)
     return 'released held'
   end
   deleteUnused(shard, semaphore, record, waiters, holders)

@@ -49,12 +49,6 @@ class AwaitGraceScriptTest extends ScriptTestBase {
   }
 
   @Test
-  void callerWithoutTheRoster_waitsUntilTheLimit() {
-    fixture.pause(-1, 30_000);
-    assertThat(run(Script.AWAIT_GRACE, KEYS.sessionsAndDescriptions(), "s")).startsWith("paused");
-  }
-
-  @Test
   void bestEffortPause_ignoresTheRoster_andLeavesTheMark() {
     awaiting("stale", "1 host billing");
     fixture.mark(0).pause(3_000, 3_000);

@@ -60,8 +60,7 @@ record StubbedCalls(Script expected, String reply) implements ScriptRunner {
       case "rebase-lock" -> LockScripts.move(this, KEYS, CALLER, ID, List.of());
       case "change-permits" -> LockScripts.changePermits(this, KEYS, CALLER, CHANGE, 0);
       case "open-session" -> SessionScripts.open(this, SHARD, CALLER, 0, 1, "", Optional.empty());
-      case "await-grace" ->
-          SessionScripts.awaitGrace(this, SHARD.sessionsAndDescriptions(), List.of(), List.of());
+      case "await-grace" -> SessionScripts.awaitGrace(this, SHARD, List.of(), List.of());
       case "reclaim-lock" ->
           LockScripts.reclaim(this, KEYS, CALLER, new HeldGrant(REQUEST, 1, 1), "");
       case "extend-session" -> SessionScripts.renew(this, SHARD, CALLER, List.of());

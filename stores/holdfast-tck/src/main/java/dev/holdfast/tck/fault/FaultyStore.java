@@ -93,11 +93,6 @@ public final class FaultyStore implements LockStore {
   }
 
   @Override
-  public Optional<Duration> recordTtl() {
-    return delegate.recordTtl();
-  }
-
-  @Override
   public boolean notifiesHolders() {
     return delegate.notifiesHolders();
   }

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.holdfast.store.codec.FloorValue;
 import dev.holdfast.store.ordered.SequenceFloor;
 import dev.holdfast.store.support.Futures;
-import dev.holdfast.zookeeper.layout.SessionData;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -123,19 +122,6 @@ public final class FloorNode extends SequenceFloor {
         .multi(List.of(Op.check("/", SessionCalls.ANY_VERSION)), calls.deadline())
         .thenCompose(committed -> read())
         .thenApply(value -> calls.handle().lastZxid() + value.offset());
-  }
-
-  @Override
-  protected CompletableFuture<List<String>> readSessions() {
-    long deadlineNanos = calls.deadline();
-    String parent = calls.paths().sessions();
-    return calls
-        .syncThenRead(deadlineNanos, () -> calls.children(parent, deadlineNanos))
-        .thenApply(names -> names.stream().filter(name -> !name.contains("~")))
-        .thenCompose(
-            names -> calls.getAll(names.map(name -> parent + "/" + name).toList(), deadlineNanos))
-        .thenApply(nodes ->
-            nodes.values().stream().map(n -> SessionData.parse(n.text()).header()).toList());
   }
 
   @Override

@@ -207,7 +207,7 @@ class MoveTest {
     assertThat(lease.isHeld()).isTrue();
   }
 
-  /** Two clients of one name stand for a swapped client of release 0.4, which never gives way. */
+  /** Two clients of one name stand for a swapped client that never gives way. */
   @Test
   void deadlockWithAYoungerRequestThatStays_endsByGivingWay() throws Exception {
     DistributedLock next =

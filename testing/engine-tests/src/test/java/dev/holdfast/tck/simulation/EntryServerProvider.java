@@ -64,11 +64,6 @@ public final class EntryServerProvider implements LockStoreProvider {
     }
 
     @Override
-    public Optional<Duration> recordTtl() {
-      return Optional.empty();
-    }
-
-    @Override
     public boolean notifiesHolders() {
       return true;
     }

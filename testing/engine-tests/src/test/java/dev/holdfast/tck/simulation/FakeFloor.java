@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.codec.FloorValue;
 import dev.holdfast.store.ordered.SequenceFloor;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -51,11 +50,6 @@ final class FakeFloor extends SequenceFloor {
   protected CompletableFuture<Ticket> drawTicket(long session) {
     return server.call(
         client, EntryServer.TIMEOUT.toNanos(), () -> new Ticket(server.nextRevision(), current()));
-  }
-
-  @Override
-  protected CompletableFuture<List<String>> readSessions() {
-    return completedFuture(List.of());
   }
 
   @Override

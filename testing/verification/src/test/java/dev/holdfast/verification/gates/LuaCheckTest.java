@@ -56,7 +56,7 @@ class LuaCheckTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"await-grace-2.lua", "grace.lua", "reclaim-lock-5.lua"})
+  @CsvSource({"await-grace-3.lua", "grace.lua", "reclaim-lock-5.lua"})
   void misspelledName_fails(String name) throws IOException {
     Path script = folder.resolve(SCRIPTS + name);
     Files.writeString(script, Files.readString(script).replaceFirst("redis\\.call", "reids.call"));

@@ -3,7 +3,7 @@ Reports the caller's ended sessions, and ends the grace period if it is due.
 
 KEYS[1] sessions      the shard's session table
 KEYS[2] descriptions  the client of each session
-Further ones          the roster, if the caller may access it
+KEYS[3] roster        the sessions that the grace period awaits
 
 ARGV[1] attached      the caller's sessions that are attached to this server, between spaces
 Further ones          up to 100 sessions whose leases were reclaimed, or are known to be lost
@@ -19,21 +19,19 @@ Keeps       A guaranteed pause ends only at its limit, or after its minimum if n
             Out of memory: the first write is one that Redis still allows.
 Twice       Nothing more changes, unless the pause has become due.
 ]]
-local sessions, descriptions = KEYS[1], KEYS[2]
+local sessions, descriptions, roster = KEYS[1], KEYS[2], KEYS[3]
 local attached = ARGV[1]
-local roster, ended = unpack(KEYS, 3), {unpack(ARGV, 2)}
+local ended = {unpack(ARGV, 2)}
 
 if #ended > 0 then
   redis.call('HDEL', sessions, unpack(ended))
   redis.call('HDEL', descriptions, unpack(ended))
-  if roster then
-    redis.call('HDEL', roster, unpack(ended))
-  end
+  redis.call('HDEL', roster, unpack(ended))
 end
 -- The roster lists the sessions that the grace period awaits, and an attached session has arrived.
 -- The roster still has such a session if its client lacks longestTtl and attached before the period
 -- began.
-for id in string.gmatch(roster and attached or '', '%S+') do
+for id in string.gmatch(attached, '%S+') do
   redis.call('HDEL', roster, id)
 end
 
@@ -51,13 +49,13 @@ if excess > 0 then
 end
 
 local guaranteed, awaited = isGuaranteedPause(from, ends), {}
-local sample = guaranteed and roster and redis.call('HRANDFIELD', roster, 11, 'WITHVALUES') or {}
+local sample = guaranteed and redis.call('HRANDFIELD', roster, 11, 'WITHVALUES') or {}
 for i = 1, #sample, 2 do
   if sample[i] ~= HISTORY_FIELD and #awaited < 10 then
     awaited[#awaited + 1] = '\n' .. sample[i + 1]
   end
 end
-local due = roster and #awaited == 0 and from or ends
+local due = #awaited == 0 and from or ends
 if shard.now < due then
   return 'paused ' .. integer(math.ceil(due - shard.now)) .. table.concat(awaited)
 end
