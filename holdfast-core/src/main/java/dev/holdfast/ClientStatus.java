@@ -1,6 +1,5 @@
 package dev.holdfast;
 
-import dev.holdfast.spi.DisplayText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -57,25 +56,7 @@ public record ClientStatus(List<Held> held, List<Waiting> waiting, List<Session>
       Duration since,
       Duration remaining,
       String thread,
-      String note) {
-
-    /**
-     * Escapes the thread name and the note for display, in the same way as the stores do.
-     *
-     * @param kind what is held
-     * @param name its name
-     * @param fencingToken its token; meaningless for permits
-     * @param exclusive whether the hold is exclusive
-     * @param since how long it has been held
-     * @param remaining how long it is valid without further renewal
-     * @param thread the name of the thread that requested it
-     * @param note the request's note; may be empty
-     */
-    public Held {
-      thread = DisplayText.escape(thread);
-      note = DisplayText.escape(note);
-    }
-  }
+      String note) {}
 
   /**
    * The waiters for one name.

@@ -162,9 +162,7 @@ public interface DistributedLock extends Lock {
   }
 
   /**
-   * Returns a view with a note that operators see beside the holder or waiter. Holdfast shows a
-   * {@linkplain LockView.Holder#minimumHoldUntil minimum hold} as a suffix of the note, in square
-   * brackets. If the note itself contains such text, its brackets are replaced with parentheses.
+   * Returns a view with a note that operators see beside the holder or waiter.
    *
    * @param note the text, at most 256 characters
    * @return a view with the option set

@@ -3,7 +3,6 @@ package dev.holdfast;
 import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
@@ -102,32 +101,38 @@ public record LockView(
    * @param remaining how long it lasts without further renewal; never negative
    * @param fencingToken the token of the first lease of the grant
    * @param units how many units it holds
+   * @param minimumHoldUntil when the {@linkplain DistributedLock#atLeast minimum hold} ends, in
+   *     whole seconds; empty if there is none
+   * @param minimumHoldOnly whether the holder has released the lock or its session has ended, so
+   *     that only the minimum hold keeps the lock
    */
   public record Holder(
-      Party party, Instant since, Duration remaining, long fencingToken, int units) {
+      Party party,
+      Instant since,
+      Duration remaining,
+      long fencingToken,
+      int units,
+      Optional<Instant> minimumHoldUntil,
+      boolean minimumHoldOnly) {
 
-    // The end of the minimum hold time and the cache time are encoded as suffixes of the note,
-    // because adding a component to this Java record would break callers' record patterns.
-    private static final Pattern MINIMUM_HOLD =
-        Pattern.compile("\\[(holder gone, )?minimum hold until (\\S+)]$");
+    // Clients store their cache time as a suffix of the note.
     private static final Pattern CACHED = Pattern.compile("\\[in use, or cached for ([^]]+)]$");
 
     /**
-     * A request that holds all units.
+     * A holder without a minimum hold.
      *
      * @param party the requester
      * @param since when the store granted it
      * @param remaining how long it lasts without further renewal
      * @param fencingToken the token of the first lease of the grant
+     * @param units how many units it holds
      */
-    public Holder(Party party, Instant since, Duration remaining, long fencingToken) {
-      this(party, since, remaining, fencingToken, ALL_UNITS);
+    public Holder(Party party, Instant since, Duration remaining, long fencingToken, int units) {
+      this(party, since, remaining, fencingToken, units, Optional.empty(), false);
     }
 
     /**
-     * Returns a copy of this holder with a minimum hold appended to the party's note. Intended for
-     * store implementations. The note must have been {@linkplain dev.holdfast.spi.DisplayText
-     * escaped}.
+     * Returns a copy of this holder with a minimum hold.
      *
      * @param now the current time
      * @param left the remaining minimum hold time
@@ -135,19 +140,21 @@ public record LockView(
      * @return a holder whose remaining time includes the minimum
      */
     public Holder withMinimumHold(Instant now, Duration left, boolean holderGone) {
-      String note =
-          party.note()
-              + (party.note().isEmpty() ? "[" : " [")
-              + (holderGone ? "holder gone, " : "")
-              + "minimum hold until "
-              + now.plus(left).truncatedTo(ChronoUnit.SECONDS)
-              + "]";
       return new Holder(
-          new Party(party.client(), party.host(), party.pid(), party.thread(), note),
+          party,
           since,
           holderGone || left.compareTo(remaining) > 0 ? left : remaining,
           fencingToken,
-          units);
+          units,
+          Optional.of(now.plus(left).truncatedTo(ChronoUnit.SECONDS)),
+          holderGone);
+    }
+
+    /** {@return the party and its minimum hold, for a message} */
+    public String describe() {
+      String start = minimumHoldOnly ? " [holder gone, " : " [";
+      return party
+          + minimumHoldUntil.map(it -> start + "minimum hold until " + it + "]").orElse("");
     }
 
     /**
@@ -165,33 +172,6 @@ public record LockView(
       } catch (IllegalArgumentException notDuration) {
         return Optional.empty();
       }
-    }
-
-    /**
-     * When the {@linkplain DistributedLock#atLeast minimum hold} ends, parsed from the party's
-     * note.
-     *
-     * @return the time, in whole seconds; empty if there is no minimum hold
-     */
-    public Optional<Instant> minimumHoldUntil() {
-      Matcher minimumHoldMatcher = MINIMUM_HOLD.matcher(party.note());
-      try {
-        return minimumHoldMatcher.find()
-            ? Optional.of(Instant.parse(minimumHoldMatcher.group(2)))
-            : Optional.empty();
-      } catch (DateTimeParseException notTimestamp) {
-        return Optional.empty();
-      }
-    }
-
-    /**
-     * Whether the lock stays held only because of the minimum hold time.
-     *
-     * @return true if the holder has released the lock or its session has ended
-     */
-    public boolean minimumHoldOnly() {
-      Matcher minimumHoldMatcher = MINIMUM_HOLD.matcher(party.note());
-      return minimumHoldMatcher.find() && minimumHoldMatcher.group(1) != null;
     }
   }
 

@@ -105,13 +105,7 @@ public final class ClientFactory {
         PreviousStoreErrors.validating(() -> StoreProviders.find(previous, null));
     return context -> {
       // The new store's credentials must not be sent to another server.
-      StoreContext plain =
-          new StoreContext(
-              context.clientName(),
-              context.host(),
-              context.pid(),
-              context.time(),
-              context.scheduler());
+      StoreContext plain = context.withoutSecrets();
       LockStore previousStore =
           PreviousStoreErrors.validating(() -> previousProvider.create(previous, plain));
       try {
@@ -168,7 +162,9 @@ public final class ClientFactory {
                 HostName.local(),
                 ProcessHandle.current().pid(),
                 time,
-                threads.attachTo(scheduler, slowStart),
+                scheduler,
+                threads,
+                slowStart,
                 options.tls(),
                 credentials));
     Executor executor = options.callbackExecutor().orElse(null);

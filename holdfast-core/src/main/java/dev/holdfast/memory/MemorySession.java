@@ -1,6 +1,5 @@
 package dev.holdfast.memory;
 
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -16,6 +15,7 @@ import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** A session of a {@link MemoryStore}. The listener is called on the scheduler's thread only. */
-final class MemorySession implements ExtendableSession {
+final class MemorySession implements StoreSession {
 
   private final MemoryStore store;
   private final String id;

@@ -2,7 +2,7 @@ package dev.holdfast.spi;
 
 /**
  * The result of {@link StoreSession#holdAtLeast}, which keeps a lock held for a minimum time even
- * after release, or of {@link ExtendableSession#extendLeaseTime}.
+ * after release, or of {@link StoreSession#extendLeaseTime}.
  */
 public enum HoldAnswer {
   /** The store enforces the time. */
@@ -10,8 +10,8 @@ public enum HoldAnswer {
   /** The request does not hold the lock, or its session has ended. */
   NOT_HOLDING,
   /**
-   * The store cannot enforce the time. For a minimum hold, the client delays the release instead,
-   * for as long as the client stays open.
+   * The store cannot enforce a minimum hold. The client delays the release instead, for as long as
+   * it stays open.
    */
   UNSUPPORTED
 }

@@ -52,8 +52,6 @@ public record Request(
     if (units < (resource.kind() == ResourceKind.LOCK ? 1 : WHAT_IS_FREE)) {
       throw new IllegalArgumentException("Invalid number of units: " + units + " of " + resource);
     }
-    thread = DisplayText.escape(thread);
-    note = DisplayText.escape(note);
   }
 
   /**

@@ -19,7 +19,7 @@ public sealed interface RevokeAnswer {
   /**
    * The holder had already released the lock or expired, and only its minimum hold time ({@link
    * StoreSession#holdAtLeast}) kept the lock held. The store has removed that minimum and served
-   * the waiters. This is a constant because a new subtype would break exhaustive switches.
+   * the waiters.
    */
-  RevokeAnswer HOLD_ENDED = new Noted(new RequestId("minimum-hold"), false);
+  record HoldEnded() implements RevokeAnswer {}
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.spi;
 
+import dev.holdfast.store.support.ClientThreads;
+import dev.holdfast.store.support.SlowStart;
 import java.util.Optional;
 
 /**
@@ -10,6 +12,8 @@ import java.util.Optional;
  * @param pid the process id, for display
  * @param time the clocks
  * @param scheduler the timer
+ * @param threads the threads whose end the client awaits when it closes
+ * @param slowStart the time that the JVM has spent on starting
  * @param tls overrides the certificates in the address; empty for none
  * @param credentials overrides the credentials in the address; empty for none
  */
@@ -19,47 +23,13 @@ public record StoreContext(
     long pid,
     TimeSource time,
     Scheduler scheduler,
+    ClientThreads threads,
+    SlowStart slowStart,
     Optional<TlsManagers> tls,
     Optional<CredentialsSource> credentials) {
 
   /**
-   * Escapes the names, as {@link DisplayText} describes.
-   *
-   * @param clientName the client's name, for display
-   * @param host the machine's name, for display
-   * @param pid the process id, for display
-   * @param time the clocks
-   * @param scheduler the timer
-   * @param tls overrides the certificates in the address; empty for none
-   * @param credentials overrides the credentials in the address; empty for none
-   */
-  public StoreContext {
-    clientName = DisplayText.escape(clientName);
-    host = DisplayText.escape(host);
-  }
-
-  /**
-   * A context without a credentials source.
-   *
-   * @param clientName the client's name, for display
-   * @param host the machine's name, for display
-   * @param pid the process id, for display
-   * @param time the clocks
-   * @param scheduler the timer
-   * @param tls certificates that override those in the address; empty for none
-   */
-  public StoreContext(
-      String clientName,
-      String host,
-      long pid,
-      TimeSource time,
-      Scheduler scheduler,
-      Optional<TlsManagers> tls) {
-    this(clientName, host, pid, time, scheduler, tls, Optional.empty());
-  }
-
-  /**
-   * A context without certificates.
+   * A context that belongs to no client, and has no certificates or credentials.
    *
    * @param clientName the client's name, for display
    * @param host the machine's name, for display
@@ -69,7 +39,35 @@ public record StoreContext(
    */
   public StoreContext(
       String clientName, String host, long pid, TimeSource time, Scheduler scheduler) {
-    this(clientName, host, pid, time, scheduler, Optional.empty());
+    this(
+        clientName,
+        host,
+        pid,
+        time,
+        scheduler,
+        new ClientThreads(),
+        SlowStart.NONE,
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  /** {@return this context without its certificates and credentials} */
+  public StoreContext withoutSecrets() {
+    return new StoreContext(
+        clientName,
+        host,
+        pid,
+        time,
+        scheduler,
+        threads,
+        slowStart,
+        Optional.empty(),
+        Optional.empty());
+  }
+
+  /** {@return a scheduler for timeouts, whose delays exclude a slow start} */
+  public Scheduler timeouts() {
+    return slowStart.timeouts(scheduler);
   }
 
   /**

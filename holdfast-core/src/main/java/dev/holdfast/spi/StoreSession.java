@@ -163,6 +163,38 @@ public interface StoreSession {
   CompletionStage<SettleAnswer> settle(ResourceId resource, RequestId id, Duration leaseTime);
 
   /**
+   * Moves the end of a holder's lease time later, for a thread that reenters a lock, and for a lock
+   * or permit that a transaction keeps. Never revives a request whose lease has ended.
+   *
+   * <p>The new end is later than any that the store has confirmed. The call may be in flight
+   * together with any other about the request. If it overtakes {@link #settle}, it starts the lease
+   * time instead. Once it is confirmed, no delayed call may move the end earlier.
+   *
+   * @param resource the held lock or semaphore
+   * @param id the request
+   * @param leaseTime counted from this call or later, at least 1 ms and at most 36,500 days
+   * @return whether the new end is stored, as durably as a grant; never {@link
+   *     HoldAnswer#UNSUPPORTED}
+   */
+  CompletionStage<HoldAnswer> extendLeaseTime(
+      ResourceId resource, RequestId id, Duration leaseTime);
+
+  /**
+   * Repeats a confirmed extension after a failover, which may have lost it. Unlike {@link
+   * #extendLeaseTime}, it need not wait for replicas: they may still be reconnecting, and the next
+   * failover causes another repetition. If it fails, the lease is lost.
+   *
+   * @param resource the held lock
+   * @param id the request
+   * @param leaseTime the remaining lease time
+   * @return whether the current server has the new end
+   */
+  default CompletionStage<HoldAnswer> repeatExtension(
+      ResourceId resource, RequestId id, Duration leaseTime) {
+    return extendLeaseTime(resource, id, leaseTime);
+  }
+
+  /**
    * Sets the minimum hold time of a request that holds a lock. Until that time has passed, the
    * request's units are not granted to any other request, even after {@link #release} or the end of
    * the session. The minimum never shortens the lease, and the store may end it when the request's

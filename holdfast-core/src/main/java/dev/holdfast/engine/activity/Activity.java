@@ -5,7 +5,6 @@ import dev.holdfast.engine.request.RetryingQuery;
 import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.RetryPolicy.Limit;
 import dev.holdfast.engine.session.SessionServices;
-import dev.holdfast.spi.DisplayText;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.store.codec.KeyValueCodec;
 import java.util.ArrayList;
@@ -143,13 +142,12 @@ record Activity(
     List<Wait> waits = new ArrayList<>();
     for (Map<String, String> line : lines) {
       Party party =
-          DisplayText.escape(
-              new Party(
-                  text(header, "client"),
-                  text(header, "host"),
-                  number(header, "pid"),
-                  text(line, "thread"),
-                  text(line, "note")));
+          new Party(
+              text(header, "client"),
+              text(header, "host"),
+              number(header, "pid"),
+              text(line, "thread"),
+              text(line, "note"));
       long thread = number(line, "tid");
       boolean shared = line.containsKey("shared");
       if (line.containsKey("hold")) {

@@ -151,17 +151,14 @@ public final class ActivityViews {
     for (Hold hold : holds.getOrDefault(name, List.of())) {
       if (Token.sequence(hold.token()) == Token.sequence(stored.fencingToken())
           && !stored.minimumHoldOnly()) {
-        String note = hold.party().note();
-        if (stored.minimumHoldUntil().isPresent()) {
-          String storedNote = stored.party().note();
-          note += (note.isEmpty() ? "" : " ") + storedNote.substring(storedNote.lastIndexOf('['));
-        }
         return new Holder(
-            withThread(stored.party(), hold.party().thread(), note),
+            withThread(stored.party(), hold.party().thread(), hold.party().note()),
             stored.since(),
             stored.remaining(),
             hold.token(),
-            stored.units());
+            stored.units(),
+            stored.minimumHoldUntil(),
+            /* minimumHoldOnly= */ false);
       }
     }
     return stored;

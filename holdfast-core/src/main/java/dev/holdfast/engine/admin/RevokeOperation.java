@@ -96,7 +96,7 @@ final class RevokeOperation {
   private void onAnswer(@Nullable RevokeAnswer answer, @Nullable Throwable failure) {
     if (answer == null) {
       onFailure(failure);
-    } else if (answer.equals(RevokeAnswer.HOLD_ENDED)) {
+    } else if (answer instanceof RevokeAnswer.HoldEnded) {
       // Only a minimum hold time was keeping the lock held, and the store has removed it.
       result.complete(RevokeOutcome.RELEASED);
     } else if (answer instanceof RevokeAnswer.Noted recorded) {

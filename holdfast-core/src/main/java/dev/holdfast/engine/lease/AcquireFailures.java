@@ -70,7 +70,7 @@ public final class AcquireFailures {
       QueueHead head, String prefix, String otherHolderNoun, StringBuilder text) {
     if (!head.view().holders().isEmpty()) {
       LockView.Holder holder = head.view().holders().get(0);
-      text.append(prefix).append(holder.party());
+      text.append(prefix).append(holder.describe());
       text.append(holder.since().equals(Instant.EPOCH) ? "" : " since " + holder.since());
       text.append(", token ").append(holder.fencingToken());
       int otherHolders = head.holders() - 1;

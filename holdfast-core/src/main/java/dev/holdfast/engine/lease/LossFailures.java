@@ -85,7 +85,7 @@ public final class LossFailures {
     Optional<LockView.Holder> otherHolder =
         view.flatMap(snapshot -> findOtherHolder(lease, snapshot));
     LossReason reason = otherHolder.isPresent() ? LossReason.TAKEN : knownReason;
-    String holder = otherHolder.map(next -> ": " + next.party()).orElse("");
+    String holder = otherHolder.map(next -> ": " + next.describe()).orElse("");
     Optional<Duration> leaseTime = lease.expiredLeaseTime();
     return new LockLostException(
         LeaseRelease.messagePrefix(resource)

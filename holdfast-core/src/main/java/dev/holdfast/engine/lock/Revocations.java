@@ -83,7 +83,7 @@ public final class Revocations {
     if (holder.fencingToken() <= 0) {
       throw new StoreRefusedException(
           "Lock '%s' cannot be unlocked by force: its holder, %s, has no fencing token. Use the library that acquired it."
-              .formatted(resource.name(), holder.party()),
+              .formatted(resource.name(), holder.describe()),
           resource.name(),
           client.store(),
           null);

@@ -8,16 +8,10 @@ import dev.holdfast.engine.request.StoreQueries;
 import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.RetryPolicy.Limit;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
-import dev.holdfast.spi.LockStore;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
@@ -27,9 +21,6 @@ import java.util.function.Supplier;
  * queue's mutex.
  */
 public final class LeaseExtension {
-
-  private static final Logger LOGGER = System.getLogger(LeaseExtension.class.getName());
-  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   private final EngineLease lease;
   private final QueueServices client;
@@ -110,10 +101,8 @@ public final class LeaseExtension {
     int serverChanges = session.serverChanges();
     CompletionStage<HoldAnswer> response =
         repeated
-            ? ExtendableSession.repeatIfSupported(
-                session.store(), request.resource(), request.id(), leaseTime)
-            : ExtendableSession.extendIfSupported(
-                session.store(), request.resource(), request.id(), leaseTime);
+            ? session.store().repeatExtension(request.resource(), request.id(), leaseTime)
+            : session.store().extendLeaseTime(request.resource(), request.id(), leaseTime);
     return response.thenApply(answer -> {
       lease
           .queue()
@@ -148,18 +137,6 @@ public final class LeaseExtension {
     return result;
   }
 
-  /** Warns once for each kind of store and consequence, in which {1} is the lock's name. */
-  static void warnUnsupported(EngineLease lease, String consequence) {
-    LockStore store = lease.queue().context().store();
-    if (WARNED.add(store.kind() + consequence)) {
-      LOGGER.log(
-          Level.WARNING,
-          "{0} cannot extend lease times: " + consequence,
-          store.description(),
-          lease.queue().resource().name());
-    }
-  }
-
   /**
    * Waits uninterruptibly, for little more than two command timeouts.
    *
@@ -167,16 +144,11 @@ public final class LeaseExtension {
    * @throws HoldfastException if the store has not confirmed
    */
   public boolean await() {
-    HoldAnswer answer;
     try {
-      answer =
-          StoreQueries.await(
-              client, result, Duration.ofNanos(client.retryPolicy().responseWindowNanos()));
+      StoreQueries.await(
+          client, result, Duration.ofNanos(client.retryPolicy().responseWindowNanos()));
     } catch (HoldfastException failure) {
       throw Failures.forCaller(failure, lease.queue().resource());
-    }
-    if (answer == HoldAnswer.UNSUPPORTED) {
-      warnUnsupported(lease, "a reentry of ''{1}'' ends with the outer lease");
     }
     if (lease.remainingNanos(client.nanos()) > 0) {
       return true;

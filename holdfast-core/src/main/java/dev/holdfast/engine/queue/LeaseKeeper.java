@@ -124,11 +124,6 @@ public final class LeaseKeeper {
   /** The answer is null after a failure, which is retried for as long as the lease lasts. */
   private void onResult(@Nullable HoldAnswer answer, Effects effects) {
     extending = false;
-    if (answer == HoldAnswer.UNSUPPORTED) {
-      limitTo(client.nanos());
-      effects.add(
-          () -> LeaseExtension.warnUnsupported(lease, "''{1}'' can expire before its commit"));
-    }
     schedule(answer == HoldAnswer.STORED ? 0 : leaseNanos / RETRY_DIVISOR);
   }
 

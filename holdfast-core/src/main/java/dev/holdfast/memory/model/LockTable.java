@@ -253,7 +253,7 @@ final class LockTable {
     if (holder.remaining(now).isZero()) {
       policy.grantWaiters(now, 0, lock, null);
       dropUnused(lock);
-      return RevokeAnswer.HOLD_ENDED;
+      return new RevokeAnswer.HoldEnded();
     }
     RequestId id = holder.request.id();
     Revocation revocation = new Revocation(id, resource, token, force, by);

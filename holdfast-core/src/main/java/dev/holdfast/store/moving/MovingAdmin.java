@@ -96,7 +96,7 @@ final class MovingAdmin {
     return others.stream().filter(other -> isSame(other.party(), holder.party())).findFirst();
   }
 
-  /** Ignores the note, to which each store appends its own end of a minimum hold. */
+  /** Whether both describe the same thread. */
   static boolean isSame(Party one, Party other) {
     return one.pid() == other.pid()
         && one.host().equals(other.host())
@@ -207,7 +207,7 @@ final class MovingAdmin {
   }
 
   private static boolean isPending(RevokeAnswer answer) {
-    return answer instanceof RevokeAnswer.Noted && !answer.equals(RevokeAnswer.HOLD_ENDED);
+    return answer instanceof RevokeAnswer.Noted;
   }
 
   private static Optional<Holder> holderOf(LockView view, long sequence) {

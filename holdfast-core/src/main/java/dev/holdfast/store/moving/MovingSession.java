@@ -6,7 +6,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
@@ -44,7 +43,7 @@ import java.util.function.Function;
  *
  * <p>Answers are merged by the order of their constants, in which a later one is worse.
  */
-final class MovingSession implements ExtendableSession {
+final class MovingSession implements StoreSession {
 
   static final String ONLY_LOCKS =
       "Semaphores and latches cannot move between stores, because their counts could differ. Use"
@@ -317,18 +316,14 @@ final class MovingSession implements ExtendableSession {
   public CompletionStage<HoldAnswer> extendLeaseTime(
       ResourceId resource, RequestId id, Duration leaseTime) {
     return changeGrant(
-        id,
-        it -> ExtendableSession.extendIfSupported(it, resource, id, leaseTime),
-        HoldAnswer.NOT_HOLDING);
+        id, it -> it.extendLeaseTime(resource, id, leaseTime), HoldAnswer.NOT_HOLDING);
   }
 
   @Override
   public CompletionStage<HoldAnswer> repeatExtension(
       ResourceId resource, RequestId id, Duration leaseTime) {
     return changeGrant(
-        id,
-        it -> ExtendableSession.repeatIfSupported(it, resource, id, leaseTime),
-        HoldAnswer.NOT_HOLDING);
+        id, it -> it.repeatExtension(resource, id, leaseTime), HoldAnswer.NOT_HOLDING);
   }
 
   @Override

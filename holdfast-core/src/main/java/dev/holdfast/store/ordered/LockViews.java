@@ -3,7 +3,6 @@ package dev.holdfast.store.ordered;
 import dev.holdfast.LockKind;
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
-import dev.holdfast.spi.DisplayText;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.Request;
@@ -73,8 +72,7 @@ public final class LockViews {
   private static LockView.Waiter toWaiter(QueueEntry entry) {
     Optional<Instant> since =
         Optional.of(entry.value().sinceMillis()).filter(ms -> ms > 0).map(Instant::ofEpochMilli);
-    return new LockView.Waiter(
-        DisplayText.escape(entry.value().party()), since, entry.id().value(), entry.units());
+    return new LockView.Waiter(entry.value().party(), since, entry.id().value(), entry.units());
   }
 
   private static LockView.Holder toHolder(
@@ -89,11 +87,7 @@ public final class LockViews {
     Instant since = Instant.ofEpochMilli(value.sinceMillis());
     LockView.Holder holder =
         new LockView.Holder(
-            DisplayText.escape(value.party()),
-            since,
-            timeLeft,
-            Token.of(entry.grantSequence(), 0),
-            entry.units());
+            value.party(), since, timeLeft, Token.of(entry.grantSequence(), 0), entry.units());
     long minimumHoldMillis =
         minimumHoldEntry
             .value()

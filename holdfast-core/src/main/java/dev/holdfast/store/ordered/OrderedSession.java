@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.LockView.Party;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.ReleaseAnswer;
@@ -17,6 +16,7 @@ import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreContext;
+import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.codec.EntryValue;
 import dev.holdfast.store.codec.FloorValue;
 import dev.holdfast.store.support.CallLimiter;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * Subclasses add what depends on the store's transactions: renewal, minimum hold times, changes of
  * permits and latches. Thread-safe.
  */
-public abstract class OrderedSession implements ExtendableSession {
+public abstract class OrderedSession implements StoreSession {
   /** The maximum number of attempts for an operation that conflicts with concurrent changes. */
   static final int ATTEMPTS_MAX = 20;
 

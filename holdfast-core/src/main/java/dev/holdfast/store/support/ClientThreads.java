@@ -1,6 +1,5 @@
 package dev.holdfast.store.support;
 
-import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.TimeSource;
 import java.util.Collections;
 import java.util.List;
@@ -12,39 +11,14 @@ import java.util.concurrent.TimeUnit;
 /**
  * The threads of one client and its stores, whose end {@code close()} awaits. A servlet container
  * reports any thread that outlives its application. Thread-safe.
- *
- * <p>A store finds them through its context's scheduler, because that public record cannot get
- * another component.
  */
 public final class ClientThreads {
-
-  private record Carrier(Scheduler scheduler, ClientThreads threads, SlowStart start)
-      implements Scheduler {
-    @Override
-    public Timer schedule(Runnable task, long delayNanos) {
-      return scheduler.schedule(task, delayNanos);
-    }
-  }
 
   // Guarded by itself. Weak, so that threads disappear once they have ended.
   private final Set<Thread> threads = Collections.newSetFromMap(new WeakHashMap<>());
 
   /** Creates an empty set. */
   public ClientThreads() {}
-
-  /** Returns the threads that a scheduler carries, or else a set that nobody awaits. */
-  public static ClientThreads of(Scheduler scheduler) {
-    return scheduler instanceof Carrier carrier ? carrier.threads() : new ClientThreads();
-  }
-
-  /** Returns a scheduler that carries these threads and their start, and delegates its tasks. */
-  public Scheduler attachTo(Scheduler scheduler, SlowStart start) {
-    return new Carrier(scheduler, this, start);
-  }
-
-  static SlowStart slowStartOf(Scheduler scheduler) {
-    return scheduler instanceof Carrier carrier ? carrier.start() : SlowStart.NONE;
-  }
 
   /** Adds a thread, before it is started, and returns it. */
   public Thread add(Thread thread) {

@@ -70,18 +70,12 @@ public final class SlowStart {
     this.probe = probe;
   }
 
-  /** Returns that of the client whose store was given this scheduler. */
-  public static SlowStart of(Scheduler scheduler) {
-    return ClientThreads.slowStartOf(scheduler);
-  }
-
   /** Returns a scheduler for timeouts, whose delays exclude a slow start. */
-  public static Scheduler timeouts(Scheduler scheduler) {
-    SlowStart start = of(scheduler);
+  public Scheduler timeouts(Scheduler scheduler) {
     return (task, delayNanos) ->
-        start.ended
+        ended
             ? scheduler.schedule(task, delayNanos)
-            : start.new Timeout(scheduler, task, delayNanos).start();
+            : new Timeout(scheduler, task, delayNanos).start();
   }
 
   /** Announces that the calling thread begins an operation, whose classes may not be loaded yet. */

@@ -3,12 +3,10 @@ package dev.holdfast.engine.safety;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
-import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.store.support.KeepableLease;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -206,18 +204,6 @@ class LeaseKeepingTest extends SafetyFixture {
     space.forget(LOCK);
     time.advance(ofSeconds(10));
     assertThat(lease.lossReason()).contains(LossReason.STORE_SAID);
-    assertThat(extensions).hasValue(1);
-  }
-
-  @Test
-  void storeThatCannotExtend_isAskedOnce() {
-    store.answerAll(
-        EXTEND,
-        () -> {
-          extensions.incrementAndGet();
-          return completedFuture(HoldAnswer.UNSUPPORTED);
-        });
-    assertExpiresAfter(kept(), LEASE_TIME);
     assertThat(extensions).hasValue(1);
   }
 }

@@ -12,7 +12,6 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.StoreLease;
@@ -133,14 +132,6 @@ class LeaseTimeTest extends SafetyFixture {
   }
 
   @Test
-  void unsupportedExtension_keepsTheDeadline() {
-    Lease lease = lockForFiveSeconds();
-    store.answerAll("extendLeaseTime", () -> completedFuture(HoldAnswer.UNSUPPORTED));
-    extendToTwentySeconds();
-    assertThat(lease.remaining()).isEqualTo(ofMillis(4950));
-  }
-
-  @Test
   void extensionThatFindsNoRecord_losesTheLease() {
     Lease lease = lockForFiveSeconds();
     space.forget(LOCK);
@@ -188,7 +179,7 @@ class LeaseTimeTest extends SafetyFixture {
   @Test
   void delayedShorterExtension_doesNotShortenTheLeaseInTheStore() {
     StoreLease.OwnRequest request = ((StoreLease) acquire(timed)).ownRequest().orElseThrow();
-    ExtendableSession.extendIfSupported(request.session(), LOCK, request.id(), ofSeconds(1));
+    request.session().extendLeaseTime(LOCK, request.id(), ofSeconds(1));
     assertThat(holders().get(0).remaining()).isEqualTo(ofSeconds(5));
   }
 

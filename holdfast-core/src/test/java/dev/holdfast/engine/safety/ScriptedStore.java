@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.memory.MemoryStoreProvider;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.SessionListener;
@@ -31,7 +30,7 @@ import java.util.stream.Stream;
 
 /**
  * One client's link to an in-memory store. A test can fail, delay or interrupt the calls of {@link
- * LockStore} and {@link ExtendableSession}, which it selects by method name.
+ * LockStore} and {@link StoreSession}, which it selects by method name.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The proxies return the futures as objects.
 final class ScriptedStore {
@@ -167,7 +166,7 @@ final class ScriptedStore {
 
   private static String checked(String method) {
     assertThat(
-            Stream.of(LockStore.class, ExtendableSession.class)
+            Stream.of(LockStore.class, StoreSession.class)
                 .flatMap(type -> Arrays.stream(type.getMethods()))
                 .map(Method::getName))
         .contains(method);
@@ -193,7 +192,7 @@ final class ScriptedStore {
 
   private StoreSession scripted(StoreSession session) {
     return proxy(
-        ExtendableSession.class, (self, method, arguments) -> forward(session, method, arguments));
+        StoreSession.class, (self, method, arguments) -> forward(session, method, arguments));
   }
 
   private Object forward(Object target, Method method, Object[] arguments) {

@@ -14,7 +14,6 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.memory.MemorySpaceView;
 import dev.holdfast.spi.Grant;
-import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.Token;
 import dev.holdfast.store.moving.MovingStore;
@@ -236,15 +235,6 @@ class TwoStoresTest extends SafetyFixture {
   void leaseTimeThatOneStoreCannotStart_withholdsTheGrant(Side side) {
     link(side).answerAll("settle", () -> completedFuture(SettleAnswer.NOT_HOLDING));
     assertThat(moving.leaseTime(ofSeconds(5)).acquireAsync(WAIT)).isNotDone();
-  }
-
-  @ParameterizedTest
-  @EnumSource
-  void extensionThatOneStoreLacks_keepsTheDeadline(Side side) {
-    moving.lock(5, TimeUnit.SECONDS);
-    link(side).answerAll("extendLeaseTime", () -> completedFuture(HoldAnswer.UNSUPPORTED));
-    moving.lock(20, TimeUnit.SECONDS);
-    assertThat(moving.remaining()).isLessThan(ofSeconds(5));
   }
 
   @ParameterizedTest

@@ -28,8 +28,7 @@ class SlowStartTest {
           });
 
   private Scheduler.Timer startTimeout() {
-    return SlowStart.timeouts(new ClientThreads().attachTo(time, start))
-        .schedule(() -> timeouts++, TIMEOUT.toNanos());
+    return start.timeouts(time).schedule(() -> timeouts++, TIMEOUT.toNanos());
   }
 
   private void work(Duration duration) {

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.jdbc.StatementInterceptor.HeldWrite;
 import dev.holdfast.jdbc.state.Entry;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.Request;
@@ -125,7 +124,6 @@ class FailedAttemptTest extends InterceptedSession {
   }
 
   private HoldAnswer extend(Request held, Duration leaseTime) {
-    return await(
-        ExtendableSession.extendIfSupported(session.spi(), held.resource(), held.id(), leaseTime));
+    return await(session.spi().extendLeaseTime(held.resource(), held.id(), leaseTime));
   }
 }

@@ -10,7 +10,6 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.StatementInterceptor.HeldWrite;
 import dev.holdfast.jdbc.state.Entry;
 import dev.holdfast.jdbc.state.Row;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
@@ -111,9 +110,7 @@ class FailoverRulesTest {
     Request held = session.acquire("job");
     await(session.spi().settle(held.resource(), held.id(), Duration.ofMinutes(10)));
     Row backup = database.row("job");
-    await(
-        ExtendableSession.extendIfSupported(
-            session.spi(), held.resource(), held.id(), Duration.ofHours(1)));
+    await(session.spi().extendLeaseTime(held.resource(), held.id(), Duration.ofHours(1)));
     Entry extended = holder(database);
 
     database.restore(backup);

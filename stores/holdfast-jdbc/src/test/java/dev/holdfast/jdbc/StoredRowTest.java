@@ -11,7 +11,6 @@ import dev.holdfast.LockSummary;
 import dev.holdfast.LockView.Holder;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.jdbc.state.Entry;
-import dev.holdfast.spi.DisplayText;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
@@ -89,7 +88,7 @@ class StoredRowTest {
         assertThat(observer.lock("job").inspect().holders())
             .singleElement()
             .returns(lease.fencingToken(), Holder::fencingToken)
-            .returns(DisplayText.escape(note), each -> each.party().note());
+            .returns(note, each -> each.party().note());
       }
     }
   }

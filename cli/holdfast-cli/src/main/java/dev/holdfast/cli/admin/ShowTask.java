@@ -99,7 +99,7 @@ public final class ShowTask implements AdminCommand.Task {
           "  %-9s %s%s%s"
               .formatted(
                   i == first ? "waiter " + i : "waiters " + first + " to " + i,
-                  describeProcess(waiter.party()),
+                  Printable.text(waiter.party().toString()),
                   formatUnits(view.kind(), waiter.units()),
                   waiter.since().map(since -> ", since " + formatSince(since, now)).orElse("")));
     }
@@ -114,7 +114,7 @@ public final class ShowTask implements AdminCommand.Task {
 
   private void print(LockKind kind, LockView.Holder holder, Instant now, AdminCommand command) {
     command.print(
-        "  holder    " + describeProcess(holder.party()) + formatUnits(kind, holder.units()));
+        "  holder    " + Printable.text(holder.describe()) + formatUnits(kind, holder.units()));
     command.print("  since     " + formatSince(holder.since(), now));
     command.print(
         "  remaining "
@@ -132,10 +132,6 @@ public final class ShowTask implements AdminCommand.Task {
       return ", permits: " + units;
     }
     return units == LockView.ALL_UNITS ? "" : ", shared";
-  }
-
-  private static String describeProcess(LockView.Party process) {
-    return Printable.text(process.toString());
   }
 
   private static String formatSince(Instant since, Instant now) {

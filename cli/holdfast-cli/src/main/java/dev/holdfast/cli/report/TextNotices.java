@@ -61,8 +61,7 @@ public final class TextNotices implements Notices {
     if (!view.holders().isEmpty()) {
       LockView.Holder holder = view.holders().get(0);
       Instant since = holder.since();
-      LockView.Party holderProcess = holder.party();
-      text.append("; held by ").append(Printable.text(holderProcess.toString()));
+      text.append("; held by ").append(Printable.text(holder.describe()));
       // The epoch means that the store does not record the time.
       if (!since.equals(Instant.EPOCH)) {
         text.append(" since ")

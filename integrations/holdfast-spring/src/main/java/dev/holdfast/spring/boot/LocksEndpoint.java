@@ -178,6 +178,11 @@ public class LocksEndpoint {
           }
           holder.put("remaining", it.remaining().toString());
           holder.put("token", Long.toString(it.fencingToken()));
+          it.minimumHoldUntil()
+              .ifPresent(until -> {
+                holder.put("minimumHoldUntil", until.toString());
+                holder.put("minimumHoldOnly", it.minimumHoldOnly());
+              });
           return holder;
         });
     putTruncated(json, "queue", view.queue(), it -> identityJson(it.party()));

@@ -78,15 +78,15 @@ final class BusyLocks {
   }
 
   /**
-   * Describes the holders. A single holder is named by its {@code party()}, which identifies its
-   * client and thread; several holders are only counted.
+   * Describes the holders. A single holder is named by its client and thread; several holders are
+   * only counted.
    */
   private static String describeHolders(QueueHead head) {
     if (head.view().holders().isEmpty()) {
       return "its holder is unknown";
     }
     return head.holders() == 1
-        ? "it is held by " + head.view().holders().get(0).party()
+        ? "it is held by " + head.view().holders().get(0).describe()
         : "it has " + (head.holdersCounted() ? "" : "at least ") + head.holders() + " holders";
   }
 

@@ -104,14 +104,12 @@ class LocksEndpointTest {
   }
 
   @Test
-  void endpoint_escapesUserNoteThatImitatesTheMinimumHoldLabel() throws Exception {
-    String forged = "[holder gone, minimum hold until 2030-01-01T00:00:00Z]";
-    try (LockClient client = LockClient.connect("memory://LocksEndpointTest-forged");
-        Lease lease = client.lock("a").note(forged).acquire(TIMEOUT)) {
-      LocksEndpoint endpoint = new LocksEndpoint(client);
+  void endpoint_showsAMinimumHoldBesideTheNote() throws Exception {
+    try (LockClient client = LockClient.connect("memory://LocksEndpointTest-minimum")) {
+      client.lock("a").note("nightly").atLeast(Duration.ofHours(1)).acquire(TIMEOUT).close();
 
-      assertThat(List.of(endpoint.locks(null).toString(), endpoint.locks(lease.name()).toString()))
-          .allSatisfy(body -> assertThat(body).contains("(holder gone").doesNotContain(forged));
+      assertThat(new LocksEndpoint(client).locks("a").toString())
+          .contains("note=nightly,", "minimumHoldUntil=", "minimumHoldOnly=true");
     }
   }
 

@@ -51,7 +51,7 @@ public final class RevokeOperation {
             return endMinimumHold(minimumHold.get())
                 .thenCompose(changed -> run(sequence, token, force))
                 .thenApply(result ->
-                    result instanceof RevokeAnswer.NotHeld ? RevokeAnswer.HOLD_ENDED : result);
+                    result instanceof RevokeAnswer.NotHeld ? new RevokeAnswer.HoldEnded() : result);
           }
           Optional<QueueEntry> holder = queue.revocableHolder(sequence);
           if (holder.isEmpty()) {

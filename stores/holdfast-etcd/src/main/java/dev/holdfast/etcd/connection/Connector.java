@@ -5,7 +5,6 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.Serial;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
-import dev.holdfast.store.support.SlowStart;
 import dev.holdfast.store.support.StaggeredRace;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -191,9 +190,7 @@ final class Connector {
       List<NettyChannelBuilder> candidates = new ArrayList<>(resolvedRoutes);
       Collections.rotate(candidates, -firstRouteIndex);
       Runnable timeOut = () -> fail(new CallFailedException(Status.DEADLINE_EXCEEDED));
-      deadline =
-          SlowStart.timeouts(context.scheduler())
-              .schedule(() -> runIfPending(timeOut), timeout.toNanos());
+      deadline = context.timeouts().schedule(() -> runIfPending(timeOut), timeout.toNanos());
       // The race needs no callback for the channels that lose, because end() shuts them down.
       var race =
           new StaggeredRace<>(

@@ -6,7 +6,6 @@ import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.CredentialsSource;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
-import dev.holdfast.store.support.SlowStart;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.lang.System.Logger;
@@ -74,10 +73,7 @@ final class Login {
     }
     Attempt attempt = currentOrNewAttempt(member, timeoutNanos);
     return Futures.within(
-        attempt.token(),
-        SlowStart.timeouts(context.scheduler()),
-        timeoutNanos,
-        () -> handleTimeout(attempt));
+        attempt.token(), context.timeouts(), timeoutNanos, () -> handleTimeout(attempt));
   }
 
   /**

@@ -71,8 +71,8 @@ final class Member {
     this.eventLoop = eventLoop;
     this.name = name;
     this.connector = connector;
-    this.timeouts = SlowStart.timeouts(context.scheduler());
-    this.slowStart = SlowStart.of(context.scheduler());
+    this.timeouts = context.timeouts();
+    this.slowStart = context.slowStart();
     this.time = context.time();
     this.replacement = new ConnectionReplacement(time, timeout);
     this.commandTimeoutNanos = timeout.toNanos();

@@ -49,7 +49,7 @@ final class Members {
 
   @SuppressWarnings("deprecation") // The Netty in gRPC 1.82 and older lacks the replacement.
   Members(EtcdOptions options, StoreContext context) {
-    ClientThreads threads = ClientThreads.of(context.scheduler());
+    ClientThreads threads = context.threads();
     eventLoop =
         new NioEventLoopGroup(1, threads.adding(new DefaultThreadFactory("holdfast-etcd", true)));
     resolverExecutor =

@@ -39,7 +39,7 @@ public final class RpcClient {
     this.options = options;
     this.context = context;
     this.members = members;
-    this.slowStart = SlowStart.of(context.scheduler());
+    this.slowStart = context.slowStart();
     this.txnLimit = new TxnLimit(options.hosts());
   }
 

@@ -4,7 +4,6 @@ import dev.holdfast.StoreRefusedException;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.hold.QueuedMinimumHolds;
 import dev.holdfast.etcd.session.PerLockSequencer.LockQueue;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RenewAnswer;
@@ -27,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  * named after the session's lease, so etcd can store only one request per session and lock. Further
  * requests wait in a local queue and are sent one at a time.
  */
-final class ConcurrencyLayoutSession
-    implements EntrySession, ExclusiveOnlySession, ExtendableSession {
+final class ConcurrencyLayoutSession implements EntrySession, ExclusiveOnlySession {
 
   /** The polling interval of a request that waits locally. */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);

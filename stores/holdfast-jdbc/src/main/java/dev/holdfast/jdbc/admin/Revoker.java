@@ -35,7 +35,7 @@ public final class Revoker {
         .thenCompose(found -> {
           if (found.isEmpty() || found.get().released()) {
             return CompletableFuture.completedFuture(
-                found.isEmpty() ? new RevokeAnswer.NotHeld() : RevokeAnswer.HOLD_ENDED);
+                found.isEmpty() ? new RevokeAnswer.NotHeld() : new RevokeAnswer.HoldEnded());
           }
           Entry holder = found.get();
           return committer.submit(

@@ -12,7 +12,6 @@ import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Blocking;
-import dev.holdfast.store.support.ClientThreads;
 import dev.holdfast.store.support.ConnectionReplacement;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SlowStart;
@@ -203,7 +202,7 @@ public final class Connector {
 
   /** The login timeout of a driver, a pool or a server also runs while classes are loaded. */
   private Connection open() throws SQLException {
-    SlowStart slowStart = SlowStart.of(context.scheduler());
+    SlowStart slowStart = context.slowStart();
     Duration timeout = options.connectTimeout();
     while (true) {
       Credentials login = credentials();
@@ -253,7 +252,7 @@ public final class Connector {
     setTimeout(connection, options.connectTimeout());
     connection.setAutoCommit(true);
     long abortNanos = options.timeout().toNanos() * 2;
-    Scheduler timeouts = SlowStart.timeouts(context.scheduler());
+    Scheduler timeouts = context.timeouts();
     Sql sql = new Sql(connection, () -> timeouts.schedule(() -> abort(connection), abortNanos));
     if (dialect == Dialect.MYSQL) {
       // At REPEATABLE READ, a write that waits for a fenced transaction would also lock its
@@ -349,6 +348,6 @@ public final class Connector {
   void startThread(String purpose, Runnable body) {
     Thread thread = new Thread(body, "holdfast-jdbc-" + purpose + "-" + context.clientName());
     thread.setDaemon(true);
-    ClientThreads.of(context.scheduler()).add(thread).start();
+    context.threads().add(thread).start();
   }
 }

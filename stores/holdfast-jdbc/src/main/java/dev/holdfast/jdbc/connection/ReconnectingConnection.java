@@ -49,7 +49,7 @@ public final class ReconnectingConnection {
   ReconnectingConnection(Connector connector) {
     this.connector = connector;
     time = connector.context().time();
-    slowStart = SlowStart.of(connector.context().scheduler());
+    slowStart = connector.context().slowStart();
     retryNanos = time.nanos();
   }
 

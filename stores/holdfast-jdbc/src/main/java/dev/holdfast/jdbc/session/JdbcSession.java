@@ -16,7 +16,6 @@ import dev.holdfast.jdbc.state.RevocationRules;
 import dev.holdfast.jdbc.state.RowKey;
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.TableNames;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -32,6 +31,7 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.spi.StoreSession;
 import dev.holdfast.sql.LockRow;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.PendingCalls;
@@ -50,7 +50,7 @@ import java.util.function.Predicate;
  * A session, stored as a row of the session table. Each of its requests refers to it by id.
  * Thread-safe.
  */
-public final class JdbcSession implements ExtendableSession, LockRow.Source {
+public final class JdbcSession implements StoreSession, LockRow.Source {
 
   /**
    * How long a close waits for pending calls and releases, which serve waiters at once. The other

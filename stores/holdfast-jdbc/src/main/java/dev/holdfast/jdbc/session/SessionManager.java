@@ -23,7 +23,6 @@ import dev.holdfast.spi.StoreSession;
 import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.SessionEventDispatcher;
-import dev.holdfast.store.support.SlowStart;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
@@ -86,7 +85,7 @@ public final class SessionManager {
   private CompletableFuture<Void> startListening(Dialect dialect) {
     return Futures.within(
             listener.start(dialect, this::onNotification),
-            SlowStart.timeouts(context.scheduler()),
+            context.timeouts(),
             options().connectTimeout().toNanos(),
             TimeoutException::new)
         .exceptionally(stillConnecting -> null);

@@ -1,7 +1,6 @@
 package dev.holdfast.jdbc.state;
 
 import dev.holdfast.LockView.Party;
-import dev.holdfast.spi.DisplayText;
 import dev.holdfast.spi.RequestId;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -92,12 +91,11 @@ public record Entry(
   }
 
   Party requester() {
-    return DisplayText.escape(
-        new Party(
-            fields.get("client"),
-            fields.get("host"),
-            fields.number("pid"),
-            fields.get("thread"),
-            fields.get("note")));
+    return new Party(
+        fields.get("client"),
+        fields.get("host"),
+        fields.number("pid"),
+        fields.get("thread"),
+        fields.get("note"));
   }
 }

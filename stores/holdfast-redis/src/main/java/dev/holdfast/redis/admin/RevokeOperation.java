@@ -46,7 +46,7 @@ final class RevokeOperation {
             notifyHolder(sequence, token, force)
                 .thenApply(answer ->
                     minimumHoldEnded && answer instanceof RevokeAnswer.NotHeld
-                        ? RevokeAnswer.HOLD_ENDED
+                        ? new RevokeAnswer.HoldEnded()
                         : answer))
         .handle((answer, failure) -> {
           if (failure != null) {

@@ -6,7 +6,7 @@ import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.topology.PrimaryLocator;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
-import dev.holdfast.store.support.SlowStart;
+import dev.holdfast.spi.StoreContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,7 +24,7 @@ final class ConnectAttempt {
 
   private final PrimaryLocator locator;
   private final int shard;
-  private final Scheduler scheduler;
+  private final StoreContext context;
   private final RedisErrors errors;
   private final CompletableFuture<ShardConnection> result = new CompletableFuture<>();
 
@@ -40,10 +40,10 @@ final class ConnectAttempt {
     CompletionStage<ShardConnection> connect(Endpoint server);
   }
 
-  ConnectAttempt(PrimaryLocator locator, int shard, Scheduler scheduler, RedisErrors errors) {
+  ConnectAttempt(PrimaryLocator locator, int shard, StoreContext context, RedisErrors errors) {
     this.locator = locator;
     this.shard = shard;
-    this.scheduler = scheduler;
+    this.context = context;
     this.errors = errors;
     this.serverErrors = errors;
   }
@@ -72,7 +72,8 @@ final class ConnectAttempt {
 
   private void failAfter(Duration timeout) {
     Scheduler.Timer timeoutTimer =
-        SlowStart.timeouts(scheduler)
+        context
+            .timeouts()
             .schedule(
                 () ->
                     result.completeExceptionally(
@@ -102,7 +103,9 @@ final class ConnectAttempt {
   private void scheduleRecheck(Endpoint server) {
     if (!result.isDone()) {
       Scheduler.Timer _ =
-          scheduler.schedule(() -> failIfPrimaryChanged(server), RECHECK_INTERVAL.toNanos());
+          context
+              .scheduler()
+              .schedule(() -> failIfPrimaryChanged(server), RECHECK_INTERVAL.toNanos());
     }
   }
 

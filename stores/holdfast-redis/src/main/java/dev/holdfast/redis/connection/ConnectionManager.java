@@ -72,7 +72,7 @@ public final class ConnectionManager {
   /** Returns a runner for queries to any server, each over a separate connection. */
   public OneShotQueries oneShotQueries() {
     return new OneShotQueries(
-        connector.resp2Client(), connector.dialer(), context.scheduler(), options.timeout());
+        connector.resp2Client(), connector.dialer(), context.timeouts(), options.timeout());
   }
 
   private PrimaryLocator sentinelLocator() {
@@ -104,7 +104,7 @@ public final class ConnectionManager {
     ShardReconnector reconnector =
         new ShardReconnector(
             (epoch, events) ->
-                new ConnectAttempt(locator, shard, context.scheduler(), errors)
+                new ConnectAttempt(locator, shard, context, errors)
                     .start(
                         options.connectTimeout(),
                         connector.dialer().warmedUp(),

@@ -8,7 +8,6 @@ import dev.holdfast.redis.options.RedisOptions;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.store.support.Futures;
-import dev.holdfast.store.support.SlowStart;
 import dev.holdfast.store.support.StaggeredRace;
 import io.lettuce.core.resource.ClientResources;
 import java.net.InetSocketAddress;
@@ -60,7 +59,7 @@ public final class Dialer {
     this.context = context;
     this.errors = errors;
     this.driver = driver;
-    this.lookup = new HostLookup(resources, context.scheduler());
+    this.lookup = new HostLookup(resources, context.scheduler(), context.threads());
   }
 
   /**
@@ -93,7 +92,7 @@ public final class Dialer {
     Duration shortest = Collections.min(List.of(timeout, options.connectTimeout()));
     return tryAddresses(server, timeout, connect, discard)
         .exceptionallyCompose(failure ->
-            SlowStart.of(context.scheduler()).hasUsedUp(startNanos, shortest) && !isRefusal(failure)
+            context.slowStart().hasUsedUp(startNanos, shortest) && !isRefusal(failure)
                 ? outlastSlowStart(server, timeout, connect, discard)
                 : CompletableFuture.failedFuture(failure));
   }

@@ -4,7 +4,6 @@ import dev.holdfast.redis.error.ConnectionDownException;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.support.SlowStart;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisFuture;
 import io.lettuce.core.RedisNoScriptException;
@@ -45,7 +44,7 @@ public final class DriverSocket {
     this.onFailure = onFailure;
     this.silenceDetector =
         new SilenceDetector(
-            SlowStart.timeouts(context.scheduler()),
+            context.timeouts(),
             context.time(),
             timeout,
             () ->

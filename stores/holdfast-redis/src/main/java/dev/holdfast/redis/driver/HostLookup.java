@@ -49,12 +49,12 @@ final class HostLookup {
   private final Map<Class<? extends EventLoopGroup>, EventLoopGroup> loops =
       new ConcurrentHashMap<>();
 
-  HostLookup(ClientResources resources, Scheduler scheduler) {
+  HostLookup(ClientResources resources, Scheduler scheduler, ClientThreads clientThreads) {
     this.resources = resources;
     this.scheduler = scheduler;
     this.threads =
         Executors.newCachedThreadPool(
-            ClientThreads.of(scheduler).adding(new DefaultThreadFactory("holdfast-dns", true)));
+            clientThreads.adding(new DefaultThreadFactory("holdfast-dns", true)));
   }
 
   /** Completes within the timeout, with at least one address or exceptionally. */

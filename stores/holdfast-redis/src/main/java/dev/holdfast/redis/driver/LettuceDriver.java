@@ -68,7 +68,7 @@ public final class LettuceDriver {
     this.options = options;
     this.clientName = context.clientName();
     this.tls = context.tlsFor(options.tls());
-    ClientThreads threads = ClientThreads.of(context.scheduler());
+    ClientThreads threads = context.threads();
     this.threadFactories = pool -> threads.adding(new DefaultThreadFactory(pool, true));
     // Redlock sends each call to all nodes at once. One thread handles that fastest, because more
     // threads would only be woken to compete for the processor.

@@ -4,7 +4,6 @@ import dev.holdfast.redis.error.ConnectionDownException;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Endpoint;
 import dev.holdfast.spi.Scheduler;
-import dev.holdfast.store.support.SlowStart;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
@@ -30,7 +29,7 @@ public final class OneShotQueries {
   public OneShotQueries(RedisClient client, Dialer dialer, Scheduler scheduler, Duration timeout) {
     this.client = client;
     this.dialer = dialer;
-    this.scheduler = SlowStart.timeouts(scheduler);
+    this.scheduler = scheduler;
     this.timeout = timeout;
   }
 

@@ -1,7 +1,6 @@
 package dev.holdfast.redis.layout;
 
 import dev.holdfast.LockView.Party;
-import dev.holdfast.spi.DisplayText;
 import java.util.regex.Pattern;
 
 /**
@@ -33,13 +32,12 @@ public final class ClientDescriptionCodec {
     String[] fields = client.split(" ", 3);
     boolean wellFormed = fields.length == 3 && fields[0].matches("\\d{1,18}");
     int tab = request.indexOf('\t');
-    return DisplayText.escape(
-        new Party(
-            wellFormed ? fields[2] : "",
-            wellFormed && !fields[1].equals("-") ? fields[1] : "",
-            wellFormed ? Long.parseLong(fields[0]) : 0,
-            tab < 0 ? request : request.substring(0, tab),
-            tab < 0 ? "" : request.substring(tab + 1)));
+    return new Party(
+        wellFormed ? fields[2] : "",
+        wellFormed && !fields[1].equals("-") ? fields[1] : "",
+        wellFormed ? Long.parseLong(fields[0]) : 0,
+        tab < 0 ? request : request.substring(0, tab),
+        tab < 0 ? "" : request.substring(tab + 1));
   }
 
   private static String oneLine(String text) {

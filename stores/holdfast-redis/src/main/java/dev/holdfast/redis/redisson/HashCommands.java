@@ -128,10 +128,7 @@ public final class HashCommands {
       // No grant has this sequence, and the script would treat it as a wildcard.
       return completedFuture(reply);
     }
-    // HOLD_ENDED is a special instance of Noted (revocation recorded).
-    boolean revocationRecorded = reply instanceof RevokeAnswer.Noted;
-    boolean onlyMinimumHoldWasLeft = reply.equals(RevokeAnswer.HOLD_ENDED);
-    boolean stillHeld = revocationRecorded && !onlyMinimumHoldWasLeft;
+    boolean stillHeld = reply instanceof RevokeAnswer.Noted;
     Expiry expiry = stillHeld ? Expiry.END_MINIMUM_HOLD : Expiry.DELETE;
     return call(name, connection -> expire(connection, name, ownerField(""), sequence, expiry))
         .thenApply(done -> reply);

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.flow.KeyRenewals;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.ReleaseAnswer;
 import dev.holdfast.spi.RenewAnswer;
@@ -34,7 +33,7 @@ import java.util.function.Function;
  * its hash. All state, including that of the requests, is confined to the event dispatcher; replies
  * and events pass through it in arrival order.
  */
-public final class RedissonSession implements ExclusiveOnlySession, ExtendableSession {
+public final class RedissonSession implements ExclusiveOnlySession {
 
   private final StoreSession nativeSession;
   private final RedissonSessionState state;
@@ -142,14 +141,16 @@ public final class RedissonSession implements ExclusiveOnlySession, ExtendableSe
   @Override
   public CompletionStage<HoldAnswer> extendLeaseTime(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return ExtendableSession.extendIfSupported(nativeSession, resource, id, leaseTime)
+    return nativeSession
+        .extendLeaseTime(resource, id, leaseTime)
         .thenCompose(result -> thenExtendHash(result, id, leaseTime, /* repeated= */ false));
   }
 
   @Override
   public CompletionStage<HoldAnswer> repeatExtension(
       ResourceId resource, RequestId id, Duration leaseTime) {
-    return ExtendableSession.repeatIfSupported(nativeSession, resource, id, leaseTime)
+    return nativeSession
+        .repeatExtension(resource, id, leaseTime)
         .thenCompose(result -> thenExtendHash(result, id, leaseTime, /* repeated= */ true));
   }
 

@@ -83,7 +83,9 @@ public final class RedissonViews {
                 new LockView.Waiter(next.party(), Optional.of(next.since()), "", next.units()));
     return new LockView(
         view.name(),
-        List.of(new LockView.Holder(redissonClient, Instant.EPOCH, owner.remaining(), 0)),
+        List.of(
+            new LockView.Holder(
+                redissonClient, Instant.EPOCH, owner.remaining(), 0, LockView.ALL_UNITS)),
         Stream.concat(nativeHoldersAsWaiters, view.queue().stream()).toList());
   }
 

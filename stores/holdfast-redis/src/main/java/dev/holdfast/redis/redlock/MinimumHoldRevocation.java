@@ -58,6 +58,6 @@ final class MinimumHoldRevocation {
                 new QuorumRelease(redlock, serial, lockName, /* isUnverified= */ node -> false)
                     .start(nodes, node -> node.release(release, target.value())),
             serial::run)
-        .thenApply(response -> RevokeAnswer.HOLD_ENDED);
+        .thenApply(response -> new RevokeAnswer.HoldEnded());
   }
 }

@@ -53,7 +53,7 @@ final class NodeTimeouts {
   NodeTimeouts(RedlockContext redlock, Duration duration) {
     this.redlock = redlock;
     this.duration = duration;
-    this.slowStart = SlowStart.of(redlock.context().scheduler());
+    this.slowStart = redlock.context().slowStart();
   }
 
   /**

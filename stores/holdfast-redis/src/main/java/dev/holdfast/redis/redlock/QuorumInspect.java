@@ -168,7 +168,8 @@ final class QuorumInspect extends QuorumCall {
     RedlockRequest localRequest = redlock.holder(value);
     if (localRequest == null) {
       // The nodes do not record which client or thread holds a lock.
-      return new LockView.Holder(LockView.Party.UNKNOWN, Instant.EPOCH, remaining, token);
+      return new LockView.Holder(
+          LockView.Party.UNKNOWN, Instant.EPOCH, remaining, token, LockView.ALL_UNITS);
     }
     Request request = localRequest.request();
     LockView.Party owner =
@@ -179,6 +180,10 @@ final class QuorumInspect extends QuorumCall {
             request.thread(),
             request.note());
     return new LockView.Holder(
-        owner, Instant.ofEpochMilli(localRequest.acquiredWallMillis()), remaining, token);
+        owner,
+        Instant.ofEpochMilli(localRequest.acquiredWallMillis()),
+        remaining,
+        token,
+        LockView.ALL_UNITS);
   }
 }

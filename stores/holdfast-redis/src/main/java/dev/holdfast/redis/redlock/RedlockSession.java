@@ -2,7 +2,6 @@ package dev.holdfast.redis.redlock;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.flow.KeyRenewals;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.ReleaseAnswer;
@@ -34,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * extends every lease. It succeeds only when each lease was extended on a quorum or reported as
  * lost, so the session's validity applies to all of them. Thread-safe.
  */
-final class RedlockSession implements ExclusiveOnlySession, ExtendableSession {
+final class RedlockSession implements ExclusiveOnlySession {
 
   private final RedlockContext redlock;
   private final String id;

@@ -10,7 +10,6 @@ import dev.holdfast.redis.script.ScriptRunner;
 import dev.holdfast.redis.script.SessionIdentity;
 import dev.holdfast.redis.script.SessionScripts;
 import dev.holdfast.redis.session.SessionState.Phase;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.Grant;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
@@ -28,6 +27,7 @@ import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.spi.StoreSession;
 import dev.holdfast.store.support.ForwardingSessionListener;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.ReclaimingListener;
@@ -54,7 +54,7 @@ import java.util.function.Function;
  *
  * <p>Thread-safe: the state is one immutable record in an atomic reference.
  */
-public final class RedisSession implements ExtendableSession, SessionScriptRunner {
+public final class RedisSession implements StoreSession, SessionScriptRunner {
 
   private final ShardContext shard;
   private final Duration ttl;

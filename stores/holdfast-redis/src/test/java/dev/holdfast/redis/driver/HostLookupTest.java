@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.spi.Endpoint;
+import dev.holdfast.store.support.ClientThreads;
 import dev.holdfast.tck.time.VirtualTime;
 import io.lettuce.core.resource.ClientResources;
 import io.netty.resolver.AddressResolver;
@@ -41,7 +42,7 @@ class HostLookupTest {
   @Test
   void nameThatOnlyTheJvmKnows_isResolved() throws Exception {
     var resources = ClientResources.builder().addressResolverGroup(new EmptyDns()).build();
-    HostLookup lookup = new HostLookup(resources, new VirtualTime());
+    HostLookup lookup = new HostLookup(resources, new VirtualTime(), new ClientThreads());
     try {
       var found = lookup.addresses(new Endpoint("localhost", 6379), Duration.ofSeconds(60));
 

@@ -4,7 +4,6 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.ReleaseAnswer.Outcome;
@@ -16,6 +15,7 @@ import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
+import dev.holdfast.spi.StoreSession;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.tck.time.VirtualTime;
@@ -39,7 +39,7 @@ final class SimulatedSession {
   final RequestId id;
   final LockStore store;
   final List<Route> routes;
-  final ExtendableSession session;
+  final StoreSession session;
   private final VirtualTime time;
 
   SimulatedSession(
@@ -49,7 +49,7 @@ final class SimulatedSession {
     this.store = store;
     this.routes = routes;
     get(store.connect());
-    this.session = (ExtendableSession) get(store.openSession(0, ttl, log));
+    this.session = get(store.openSession(0, ttl, log));
   }
 
   /** A request for any lock, which does not wait. */

@@ -34,6 +34,6 @@ public enum CallType {
   ACKNOWLEDGE,
   /** {@code StoreSession.close}. */
   CLOSE,
-  /** {@code ExtendableSession.extendLeaseTime}. */
+  /** {@code StoreSession.extendLeaseTime}. */
   EXTEND_LEASE_TIME
 }

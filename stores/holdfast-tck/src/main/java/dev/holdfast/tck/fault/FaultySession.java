@@ -1,6 +1,5 @@
 package dev.holdfast.tck.fault;
 
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
@@ -39,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A {@link Known} is a request that the client tracks as held or waiting.
  */
-final class FaultySession implements ExtendableSession {
+final class FaultySession implements StoreSession {
 
   private static final Duration ATTACH_RETRY_DELAY = Duration.ofMillis(50);
 
@@ -226,7 +225,7 @@ final class FaultySession implements ExtendableSession {
         CallType.EXTEND_LEASE_TIME,
         resource.name(),
         store.commandTimeout(),
-        () -> ExtendableSession.extendIfSupported(delegate(), resource, id, leaseTime));
+        () -> delegate().extendLeaseTime(resource, id, leaseTime));
   }
 
   @Override
@@ -236,14 +235,14 @@ final class FaultySession implements ExtendableSession {
         CallType.EXTEND_LEASE_TIME,
         resource.name(),
         store.commandTimeout(),
-        () -> ExtendableSession.repeatIfSupported(delegate(), resource, id, leaseTime));
+        () -> delegate().repeatExtension(resource, id, leaseTime));
   }
 
   @Override
   public CompletionStage<HoldAnswer> holdAtLeast(
       ResourceId resource, RequestId id, Duration minimum) {
     if (store.lacksMinimumHolds) {
-      return ExtendableSession.super.holdAtLeast(resource, id, minimum);
+      return StoreSession.super.holdAtLeast(resource, id, minimum);
     }
     return call(
         CallType.SET_MINIMUM_HOLD,

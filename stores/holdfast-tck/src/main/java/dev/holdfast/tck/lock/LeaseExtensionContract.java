@@ -3,13 +3,11 @@ package dev.holdfast.tck.lock;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.tck.Capability;
@@ -22,14 +20,13 @@ import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reentry with a lease time. Skipped unless the store has an {@link ExtendableSession}. */
+/** Reentry with a lease time. */
 @ExtendWith(ContractExtension.class)
 final class LeaseExtensionContract {
 
@@ -51,18 +48,17 @@ final class LeaseExtensionContract {
     this.name = fixture.name();
   }
 
-  @BeforeEach
-  void assumeExtensions() throws Exception {
+  @Test
+  void extensionOfAnUnknownRequest_isNotHolding() throws Exception {
     client.lock(name).acquire(LONG).close();
     HoldAnswer answer =
-        ExtendableSession.extendIfSupported(
-                network.store().sessions().get(0),
-                fixture.resource(),
-                new RequestId("unknown"),
-                LONG)
+        network
+            .store()
+            .sessions()
+            .get(0)
+            .extendLeaseTime(fixture.resource(), new RequestId("unknown"), LONG)
             .toCompletableFuture()
             .get();
-    assumeTrue(answer != HoldAnswer.UNSUPPORTED, "The store cannot extend lease times");
     assertThat(answer).isEqualTo(HoldAnswer.NOT_HOLDING);
   }
 

@@ -237,8 +237,7 @@ final class MinimumHoldContract {
       Holder inspectedHolder = forgingLock.inspect().holders().get(0);
       assertThat(inspectedHolder.minimumHoldUntil()).isEmpty();
       assertThat(inspectedHolder.minimumHoldOnly()).isFalse();
-      // party() describes the holder: its client, thread and note.
-      assertThat(inspectedHolder.party().toString()).doesNotContain(forged);
+      assertThat(inspectedHolder.party().note()).isEqualTo(forged);
 
       assertThat(lease.holdAtLeast(HOUR)).isTrue();
       inspectedHolder = forgingLock.inspect().holders().get(0);

@@ -4,7 +4,6 @@ import static dev.holdfast.tck.fixture.TestSession.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.spi.ExtendableSession;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.LockStore;
@@ -15,6 +14,7 @@ import dev.holdfast.spi.RenewAnswer;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.spi.StoreSession;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.fixture.Waits;
 import java.time.Duration;
@@ -30,12 +30,12 @@ final class StepClient implements AutoCloseable {
 
   final LockStore store;
   final SessionLog log = new SessionLog();
-  final ExtendableSession session;
+  final StoreSession session;
 
   StepClient(LockStore store) {
     this.store = store;
     await(store.connect());
-    session = (ExtendableSession) await(store.openSession(0, TTL, log));
+    session = await(store.openSession(0, TTL, log));
   }
 
   /** Returns the call's result, or nothing if the store was unavailable. */

@@ -61,7 +61,7 @@ public final class Revoker {
     return holder.owner() == 0
         ? calls
             .delete(holder.key(), SessionCalls.ANY_VERSION, deadlineNanos)
-            .thenApply(deleted -> RevokeAnswer.HOLD_ENDED)
+            .thenApply(deleted -> new RevokeAnswer.HoldEnded())
         : MinimumHolds.rewrite(
                 calls, holder, holder.value().withMinimumHold(Optional.empty()), deadlineNanos)
             .thenCompose(written -> run());

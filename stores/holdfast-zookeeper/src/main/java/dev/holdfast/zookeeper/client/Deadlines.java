@@ -1,7 +1,6 @@
 package dev.holdfast.zookeeper.client;
 
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.support.SlowStart;
 import dev.holdfast.zookeeper.connection.SessionHandle;
 import java.time.Duration;
 import java.util.Map;
@@ -76,7 +75,7 @@ final class Deadlines {
   boolean isOverdue(long deadlineNanos) {
     long lateNanos = context.time().nanos() - deadlineNanos;
     return lateNanos >= 0
-        && lateNanos >= SlowStart.of(context.scheduler()).nanosSince(deadlineNanos - timeoutNanos);
+        && lateNanos >= context.slowStart().nanosSince(deadlineNanos - timeoutNanos);
   }
 
   private void schedule() {

@@ -7,9 +7,7 @@ import dev.holdfast.spi.LinkageErrors;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.TlsManagers;
-import dev.holdfast.store.support.ClientThreads;
 import dev.holdfast.store.support.ConnectionReplacement;
-import dev.holdfast.store.support.SlowStart;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -53,14 +51,14 @@ public final class Connector {
   }
 
   /**
-   * Runs each blocking task on a new thread of the scheduler's client. Only connecting and
-   * disconnecting block, and both are rare.
+   * Runs each blocking task on a new thread of the client. Only connecting and disconnecting block,
+   * and both are rare.
    */
-  static Executor blockingExecutor(Scheduler scheduler) {
+  static Executor blockingExecutor(StoreContext context) {
     return task -> {
       Thread thread = new Thread(null, task, "holdfast-zookeeper-connect", 0, false);
       thread.setDaemon(true);
-      ClientThreads.of(scheduler).add(thread).start();
+      context.threads().add(thread).start();
     };
   }
 
@@ -127,10 +125,11 @@ public final class Connector {
       return CompletableFuture.failedFuture(closedFailure());
     }
     ServerProbe probe = new ServerProbe(options, tls);
-    ServerSearch search = new ServerSearch(probe, errors, context.scheduler());
+    ServerSearch search = new ServerSearch(probe, errors, context);
     Duration connectTimeout = options.connectTimeout();
     Scheduler.Timer timer =
-        SlowStart.timeouts(context.scheduler())
+        context
+            .timeouts()
             .schedule(
                 () -> result.completeExceptionally(search.timeoutFailure(connectTimeout)),
                 connectTimeout.toNanos());
@@ -143,8 +142,7 @@ public final class Connector {
     unused =
         search
             .start(servers)
-            .thenComposeAsync(
-                reply -> next.apply(reply, result), blockingExecutor(context.scheduler()))
+            .thenComposeAsync(reply -> next.apply(reply, result), blockingExecutor(context))
             .whenComplete((value, failure) -> {
               if (failure == null) {
                 result.complete(value);

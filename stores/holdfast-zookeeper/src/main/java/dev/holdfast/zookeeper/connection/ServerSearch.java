@@ -3,7 +3,7 @@ package dev.holdfast.zookeeper.connection;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.Endpoint;
-import dev.holdfast.spi.Scheduler;
+import dev.holdfast.spi.StoreContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -28,16 +28,16 @@ final class ServerSearch {
 
   private final ServerProbe probe;
   private final ZooKeeperErrors errors;
-  private final Scheduler scheduler;
+  private final StoreContext context;
   private final CompletableFuture<ServerProbe.Reply> found = new CompletableFuture<>();
   private int pendingTasks;
   private boolean noQuorum;
   private @Nullable HoldfastException failure;
 
-  ServerSearch(ServerProbe probe, ZooKeeperErrors errors, Scheduler scheduler) {
+  ServerSearch(ServerProbe probe, ZooKeeperErrors errors, StoreContext context) {
     this.probe = probe;
     this.errors = errors;
-    this.scheduler = scheduler;
+    this.context = context;
   }
 
   /** Completes with the first serving server, or fails once every probe has failed. */
@@ -68,7 +68,7 @@ final class ServerSearch {
         noQuorum = true;
         pendingTasks++;
       }
-      scheduler.schedule(() -> run(() -> query(address)), RETRY_NANOS);
+      context.scheduler().schedule(() -> run(() -> query(address)), RETRY_NANOS);
     }
   }
 
@@ -77,7 +77,7 @@ final class ServerSearch {
   }
 
   private void run(BlockingTask task) {
-    Connector.blockingExecutor(scheduler)
+    Connector.blockingExecutor(context)
         .execute(() -> {
           try {
             task.run();

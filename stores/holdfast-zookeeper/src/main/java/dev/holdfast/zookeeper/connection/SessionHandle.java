@@ -59,7 +59,7 @@ public final class SessionHandle {
   }
 
   private final ZooKeeperOptions options;
-  private final Scheduler scheduler;
+  private final StoreContext context;
   private final LongSupplier clock;
   private final ZooKeeperErrors errors;
   private final long openedAtNanos;
@@ -93,7 +93,7 @@ public final class SessionHandle {
       throws IOException {
     this.options = options;
     this.check = check;
-    this.scheduler = context.scheduler();
+    this.context = context;
     this.clock = context.time()::nanos;
     this.errors = errors;
     silence = new Silence(clock);
@@ -111,7 +111,7 @@ public final class SessionHandle {
           && event.getType() == Watcher.Event.EventType.None
           && abandoned) {
         // A handshake that raced with disconnect() has revived the client, so disconnect it again.
-        Connector.blockingExecutor(scheduler).execute(client::disconnect);
+        Connector.blockingExecutor(context).execute(client::disconnect);
       }
       return;
     }
@@ -222,7 +222,7 @@ public final class SessionHandle {
 
   private void scheduleRefresh() {
     if (access.canChange() && !stopping.get()) {
-      refreshTimer = scheduler.schedule(this::refreshAccess, sessionTimeout.toNanos());
+      refreshTimer = context.scheduler().schedule(this::refreshAccess, sessionTimeout.toNanos());
     }
   }
 
@@ -288,7 +288,7 @@ public final class SessionHandle {
   private void reconnect() {
     if (disconnectedAtNanos == null && client.getState().isConnected()) {
       onConnectionLoss();
-      Connector.blockingExecutor(scheduler)
+      Connector.blockingExecutor(context)
           .execute(() -> {
             try {
               client.getTestable().closeSocket();
@@ -323,7 +323,7 @@ public final class SessionHandle {
       if (timer != null) {
         timer.cancel();
       }
-      Connector.blockingExecutor(scheduler)
+      Connector.blockingExecutor(context)
           .execute(() -> {
             try {
               if (!abandon) {

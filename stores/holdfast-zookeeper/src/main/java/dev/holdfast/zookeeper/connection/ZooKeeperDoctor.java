@@ -8,7 +8,6 @@ import dev.holdfast.spi.Probes;
 import dev.holdfast.spi.Scheduler;
 import dev.holdfast.spi.StoreCheck;
 import dev.holdfast.spi.StoreContext;
-import dev.holdfast.store.support.SlowStart;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -52,7 +51,7 @@ final class ZooKeeperDoctor {
                     ? found
                     : Stream.concat(found.stream(), Stream.of(checkReplication(), checkAcl()))
                         .toList(),
-            Connector.blockingExecutor(context.scheduler()))
+            Connector.blockingExecutor(context))
         .thenCompose(found ->
             CompletableFuture.allOf(
                     opened.stream().map(SessionHandle::close).toArray(CompletableFuture<?>[]::new))
@@ -89,7 +88,8 @@ final class ZooKeeperDoctor {
   private CompletableFuture<Void> sync(SessionHandle handle) {
     CompletableFuture<Void> result = new CompletableFuture<>();
     Scheduler.Timer timer =
-        SlowStart.timeouts(context.scheduler())
+        context
+            .timeouts()
             .schedule(
                 () -> result.completeExceptionally(new TimeoutException()),
                 options.timeout().toNanos());
