@@ -127,12 +127,8 @@ public interface DistributedLock extends Lock {
    * @param minimum the minimum hold time, counted from the acquisition; zero for none
    * @return a view with the option set
    * @throws IllegalArgumentException if the minimum is negative or longer than the lease time
-   * @throws UnsupportedOperationException if a third-party implementation does not override this
    */
-  default DistributedLock atLeast(Duration minimum) {
-    throw new UnsupportedOperationException(
-        getClass().getName() + " does not support a minimum hold time");
-  }
+  DistributedLock atLeast(Duration minimum);
 
   /**
    * Returns a view that caches the lock after its release, overriding the {@linkplain
@@ -155,11 +151,9 @@ public interface DistributedLock extends Lock {
    * @return a view with the option set
    * @throws IllegalArgumentException if the time is negative or too long
    * @throws UnsupportedOperationException if the store cannot notify holders of waiters, or this is
-   *     a multi-lock or a third-party implementation
+   *     a multi-lock
    */
-  default DistributedLock cached(Duration time) {
-    throw new UnsupportedOperationException("The lock '" + name() + "' cannot be cached");
-  }
+  DistributedLock cached(Duration time);
 
   /**
    * Returns a view with a note that operators see beside the holder or waiter.
@@ -214,39 +208,7 @@ public interface DistributedLock extends Lock {
    * @throws StoreUnavailableException after about 30 to 60 seconds without contact with the store
    */
   @SuppressWarnings("InterruptedInCatchBlock") // The finally block restores the status.
-  default void lock(long leaseTime, TimeUnit unit) {
-    boolean interrupted = false;
-    try {
-      while (true) {
-        try {
-          if (!reenterWithLeaseTime(leaseTime, unit)) {
-            withLeaseTime(leaseTime, unit).lock();
-          }
-          return;
-        } catch (InterruptedException interrupt) {
-          interrupted = true;
-          // An implementation may have left the status set, which would fail the retry too.
-          Thread.interrupted();
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
-  }
-
-  // A view does not extend, and a wrapper may forward only the abstract methods.
-  private boolean reenterWithLeaseTime(long leaseTime, TimeUnit unit) throws InterruptedException {
-    return leaseTime > 0 && getHoldCount() > 0 && tryLock(0, leaseTime, unit);
-  }
-
-  private DistributedLock withLeaseTime(long leaseTime, TimeUnit unit) {
-    Objects.requireNonNull(unit, "unit");
-    return leaseTime == 0 || leaseTime == -1
-        ? this
-        : leaseTime(Duration.ofNanos(unit.toNanos(leaseTime)));
-  }
+  void lock(long leaseTime, TimeUnit unit);
 
   /**
    * Like {@link #lock()}, but throws if the thread is interrupted before or during the wait. A
@@ -270,11 +232,7 @@ public interface DistributedLock extends Lock {
    * @throws LockLostException as for {@link #lock()}
    * @throws StoreUnavailableException after about 30 to 60 seconds without contact with the store
    */
-  default void lockInterruptibly(long leaseTime, TimeUnit unit) throws InterruptedException {
-    if (!reenterWithLeaseTime(leaseTime, unit)) {
-      withLeaseTime(leaseTime, unit).lockInterruptibly();
-    }
-  }
+  void lockInterruptibly(long leaseTime, TimeUnit unit) throws InterruptedException;
 
   /**
    * Acquires the lock if it is free and has no waiters. Preserves the interrupt status.
@@ -382,12 +340,8 @@ public interface DistributedLock extends Lock {
    *     store cannot revoke another client's lease
    * @throws StoreUnavailableException if the store did not respond in time
    * @throws ReleaseUnknownException as for {@link #unlock()}
-   * @throws UnsupportedOperationException if a third-party implementation does not override this
    */
-  default boolean forceUnlock() {
-    throw new UnsupportedOperationException(
-        getClass().getName() + " cannot unlock '" + name() + "' by force");
-  }
+  boolean forceUnlock();
 
   /**
    * Not supported: a condition would need the waiters of other processes.
@@ -430,10 +384,7 @@ public interface DistributedLock extends Lock {
    * @throws UnsupportedOperationException if this lock does not come from a {@link LockClient} and
    *     does not implement the method
    */
-  default Optional<Lease> currentLease() {
-    throw new UnsupportedOperationException(
-        getClass().getName() + " does not expose the lease of '" + name() + "'");
-  }
+  Optional<Lease> currentLease();
 
   /**
    * Queries whether any client holds the lock. The result may already be stale, so do not rely on
@@ -460,21 +411,6 @@ public interface DistributedLock extends Lock {
    * @throws StoreUnavailableException if the store did not respond within two command timeouts
    */
   LockView inspect();
-
-  /**
-   * Reads the first holders and waiters, for a message after a failed {@code tryLock}. Unlike
-   * {@link #inspect}, this is cheap enough to call after every timeout: concurrent callers share a
-   * read, whose result may be a fraction of a second old. Blocks for at most half a second.
-   *
-   * <p>The default implementation calls {@link #inspect}.
-   *
-   * @return the head of the queue; empty if the store did not respond in time, or if the client is
-   *     making too many such reads
-   * @throws UnsupportedOperationException for a multi-lock
-   */
-  default Optional<QueueHead> tryInspectHead() {
-    return Optional.of(QueueHead.of(inspect()));
-  }
 
   /**
    * Acquires a lease, waiting up to the client's default wait.

@@ -82,15 +82,6 @@ public interface Lease extends AutoCloseable {
   }
 
   /**
-   * The kind of store that granted this lease, such as {@code redis} or {@code jdbc}.
-   *
-   * @return the kind; empty for a multi-lock's lease, whose {@link #members} each have one
-   */
-  default Optional<String> storeKind() {
-    return Optional.empty();
-  }
-
-  /**
    * Whether the lease is known to be valid at this moment. Never blocks or contacts the store.
    *
    * @return true while it is held; false once it was closed or lost, and after a detected system
@@ -164,10 +155,7 @@ public interface Lease extends AutoCloseable {
    * @throws UnsupportedOperationException unless the lease was returned by an {@code acquire}
    *     method of a single lock
    */
-  default boolean holdAtLeast(Duration minimum) {
-    throw new UnsupportedOperationException(
-        "The minimum hold time of this lease cannot be changed");
-  }
+  boolean holdAtLeast(Duration minimum);
 
   /**
    * Releases the lease. Returns once the store has confirmed the release, or immediately if the
@@ -195,14 +183,11 @@ public interface Lease extends AutoCloseable {
    * logged as a warning.
    *
    * <p>The future completes on the callback executor, unless it is complete on return. Cancelling
-   * it does not cancel the release. The default implementation, which this library's leases do not
-   * use, calls {@code close()} on a new thread.
+   * it does not cancel the release.
    *
    * @return completes when a synchronous {@code close()} would return, or fails with what it would
    *     throw. It awaits the store even with {@linkplain LockClientBuilder#asyncRelease
    *     asynchronous release}
    */
-  default CompletableFuture<Void> closeAsync() {
-    return BackgroundClose.start(this::close);
-  }
+  CompletableFuture<Void> closeAsync();
 }

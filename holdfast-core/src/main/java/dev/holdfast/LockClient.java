@@ -157,9 +157,7 @@ public interface LockClient extends AutoCloseable {
    * @throws IllegalArgumentException as for {@link #lock}, and if the count is out of range
    * @throws UnsupportedOperationException if the store has no read locks
    */
-  default PartitionGroup partitions(String name, int count) {
-    throw new UnsupportedOperationException("This client has no partitions");
-  }
+  PartitionGroup partitions(String name, int count);
 
   /**
    * Returns the read-write lock with this name, whose write lock is the same as {@link #lock}. Does
@@ -238,9 +236,7 @@ public interface LockClient extends AutoCloseable {
    * @return up to 20 cycles; always empty for a store without queues
    * @throws StoreUnavailableException if the store did not respond
    */
-  default List<LockCycle> cycles() {
-    return List.of();
-  }
+  List<LockCycle> cycles();
 
   /**
    * Like {@link #cycles()}, for the cycles that include one lock.
@@ -250,9 +246,7 @@ public interface LockClient extends AutoCloseable {
    * @throws IllegalArgumentException as for {@link #lock}
    * @throws StoreUnavailableException if the store did not respond
    */
-  default List<LockCycle> cycles(String name) {
-    return List.of();
-  }
+  List<LockCycle> cycles(String name);
 
   /**
    * Revokes a lease held by any client. The holder's lease is lost with reason {@link
@@ -291,9 +285,7 @@ public interface LockClient extends AutoCloseable {
    * @throws StoreUnavailableException if the store did not respond
    * @throws StoreRefusedException if the store cannot report it
    */
-  default long highestToken() {
-    throw new UnsupportedOperationException("This client cannot report its store's tokens");
-  }
+  long highestToken();
 
   /**
    * Makes the store issue only fencing tokens above the given one, for all names and clients. Use
@@ -313,9 +305,7 @@ public interface LockClient extends AutoCloseable {
    * @throws StoreRefusedException if the store's layout, or a client of an earlier release, would
    *     ignore the raise
    */
-  default void raiseTokens(long above) {
-    throw new UnsupportedOperationException("This client cannot raise its store's tokens");
-  }
+  void raiseTokens(long above);
 
   /**
    * Returns this client's leases, waiters and sessions. Never blocks or contacts the store; takes
@@ -330,9 +320,7 @@ public interface LockClient extends AutoCloseable {
    *
    * @return one entry for each member that has started and not left, in no particular order
    */
-  default List<PartitionStatus> partitionStatus() {
-    return List.of();
-  }
+  List<PartitionStatus> partitionStatus();
 
   /**
    * Settings of the store that can break mutual exclusion, such as a Redis eviction policy, as last
@@ -340,9 +328,7 @@ public interface LockClient extends AutoCloseable {
    *
    * @return one message per finding, without secrets; empty if none is known
    */
-  default List<String> storeWarnings() {
-    return List.of();
-  }
+  List<String> storeWarnings();
 
   /**
    * Why the store currently grants this client no locks, for a health check: it has paused its
@@ -352,9 +338,7 @@ public interface LockClient extends AutoCloseable {
    *
    * @return a message without secrets; empty if no problem is known, or the client is closed
    */
-  default Optional<String> storeProblem() {
-    return Optional.empty();
-  }
+  Optional<String> storeProblem();
 
   /**
    * Checks whether the store is safe for locks, as {@code holdfast doctor} does: inspects each
@@ -363,9 +347,7 @@ public interface LockClient extends AutoCloseable {
    *
    * @return one finding per check and server, including the checks that passed
    */
-  default List<StoreFinding> diagnose() {
-    throw new UnsupportedOperationException("This client cannot diagnose its store");
-  }
+  List<StoreFinding> diagnose();
 
   /**
    * Adds a listener for the rest of the client's lifetime. See also {@link
@@ -395,9 +377,7 @@ public interface LockClient extends AutoCloseable {
    *
    * @return the address without login and TLS options
    */
-  default String location() {
-    return store();
-  }
+  String location();
 
   /**
    * The requested session TTL: how long locks outlive a crash of this process. A store may adjust
@@ -419,15 +399,12 @@ public interface LockClient extends AutoCloseable {
    *
    * <p>Returns at once if nothing is held, unless Redis with {@code longestTtl} is failing over: it
    * then uses up to 15 s of {@code grace} to reach the new primary. Blocks for a few seconds beyond
-   * {@code grace} if the store does not respond; not interruptible. The default implementation only
-   * calls {@link #close}: a decorator must override it.
+   * {@code grace} if the store does not respond; not interruptible.
    *
    * @param grace how long to wait for holders, not negative
    * @throws IllegalArgumentException if it is negative
    */
-  default void shutdown(Duration grace) {
-    close();
-  }
+  void shutdown(Duration grace);
 
   /**
    * Closes the client, and never frees a lock under which another thread may be working.

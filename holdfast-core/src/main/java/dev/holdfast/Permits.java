@@ -118,14 +118,11 @@ public interface Permits extends AutoCloseable {
    * Like {@link #close()}, but never blocks. The permits are no longer held when this returns.
    *
    * <p>The future completes on the callback executor, unless it is complete on return. Cancelling
-   * it does not cancel the release. The default implementation, which this library's permits do not
-   * use, calls {@code close()} on a new thread.
+   * it does not cancel the release.
    *
    * @return completes when a synchronous {@code close()} would return, or fails with what it would
    *     throw. It awaits the store even with {@linkplain LockClientBuilder#asyncRelease
    *     asynchronous release}
    */
-  default CompletableFuture<Void> closeAsync() {
-    return BackgroundClose.start(this::close);
-  }
+  CompletableFuture<Void> closeAsync();
 }

@@ -2,7 +2,6 @@ package dev.holdfast.memory;
 
 import dev.holdfast.LockView;
 import dev.holdfast.LockView.Party;
-import dev.holdfast.QueueHead;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.memory.model.ClientInfo;
@@ -10,6 +9,7 @@ import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;

@@ -5,12 +5,13 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Exposes details of a lock or semaphore to integrations: its client, whether it is a read lock,
  * and the members of a multi-lock. An integration needs these to make locks reentrant for owners
  * other than threads, such as coroutines. Every lock and semaphore of a {@link LockClient}
- * implements it. Thread-safe and non-blocking.
+ * implements it. Thread-safe.
  */
 public interface ClientHandle {
 
@@ -45,6 +46,18 @@ public interface ClientHandle {
    */
   default List<DistributedLock> memberLocks() {
     return List.of();
+  }
+
+  /**
+   * Reads the first holders and waiters of a single lock, for a message after a failed attempt.
+   * This is cheap enough to call after every timeout: concurrent callers share a read, whose result
+   * may be a fraction of a second old. Blocks for at most half a second.
+   *
+   * @return empty if the store did not respond in time, if the client is making too many such
+   *     reads, or if this is not a single lock
+   */
+  default Optional<QueueHead> tryInspectHead() {
+    return Optional.empty();
   }
 
   /**

@@ -2,7 +2,6 @@ package dev.holdfast.spi;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;

@@ -1,7 +1,6 @@
 package dev.holdfast.spi;
 
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -25,37 +24,34 @@ public interface StoreLease {
    *
    * @return the answer; empty if the lease has ended. Fails if the store cannot tell
    */
-  default CompletionStage<Optional<Confirmation>> confirm() {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException());
-  }
+  CompletionStage<Optional<Confirmation>> confirm();
 
   /**
    * Applies {@link TokenClock#raiseTarget} to this lease's store.
    *
    * @param known the highest token that is known to have been issued
-   * @return a token to raise the store above; by default, the given one
+   * @return a token to raise the store above
    */
-  default long raiseTarget(long known) {
-    return known;
-  }
+  long raiseTarget(long known);
 
   /**
    * Whether the lease excludes all others, unlike a read lease.
    *
-   * @return true by default, which can only make concurrent readers reject each other
+   * @return false for a read lock
    */
-  default boolean isExclusive() {
-    return true;
-  }
+  boolean isExclusive();
+
+  /**
+   * {@return the kind of the store, such as {@code redis} or {@code jdbc}; empty for a multi-lock}
+   */
+  String storeKind();
 
   /**
    * The store that has granted the lease.
    *
    * @return its {@link dev.holdfast.LockClient#store address}; empty if unknown
    */
-  default String storeAddress() {
-    return "";
-  }
+  String storeAddress();
 
   /**
    * Announces that this lease's release may have to wait for its own caller, such as for a commit.
@@ -64,14 +60,14 @@ public interface StoreLease {
    *
    * @param blocked completes if the store finds that the holder's transaction is still open
    */
-  default void releaseInBackgroundWhen(CompletionStage<?> blocked) {}
+  void releaseInBackgroundWhen(CompletionStage<?> blocked);
 
   /**
    * Declares that only the acquiring thread will close this lease. A cycle of waits through it can
    * then be reported as a deadlock, and that thread's {@code lock()} throws instead of waiting for
    * it forever. If that thread closes the client, the lease is released.
    */
-  default void markThreadOwned() {}
+  void markThreadOwned();
 
   /**
    * A store's confirmation of a lease.

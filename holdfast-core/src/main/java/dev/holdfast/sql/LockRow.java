@@ -41,8 +41,7 @@ public interface LockRow {
    * @throws LockLostException if such a lease has ended
    */
   static Optional<LockRow> of(Lease lease, boolean exclusive) {
-    if (!(lease instanceof StoreLease storeLease)
-        || !lease.storeKind().equals(Optional.of("jdbc"))) {
+    if (!(lease instanceof StoreLease storeLease) || !storeLease.storeKind().equals("jdbc")) {
       return Optional.empty();
     }
     Optional<StoreLease.OwnRequest> request = storeLease.ownRequest();

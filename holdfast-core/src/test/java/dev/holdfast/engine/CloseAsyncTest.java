@@ -13,8 +13,6 @@ import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.engine.session.ManualTime;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -127,23 +125,6 @@ class CloseAsyncTest {
 
     assertThat(failure(lease.closeAsync())).isInstanceOf(LockLostException.class);
     assertFree(client.multiLock(lockA, lockB));
-  }
-
-  @Test
-  void defaultImplementation_callsCloseOnAnotherThread() {
-    CompletableFuture<Thread> closer = new CompletableFuture<>();
-    InvocationHandler onlyClose =
-        (proxy, method, arguments) ->
-            method.isDefault()
-                ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                : closer.complete(Thread.currentThread());
-    Lease thirdPartyLease =
-        (Lease)
-            Proxy.newProxyInstance(
-                Lease.class.getClassLoader(), new Class<?>[] {Lease.class}, onlyClose);
-
-    assertThat(thirdPartyLease.closeAsync()).succeedsWithin(Duration.ofSeconds(20));
-    assertThat(closer).isCompletedWithValueMatching(thread -> thread != Thread.currentThread());
   }
 
   @Test

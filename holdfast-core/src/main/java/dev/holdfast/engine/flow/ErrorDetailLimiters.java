@@ -1,7 +1,7 @@
 package dev.holdfast.engine.flow;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
+import dev.holdfast.spi.QueueHead;
 
 /**
  * A client's rate limiters for store reads whose only purpose is to add detail to an exception.

@@ -2,11 +2,11 @@ package dev.holdfast.engine.lease;
 
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import java.time.Instant;

@@ -294,8 +294,8 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   }
 
   @Override
-  public Optional<String> storeKind() {
-    return Optional.of(client.context().store().kind());
+  public String storeKind() {
+    return client.context().store().kind();
   }
 
   @Override

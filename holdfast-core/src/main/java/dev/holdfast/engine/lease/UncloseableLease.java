@@ -2,12 +2,10 @@ package dev.holdfast.engine.lease;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
-import dev.holdfast.engine.session.LimitedLog;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.store.support.LeaseTimes;
+import dev.holdfast.store.support.LeaseView;
 import dev.holdfast.store.support.ManagedLease;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -22,11 +20,7 @@ import java.util.concurrent.CompletionStage;
  * @param howToRelease the end of the error message for an attempt to close it
  */
 public record UncloseableLease(Lease lease, String howToRelease)
-    implements Lease, StoreLease, ManagedLease {
-
-  // Applications configure this name, so it does not follow the package.
-  private static final Logger LOGGER =
-      System.getLogger("dev.holdfast.engine.lock.UncloseableLease");
+    implements LeaseView, StoreLease, ManagedLease {
 
   public static Lease ofThread(Lease lease) {
     return new UncloseableLease(lease, "is owned by a thread: release it with unlock()");
@@ -82,11 +76,6 @@ public record UncloseableLease(Lease lease, String howToRelease)
   }
 
   @Override
-  public boolean closeAfter(Duration time) {
-    throw notCloseable();
-  }
-
-  @Override
   public Optional<OwnRequest> ownRequest() {
     return lease instanceof StoreLease storeLease ? storeLease.ownRequest() : Optional.empty();
   }
@@ -95,7 +84,7 @@ public record UncloseableLease(Lease lease, String howToRelease)
   public CompletionStage<Optional<Confirmation>> confirm() {
     return lease instanceof StoreLease storeLease
         ? storeLease.confirm()
-        : StoreLease.super.confirm();
+        : CompletableFuture.failedFuture(new UnsupportedOperationException());
   }
 
   @Override
@@ -106,6 +95,11 @@ public record UncloseableLease(Lease lease, String howToRelease)
   @Override
   public boolean isExclusive() {
     return !(lease instanceof StoreLease storeLease) || storeLease.isExclusive();
+  }
+
+  @Override
+  public String storeKind() {
+    return lease instanceof StoreLease storeLease ? storeLease.storeKind() : "";
   }
 
   @Override
@@ -175,29 +169,6 @@ public record UncloseableLease(Lease lease, String howToRelease)
   @Override
   public void closeAlone() {
     ((ManagedLease) lease).closeAlone();
-  }
-
-  @Override
-  public Optional<String> storeKind() {
-    return lease.storeKind();
-  }
-
-  @Override
-  public void close() {
-    throw notCloseable();
-  }
-
-  @Override
-  public CompletableFuture<Void> closeAsync() {
-    UnsupportedOperationException refusal = notCloseable();
-    // Most callers ignore the future, and would never learn that the lock is still held.
-    String warning = LimitedLog.oneLine("closeAsync() released nothing. " + refusal.getMessage());
-    LOGGER.log(Level.WARNING, warning, new UnsupportedOperationException(warning));
-    return CompletableFuture.failedFuture(refusal);
-  }
-
-  private UnsupportedOperationException notCloseable() {
-    return new UnsupportedOperationException("The lease of '" + name() + "' " + howToRelease);
   }
 
   @Override

@@ -122,6 +122,12 @@ final class MultiLease implements Lease {
   }
 
   @Override
+  public boolean holdAtLeast(Duration minimum) {
+    throw new UnsupportedOperationException(
+        "The minimum hold time of a multi-lock's lease cannot be changed");
+  }
+
+  @Override
   public void close() {
     List<Runnable> releaseWaits = new ArrayList<>();
     for (int i = leases.size() - 1; i >= 0; i--) {

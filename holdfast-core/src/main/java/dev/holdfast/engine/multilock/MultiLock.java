@@ -5,7 +5,6 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.engine.lease.AcquireFailures;
 import dev.holdfast.engine.lease.LeaseHandle;
@@ -24,6 +23,7 @@ import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.session.CallbackFutures;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.time.Waits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
@@ -88,6 +88,11 @@ public final class MultiLock extends AbstractLock {
   @Override
   public DistributedLock atLeast(Duration minimum) {
     return with(member -> member.atLeast(minimum));
+  }
+
+  @Override
+  public DistributedLock cached(Duration time) {
+    throw new UnsupportedOperationException("The multi-lock '" + name() + "' cannot be cached");
   }
 
   private DistributedLock with(UnaryOperator<DistributedLock> option) {

@@ -1,9 +1,9 @@
 package dev.holdfast.engine.request;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.engine.session.EngineContext;
 import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;

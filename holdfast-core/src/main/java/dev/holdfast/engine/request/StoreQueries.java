@@ -2,13 +2,13 @@ package dev.holdfast.engine.request;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.engine.session.AsyncReleases;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;

@@ -2,8 +2,8 @@ package dev.holdfast.memory.model;
 
 import dev.holdfast.LockKind;
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;

@@ -1,7 +1,7 @@
 package dev.holdfast.store.ordered;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
+import dev.holdfast.spi.QueueHead;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;

@@ -7,6 +7,7 @@ import dev.holdfast.guard.fence.table.GuardPruner;
 import dev.holdfast.guard.fence.table.GuardTable;
 import dev.holdfast.guard.fence.table.Rejections;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.StoreLease;
 import dev.holdfast.sql.ParsingWrappers;
 import dev.holdfast.sql.ReplayBarrier;
 import dev.holdfast.sql.SqlDialect;
@@ -212,7 +213,7 @@ public final class JdbcGuard {
       if (accepted > token) {
         throw Rejections.explain(singleLockLease, accepted, rows, connection);
       }
-      if (singleLockLease.storeKind().orElse("").contains("jdbc")) {
+      if (singleLockLease instanceof StoreLease stored && stored.storeKind().contains("jdbc")) {
         // The SQL store can also fence a transaction through the lock's own row, and then records
         // the token in the guard table only if that table exists. A later holder may thus have
         // committed before the table was created, without leaving its token here. To rule that out,

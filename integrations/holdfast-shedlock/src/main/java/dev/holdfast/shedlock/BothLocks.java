@@ -51,10 +51,7 @@ final class BothLocks implements SimpleLock {
    * locks are then held.
    */
   static Optional<SimpleLock> begin(
-      LockConfiguration configuration,
-      Lease lease,
-      boolean storeEnforcesMinimumHold,
-      LockProvider oldProvider) {
+      LockConfiguration configuration, Lease lease, LockProvider oldProvider) {
     String name = configuration.getName();
     Optional<SimpleLock> both = Optional.empty();
     try {
@@ -65,7 +62,7 @@ final class BothLocks implements SimpleLock {
       if (oldLock.isPresent()) {
         // Empty if the lease has ended while the old provider waited for its database.
         both =
-            JobLock.begin(configuration, lease, storeEnforcesMinimumHold)
+            JobLock.begin(configuration, lease, /* storeEnforcesMinimumHold= */ true)
                 .map(holdfastLock -> new BothLocks(name, holdfastLock, oldLock.get()));
         if (both.isEmpty()) {
           unlockOld(oldLock.get(), name);
@@ -88,8 +85,6 @@ final class BothLocks implements SimpleLock {
       if (!configuration.getLockAtLeastFor().isZero()) {
         boolean _ = lease.holdAtLeast(Duration.ZERO);
       }
-    } catch (UnsupportedOperationException holdAtLeastUnsupported) {
-      // This lease does not support a minimum hold time, so there is none to remove.
     } catch (HoldfastException | LockLostException failure) {
       LOGGER.log(
           Level.WARNING,

@@ -125,17 +125,10 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
    */
   @Override
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
-    DistributedLock lock = client.lock(prefix + configuration.getName());
-    try {
-      return acquire(
-          lock.atLeast(JobLock.remainingMinimumHold(configuration)), configuration, true);
-    } catch (UnsupportedOperationException atLeastUnsupported) {
-      return acquire(lock, configuration, false);
-    }
-  }
-
-  private Optional<SimpleLock> acquire(
-      DistributedLock lock, LockConfiguration configuration, boolean storeEnforcesMinimumHold) {
+    DistributedLock lock =
+        client
+            .lock(prefix + configuration.getName())
+            .atLeast(JobLock.remainingMinimumHold(configuration));
     Optional<Lease> lease;
     try {
       lease = lock.tryAcquire(Duration.ZERO);
@@ -145,7 +138,7 @@ public final class HoldfastLockProvider implements ExtensibleLockProvider {
     }
     return lease.flatMap(held ->
         oldProvider == null
-            ? JobLock.begin(configuration, held, storeEnforcesMinimumHold)
-            : BothLocks.begin(configuration, held, storeEnforcesMinimumHold, oldProvider));
+            ? JobLock.begin(configuration, held, /* storeEnforcesMinimumHold= */ true)
+            : BothLocks.begin(configuration, held, oldProvider));
   }
 }

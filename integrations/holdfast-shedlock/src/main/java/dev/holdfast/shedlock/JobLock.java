@@ -64,8 +64,6 @@ final class JobLock extends AbstractSimpleLock {
     }
     try {
       return lease.holdAtLeast(minimumHold) ? extended : Optional.empty();
-    } catch (UnsupportedOperationException holdAtLeastUnsupported) {
-      return begin(newConfiguration, lease, false);
     } catch (HoldfastException failure) {
       // The lease is still valid, so only log the failure, and let doUnlock enforce the minimum
       // hold time. Throwing would make KeepAliveLockProvider stop extending the lock.

@@ -5,10 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.ClientClosedException;
-import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
@@ -86,24 +83,6 @@ class HoldfastLockProviderTest {
     provider.lock(job(LONG, Duration.ZERO)).orElseThrow().extend(LONG, LONG).orElseThrow().unlock();
     client.close();
     assertThat(otherClient.lock("report").isLocked()).isTrue();
-  }
-
-  @Test
-  void lockAtLeastFor_withAWrapperThatLacksAtLeast_lastsWhileTheClientIsOpen() {
-    DistributedLock lock =
-        proxy(
-            DistributedLock.class,
-            (self, method, arguments) ->
-                method.isDefault()
-                    ? InvocationHandler.invokeDefault(self, method, arguments)
-                    : method.invoke(client.lock("report"), arguments));
-    LockClient wrapper = proxy(LockClient.class, (self, method, arguments) -> lock);
-    new HoldfastLockProvider(wrapper).lock(job(LONG, LONG)).orElseThrow().unlock();
-    assertThat(otherClient.lock("report").isLocked()).isTrue();
-  }
-
-  private static <T> T proxy(Class<T> type, InvocationHandler handler) {
-    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   @Test

@@ -60,11 +60,8 @@ public interface HoldfastLock extends Lock {
    * throws {@link LockedDeclarationException} before it writes.
    *
    * @return a lock with the same name and mode, not yet acquired
-   * @throws UnsupportedOperationException if a third-party implementation does not override this
    */
-  default HoldfastLock fenced() {
-    throw unsupported("fenced");
-  }
+  HoldfastLock fenced();
 
   /**
    * Acquires the lock, which is renewed until it is released. An interrupt does not end the wait.
@@ -133,35 +130,23 @@ public interface HoldfastLock extends Lock {
    */
   boolean isLocked();
 
-  /**
-   * {@return the name without the key prefix; for a multi-lock, all names, separated by commas}
-   *
-   * @throws UnsupportedOperationException if a third-party implementation does not override this
-   */
-  default String getName() {
-    throw unsupported("getName");
-  }
+  /** {@return the name without the key prefix; for a multi-lock, all names, separated by commas} */
+  String getName();
 
   /**
    * How many holds the calling thread has to {@link #unlock}. Does not query the store.
    *
    * @return zero after a loss, except that a {@linkplain #fenced fenced} hold counts until it ends
-   * @throws UnsupportedOperationException if a third-party implementation does not override this
    */
-  default int getHoldCount() {
-    throw unsupported("getHoldCount");
-  }
+  int getHoldCount();
 
   /**
    * Queries how long the lock lasts without renewal. The thread that holds it with a lease time
    * gets the rest of that time. Others see no more of it than the holder's session TTL.
    *
    * @return milliseconds; -2 if the lock is free; -1 for a held lock of a unit test
-   * @throws UnsupportedOperationException if a third-party implementation does not override this
    */
-  default long remainTimeToLive() {
-    throw unsupported("remainTimeToLive");
-  }
+  long remainTimeToLive();
 
   /**
    * Frees the lock, regardless of its holder. The calling thread's own holds all end as by {@link
@@ -170,26 +155,16 @@ public interface HoldfastLock extends Lock {
    * thread has lost the lock</b>, so end a critical section with {@code unlock()}.
    *
    * @return false if the lock was free
-   * @throws UnsupportedOperationException if a third-party implementation does not override this
    */
-  default boolean forceUnlock() {
-    throw unsupported("forceUnlock");
-  }
+  boolean forceUnlock();
 
   /**
    * The lease of the calling thread's hold, for the guards of Redis, files and HTTP. It may be
    * passed to other threads, but cannot be closed: {@link #unlock} releases it.
    *
    * @return the lease, even if it was lost; empty if the hold has ended, or Holdfast is disabled
-   * @throws UnsupportedOperationException if a third-party implementation does not override this
    */
-  default Optional<Lease> currentLease() {
-    throw unsupported("currentLease");
-  }
-
-  private UnsupportedOperationException unsupported(String method) {
-    return new UnsupportedOperationException(getClass().getName() + " does not support " + method);
-  }
+  Optional<Lease> currentLease();
 
   /**
    * Not supported.

@@ -2,22 +2,17 @@ package dev.holdfast.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.intercept.GuardedCalls;
 import dev.holdfast.spring.intercept.LockAcquirer;
 import dev.holdfast.testing.LogCapture;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Test;
-import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Primary;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
@@ -76,38 +71,6 @@ class JobsTest {
         var context = TestApplication.start(store, Jobs.class, StopsAfterAcquiring.class)) {
       context.getBean(Jobs.class).plain();
       assertThat(other.lock("plain").isLocked()).isTrue();
-    }
-  }
-
-  static class Decorated {
-    @Bean(destroyMethod = "")
-    @Primary
-    LockClient decorator(LockClient lockClient) {
-      return (LockClient) withoutAtLeast(lockClient);
-    }
-
-    private static Object withoutAtLeast(Object target) {
-      ProxyFactory proxy = new ProxyFactory(target);
-      proxy.addAdvice(
-          (MethodInterceptor)
-              call -> {
-                if (call.getMethod().getName().equals("atLeast")) {
-                  throw new UnsupportedOperationException();
-                }
-                Object result = call.proceed();
-                return result instanceof DistributedLock ? withoutAtLeast(result) : result;
-              });
-      return proxy.getProxy();
-    }
-  }
-
-  @Test
-  void customLockWithoutAtLeastSupport_staysHeldAfterTheCall() {
-    try (var context = TestApplication.start(store, Jobs.class, Decorated.class);
-        LockClient client = context.getBean(LockClient.class)) {
-      context.getBean(Jobs.class).plain();
-      assertThat(client.lock("plain").isLocked()).isTrue();
-      client.shutdown(Duration.ZERO); // Or closing would wait for the minimum hold.
     }
   }
 

@@ -1,7 +1,6 @@
 package dev.holdfast.etcd;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.etcd.admin.ConcurrencyLayoutLister;
 import dev.holdfast.etcd.admin.LockLister;
@@ -19,6 +18,7 @@ import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.RevokeAnswer;

@@ -2,7 +2,6 @@ package dev.holdfast.redis;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.redis.connection.ConnectionManager;
@@ -25,6 +24,7 @@ import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;

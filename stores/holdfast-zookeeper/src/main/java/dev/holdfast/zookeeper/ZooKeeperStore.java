@@ -4,12 +4,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;

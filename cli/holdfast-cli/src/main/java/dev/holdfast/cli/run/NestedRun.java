@@ -2,9 +2,10 @@ package dev.holdfast.cli.run;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.cli.tree.Ancestors;
 import dev.holdfast.cli.tree.ProcessMarker;
+import dev.holdfast.spi.ClientHandle;
+import dev.holdfast.spi.QueueHead;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,7 +43,11 @@ final class NestedRun {
 
   /** Tries the cheap read of the first holders and waiters before a full inspection. */
   private static List<LockView.Holder> holders(DistributedLock lock) {
-    return lock.tryInspectHead().map(QueueHead::view).orElseGet(lock::inspect).holders();
+    return ((ClientHandle) lock)
+        .tryInspectHead()
+        .map(QueueHead::view)
+        .orElseGet(lock::inspect)
+        .holders();
   }
 
   /**

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A lease whose validity the test sets, because a real lease's clock cannot be controlled
@@ -52,6 +53,16 @@ final class SettableLease implements Lease {
   @Override
   public boolean closeAfter(Duration time) {
     throw new AssertionError("not used");
+  }
+
+  @Override
+  public boolean holdAtLeast(Duration minimum) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public CompletableFuture<Void> closeAsync() {
+    throw new UnsupportedOperationException();
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
+import dev.holdfast.store.support.LeaseView;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
@@ -13,7 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * The lease of several locks that may have been acquired separately. It is a view: each member is
  * released by the code that acquired it. Immutable.
  */
-public record CombinedLease(String name, List<Lease> members) implements Lease {
+public record CombinedLease(String name, List<Lease> members) implements LeaseView {
 
   /** Combines leases, which are sorted by name. A single lease is returned as it is. */
   public static Lease of(String name, List<Lease> members) {
@@ -70,17 +71,7 @@ public record CombinedLease(String name, List<Lease> members) implements Lease {
   }
 
   @Override
-  public boolean closeAfter(Duration time) {
-    throw notReleasable();
-  }
-
-  @Override
-  public void close() {
-    throw notReleasable();
-  }
-
-  private UnsupportedOperationException notReleasable() {
-    return new UnsupportedOperationException(
-        "The locks " + name + " are released by the calls that acquired them, or by unlock()");
+  public String howToRelease() {
+    return "is released by the calls that acquired its locks, or by unlock()";
   }
 }

@@ -11,7 +11,6 @@ import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * The locks that one call asks for, apart from its work.
@@ -63,22 +62,11 @@ public record LockedCall(
 
   /** The lock of {@link #namesToAcquire}. Not for a method that uses permits. */
   public DistributedLock lock() {
-    return lockWithMinimumHold().orElseGet(() -> method.lock(client, namesToAcquire()));
+    DistributedLock lock = method.lock(client, namesToAcquire());
+    return hasMinimumHold() ? lock.atLeast(options().atLeast().orElseThrow()) : lock;
   }
 
-  /**
-   * The lock with {@code atLeast} applied. Empty if there is no minimum hold time, or a custom lock
-   * class does not support {@code atLeast}.
-   */
-  public Optional<DistributedLock> lockWithMinimumHold() {
-    try {
-      return method
-          .options()
-          .atLeast()
-          .filter(it -> !it.isZero())
-          .map(it -> method.lock(client, namesToAcquire()).atLeast(it));
-    } catch (UnsupportedOperationException atLeastUnsupported) {
-      return Optional.empty();
-    }
+  public boolean hasMinimumHold() {
+    return options().atLeast().filter(Duration::isPositive).isPresent();
   }
 }

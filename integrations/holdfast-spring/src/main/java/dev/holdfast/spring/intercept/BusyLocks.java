@@ -3,8 +3,9 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
+import dev.holdfast.spi.ClientHandle;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.store.support.MemberNames;
 import java.lang.System.Logger;
@@ -34,7 +35,11 @@ final class BusyLocks {
       return new LockNotAcquiredException(message, call.name(), client.store(), null);
     }
     for (String name : names.subList(0, Math.min(names.size(), MAX_INSPECTED))) {
-      Optional<QueueHead> head = queryQuietly(() -> client.lock(name).tryInspectHead());
+      Optional<QueueHead> head =
+          queryQuietly(() ->
+              client.lock(name) instanceof ClientHandle lock
+                  ? lock.tryInspectHead()
+                  : Optional.empty());
       if (names.size() == 1 || head.filter(it -> it.holders() > 0).isPresent()) {
         return notAcquired(client, name, call.waitFor(), head);
       }

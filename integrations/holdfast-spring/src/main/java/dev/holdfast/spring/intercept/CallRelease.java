@@ -92,9 +92,7 @@ final class CallRelease {
    */
   private void release(Lease lease, @Nullable Throwable failure) {
     try {
-      if (!delaysRelease(lease)) {
-        lease.close();
-      }
+      lease.close();
     } catch (RuntimeException releaseFailure) {
       onReleaseFailure(CommitsUnderLock.explain(releaseFailure, lease), failure);
     } finally {
@@ -120,12 +118,11 @@ final class CallRelease {
    */
   CompletableFuture<Void> releaseAsync(
       Lease lease, @Nullable Throwable failure, Executor blocking) {
-    if (!hasBegun() && call.lockWithMinimumHold().isPresent()) {
+    if (!hasBegun() && call.hasMinimumHold()) {
       return CompletableFuture.runAsync(() -> cancelMinimumHold(lease), blocking);
     }
     return CompletableFuture.completedFuture(lease)
-        .thenCompose(
-            it -> delaysRelease(it) ? CompletableFuture.completedFuture(null) : it.closeAsync())
+        .thenCompose(Lease::closeAsync)
         .exceptionally(releaseFailure -> {
           if (!(StageCalls.unwrap(releaseFailure) instanceof RuntimeException cause)) {
             throw new CompletionException(StageCalls.unwrap(releaseFailure));
@@ -142,19 +139,6 @@ final class CallRelease {
     if (begun != null) {
       calls.end(begun);
     }
-  }
-
-  /**
-   * If the store does not enforce the minimum hold time, schedules the release for when that time
-   * has passed. Returns whether it did.
-   */
-  private boolean delaysRelease(Lease lease) {
-    RunningCall begun = running;
-    if (begun == null || call.lockWithMinimumHold().isPresent()) {
-      return false;
-    }
-    Duration remaining = call.options().atLeast().orElse(Duration.ZERO).minus(begun.elapsed());
-    return remaining.compareTo(Duration.ZERO) > 0 && lease.closeAfter(remaining);
   }
 
   /**

@@ -67,6 +67,11 @@ record PermitLease(Permits permit, long acquiredNanos)
   }
 
   @Override
+  public boolean holdAtLeast(Duration minimum) {
+    throw new UnsupportedOperationException("A permit has no minimum hold time");
+  }
+
+  @Override
   public void keepFor(Duration time) {
     if (permit instanceof KeepableLease keepable) {
       keepable.keepFor(time);

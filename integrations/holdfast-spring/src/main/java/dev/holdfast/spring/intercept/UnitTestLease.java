@@ -1,12 +1,12 @@
 package dev.holdfast.spring.intercept;
 
-import dev.holdfast.Lease;
 import dev.holdfast.LossReason;
+import dev.holdfast.store.support.LeaseView;
 import java.time.Duration;
 import java.util.Optional;
 
 /** The lease of a lock in a unit test. No store knows it, so it is never lost. */
-record UnitTestLease(String name, long fencingToken) implements Lease {
+record UnitTestLease(String name, long fencingToken) implements LeaseView {
 
   @Override
   public boolean isHeld() {
@@ -30,17 +30,7 @@ record UnitTestLease(String name, long fencingToken) implements Lease {
   }
 
   @Override
-  public boolean closeAfter(Duration time) {
-    throw notCloseable();
-  }
-
-  @Override
-  public void close() {
-    throw notCloseable();
-  }
-
-  private UnsupportedOperationException notCloseable() {
-    return new UnsupportedOperationException(
-        "The lease of '" + name + "' is owned by a thread: release it with unlock()");
+  public String howToRelease() {
+    return "is owned by a thread: release it with unlock()";
   }
 }

@@ -1,7 +1,6 @@
 package dev.holdfast.etcd.admin;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.etcd.connection.Cluster;
 import dev.holdfast.etcd.layout.QueueLayout;
 import dev.holdfast.etcd.wire.KeyRange;
@@ -10,6 +9,7 @@ import dev.holdfast.etcd.wire.OpResult;
 import dev.holdfast.etcd.wire.Rpcs;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.store.ordered.LockViews;
 import dev.holdfast.store.ordered.QueuePrefix;

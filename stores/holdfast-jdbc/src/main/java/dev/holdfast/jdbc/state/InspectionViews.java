@@ -4,7 +4,7 @@ import dev.holdfast.LockKind;
 import dev.holdfast.LockView;
 import dev.holdfast.LockView.Holder;
 import dev.holdfast.LockView.Waiter;
-import dev.holdfast.QueueHead;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.Token;
 import java.time.Duration;

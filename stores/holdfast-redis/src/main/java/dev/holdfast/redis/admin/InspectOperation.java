@@ -1,13 +1,13 @@
 package dev.holdfast.redis.admin;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.layout.LockKeys;
 import dev.holdfast.redis.layout.LockRecordParser;
 import dev.holdfast.redis.script.AdminScripts;
 import dev.holdfast.redis.script.AdminScripts.Row;
 import dev.holdfast.redis.script.LatchScripts;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import java.time.Instant;

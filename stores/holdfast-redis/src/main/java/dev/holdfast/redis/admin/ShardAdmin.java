@@ -1,7 +1,6 @@
 package dev.holdfast.redis.admin;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.ShardKeys;
@@ -9,6 +8,7 @@ import dev.holdfast.redis.script.AdminScripts;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.StoreContext;

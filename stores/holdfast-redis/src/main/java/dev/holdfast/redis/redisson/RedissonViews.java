@@ -5,13 +5,13 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.holdfast.LockSummary;
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.RedisGlob;
 import dev.holdfast.redis.script.HashScripts;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.NamePattern;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.store.support.Futures;

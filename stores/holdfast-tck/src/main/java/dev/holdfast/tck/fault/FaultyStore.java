@@ -1,11 +1,11 @@
 package dev.holdfast.tck.fault;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.spi.ListPage;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.NamePattern;
 import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.RevokeAnswer;
 import dev.holdfast.spi.SessionListener;

@@ -3,9 +3,9 @@ package dev.holdfast.tck.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.spi.Permits;
 import dev.holdfast.spi.PermitsChange.Action;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;

@@ -3,8 +3,8 @@ package dev.holdfast.zookeeper.admin;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.holdfast.LockView;
-import dev.holdfast.QueueHead;
 import dev.holdfast.spi.Permits;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.store.ordered.LockViews;

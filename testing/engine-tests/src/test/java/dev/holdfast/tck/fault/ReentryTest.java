@@ -13,9 +13,6 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.StoreUnavailableException;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -72,32 +69,6 @@ class ReentryTest {
     cached.lock(1, MILLISECONDS);
     assertThat(other.lock("a").tryLock(100, MILLISECONDS)).isFalse();
     assertThat(faults.count(CallType.EXTEND_LEASE_TIME)).isZero();
-  }
-
-  @Test
-  void wrapperThatForwardsOnlyAbstractMethods_extendsToo() throws Exception {
-    InvocationHandler forward =
-        (proxy, method, arguments) -> {
-          try {
-            return method.isDefault()
-                ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                : method.invoke(lock, arguments);
-          } catch (InvocationTargetException failure) {
-            throw failure.getCause();
-          }
-        };
-    var wrapper =
-        (DistributedLock)
-            Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {DistributedLock.class}, forward);
-    wrapper.lock(5, MINUTES);
-    wrapper.lock(0, MINUTES);
-    Thread.currentThread().interrupt();
-    wrapper.lock(6, MINUTES);
-    assertThat(Thread.interrupted()).isTrue();
-    wrapper.lockInterruptibly(7, MINUTES);
-    assertThat(faults.count(CallType.EXTEND_LEASE_TIME)).isEqualTo(2);
-    assertThat(lock.getHoldCount()).isEqualTo(4);
   }
 
   @Test

@@ -43,6 +43,7 @@ import dev.holdfast.shedlock.fixture.AdapterDependingOnEngine;
 import dev.holdfast.spi.ClientHandle;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.Endpoint;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.Token;
@@ -58,6 +59,7 @@ import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.KeepableLease;
 import dev.holdfast.store.support.LeaseTimes;
+import dev.holdfast.store.support.LeaseView;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.MemberNames;
 import dev.holdfast.store.support.PauseWait;
@@ -206,7 +208,14 @@ enum ArchitectureRule {
           .should()
           .dependOnClassesThat(
               internalClasses()
-                  .and(not(belongToAnyOf(TokenClock.class, PauseWait.class, MemberNote.class)))),
+                  .and(
+                      not(
+                          belongToAnyOf(
+                              TokenClock.class,
+                              PauseWait.class,
+                              MemberNote.class,
+                              ClientHandle.class,
+                              QueueHead.class)))),
       CliDependingOnEngine.class),
 
   DEMOS_USE_THE_API(
@@ -234,7 +243,8 @@ enum ArchitectureRule {
           .and(not(Exemptions.of(Exemptions.MAY_USE_STORE_INTERNALS)))
           .should()
           // To tell deadlock reports that a method's lease stays on its thread, to make it
-          // reentrant for getLock, to extend it for a transaction, and to postpone jobs.
+          // reentrant for getLock, to extend it for a transaction, to postpone jobs, and to name a
+          // busy lock's holder.
           .dependOnClassesThat(
               internalClasses()
                   .and(
@@ -243,6 +253,9 @@ enum ArchitectureRule {
                               StoreLease.class,
                               ManagedLease.class,
                               KeepableLease.class,
+                              LeaseView.class,
+                              ClientHandle.class,
+                              QueueHead.class,
                               PauseWait.class)))),
       SpringDependingOnEngine.class),
 

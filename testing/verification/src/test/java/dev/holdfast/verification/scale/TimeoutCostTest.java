@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
-import dev.holdfast.QueueHead;
+import dev.holdfast.spi.QueueHead;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;

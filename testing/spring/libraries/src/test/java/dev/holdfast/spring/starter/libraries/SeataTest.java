@@ -16,6 +16,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.guard.jdbc.FencedDatabase;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.jdbc.JdbcFence;
+import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.starter.libraries.Deployment.Failures;
@@ -179,7 +180,7 @@ class SeataTest {
     private void checkByHand(Lease lease, long amount) throws SQLException {
       try (Connection connection = source.getConnection()) {
         connection.setAutoCommit(false);
-        if (lease.storeKind().orElseThrow().contains("jdbc")) {
+        if (((StoreLease) lease).storeKind().contains("jdbc")) {
           try (JdbcFence fence = JdbcFence.begin(connection, lease)) {
             add(connection, amount, () -> {});
             fence.commit();

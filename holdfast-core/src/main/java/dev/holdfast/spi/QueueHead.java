@@ -1,5 +1,7 @@
-package dev.holdfast;
+package dev.holdfast.spi;
 
+import dev.holdfast.DistributedLock;
+import dev.holdfast.LockView;
 import java.util.List;
 
 /**
