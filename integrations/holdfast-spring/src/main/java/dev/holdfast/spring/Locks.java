@@ -1,6 +1,5 @@
 package dev.holdfast.spring;
 
-import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.held.HeldLocks;
@@ -48,38 +47,5 @@ public final class Locks {
   public static Lease acquireForTransaction(LockClient client, String name, Duration wait)
       throws InterruptedException {
     return TransactionLocks.acquire(client, name, wait);
-  }
-
-  /**
-   * Closes a lease when the calling thread's transaction has committed or rolled back. If the lease
-   * is lost before the commit, the transaction is rolled back with a {@link
-   * dev.holdfast.LockLostException}. A lease is not reentrant: if the transaction may need the lock
-   * again, use {@link #acquireForTransaction}.
-   *
-   * <p>With JPA or MyBatis, always use {@link #acquireForTransaction} instead. Otherwise, a query
-   * under the lock can return what the transaction read before it, and an update is lost. {@link
-   * HoldfastTemplate#getLock} also avoids that, and needs no call of this method.
-   *
-   * @param lease a lease from an {@code acquire} method of any kind of lock
-   * @throws IllegalStateException if the thread has no open transaction; the lease is closed
-   */
-  public static void releaseAfterTransaction(Lease lease) {
-    TransactionLocks.release(lease);
-  }
-
-  /**
-   * Like {@link #releaseAfterTransaction}, but defers one {@link DistributedLock#unlock} call.
-   * Until the transaction ends, the thread can lock again without waiting.
-   *
-   * <p>Prefer {@link HoldfastTemplate#getLock}, whose {@code unlock()} waits for the commit by
-   * itself. With JPA or MyBatis, always use that or {@link #acquireForTransaction}, because the
-   * client's {@code lock()} leaves stale rows in their caches.
-   *
-   * @param lock a lock that the calling thread owns
-   * @throws IllegalStateException if the thread has no open transaction; the lock is unlocked
-   * @throws IllegalMonitorStateException if the thread does not own the lock
-   */
-  public static void unlockAfterTransaction(DistributedLock lock) {
-    TransactionLocks.unlock(lock);
   }
 }

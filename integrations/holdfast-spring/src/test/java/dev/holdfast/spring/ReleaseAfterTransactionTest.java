@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
@@ -373,51 +372,23 @@ class ReleaseAfterTransactionTest {
   }
 
   @Test
-  void helpers_keepLeasesAndOwnedLocks() {
-    DistributedLock lock = client.lock("a");
+  void acquireForTransaction_keepsTheLockUntilTheCommit() {
     transaction(() -> Locks.acquireForTransaction(client, "a", Duration.ZERO));
-    transaction(() -> Locks.releaseAfterTransaction(lock.acquire(Duration.ZERO)));
-    transaction(() -> {
-      for (int i = 0; i < 2; i++) {
-        assertThat(lock.tryLock()).isTrue();
-        Locks.unlockAfterTransaction(lock);
-      }
-    });
-    assertThat(commits).containsExactly(true, true, true);
+    assertThat(commits).containsExactly(true);
     assertThat(isLocked("a")).isFalse();
   }
 
   @Test
-  void helpers_preventTheCommitAfterALoss() {
-    DistributedLock lock = client.lock("a");
-    List<Executable> callers =
-        List.of(
-            () -> lose(Locks.acquireForTransaction(client, "a", Duration.ZERO)),
-            () -> {
-              Lease lease = lock.acquire();
-              Locks.releaseAfterTransaction(lease);
-              lose(lease);
-            },
-            () -> {
-              assertThat(lock.tryLock(Duration.ofMinutes(1))).isTrue();
-              Locks.unlockAfterTransaction(lock);
-              lose(lock.currentLease().orElseThrow());
-            });
-    for (Executable caller : callers) {
-      assertThatThrownBy(() -> transaction(caller)).isInstanceOf(LockLostException.class);
-    }
+  void acquireForTransaction_preventsTheCommitAfterALoss() {
+    Executable caller = () -> lose(Locks.acquireForTransaction(client, "a", Duration.ZERO));
+    assertThatThrownBy(() -> transaction(caller)).isInstanceOf(LockLostException.class);
     assertThat(commits).isEmpty();
   }
 
   @Test
-  void helpers_withoutATransaction_throwAndHoldNothing() {
-    DistributedLock lock = client.lock("a");
+  void acquireForTransaction_withoutATransaction_throwsAndHoldsNothing() {
     assertThatThrownBy(() -> Locks.acquireForTransaction(client, "a", Duration.ZERO))
         .hasMessageContaining("no open Spring transaction");
-    assertThatThrownBy(() -> Locks.releaseAfterTransaction(lock.acquire()))
-        .hasMessageContaining("no open Spring transaction");
-    assertThatThrownBy(() -> Locks.unlockAfterTransaction(lock))
-        .isInstanceOf(IllegalMonitorStateException.class);
     assertThat(isLocked("a")).isFalse();
   }
 

@@ -38,10 +38,6 @@ public final class OpenTransactions {
           + Switches.FENCED_TEMPLATE
           + "=true, so that Holdfast can see the statements of data source beans. Otherwise, acquire";
 
-  private static final String REFRESH_ADVICE =
-      ". With JPA or MyBatis, also take the lock from HoldfastTemplate.getLock, which rereads"
-          + " entities and clears the session cache";
-
   private OpenTransactions() {}
 
   /** How far the thread's transaction has come. */
@@ -114,7 +110,7 @@ public final class OpenTransactions {
       // Skip the snapshot warning for permits: their holders run concurrently anyway, so even a
       // fresh snapshot could miss another holder's writes.
       if (!method.usesPermits()) {
-        checkSnapshot(method.methodName(), method.reporter(), /* refreshes= */ true);
+        checkSnapshot(method.methodName(), method.reporter());
       }
     } else if (method.isJudgedAtRelease() && ThreadTransaction.isOpen()) {
       ObservedTransaction.current(method.reporter());
@@ -178,12 +174,8 @@ public final class OpenTransactions {
     }
   }
 
-  /**
-   * Warns if the open transaction may not see what the lock's previous holder has written.
-   *
-   * @param refreshes whether this way of locking refreshes the caches of JPA and MyBatis
-   */
-  public static void checkSnapshot(String caller, Reporter reporter, boolean refreshes) {
+  /** Warns if the open transaction may not see what the lock's previous holder has written. */
+  public static void checkSnapshot(String caller, Reporter reporter) {
     Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
     if ((declared == null
             ? !SPRING_JDBC_PRESENT
@@ -200,7 +192,6 @@ public final class OpenTransactions {
       List<String> details =
           List.of(
               untracked ? TRACKING_ADVICE : "Acquire",
-              refreshes ? "" : REFRESH_ADVICE,
               transaction.isEmpty() || transaction.equals(caller) ? "" : " (" + transaction + ")");
       report(reporter, transaction, new Finding(Warning.STALE_SNAPSHOT, caller, details));
     }

@@ -16,20 +16,24 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 
-/** Implements the methods of {@code Locks} that hand a lock to the current transaction. */
+/**
+ * Implements {@code Locks.acquireForTransaction}, which hands a lock to the current transaction.
+ */
 public final class TransactionLocks {
 
   private TransactionLocks() {}
 
-  /** See {@code Locks.acquireForTransaction}. */
   public static Lease acquire(LockClient client, String name, Duration wait)
       throws InterruptedException {
     DistributedLock lock = client.lock(name);
     Objects.requireNonNull(wait, "wait");
     if (!ThreadTransaction.isOpen()) {
-      throw noTransaction(name, "was not acquired");
+      throw new IllegalStateException(
+          ("Lock '%s' was not acquired: this thread has no open Spring transaction that could keep it. Call"
+                  + " this from a @Transactional method at READ_COMMITTED, through its proxy."
+                  + " Reactive transactions are not supported")
+              .formatted(name));
     }
     LockId key = new LockId(client, name, false);
     String place = OpenTransactions.currentName();
@@ -44,53 +48,11 @@ public final class TransactionLocks {
         stored.markThreadOwned();
       }
       grant = new Grant(acquired, true);
-      OpenTransactions.checkSnapshot(place, OpenTransactions.reporter(), /* refreshes= */ true);
+      OpenTransactions.checkSnapshot(place, OpenTransactions.reporter());
     }
     KeptLocks.handOver(Map.of(key, grant), true, true);
     PersistenceContexts.refresh(place, new Object[0], false, false, OpenTransactions.reporter())
         .run(true);
     return grant.lease();
-  }
-
-  /** See {@code Locks.releaseAfterTransaction}. */
-  public static void release(Lease lease) {
-    releaseAfterTransaction(lease, lease::close);
-  }
-
-  /** See {@code Locks.unlockAfterTransaction}. */
-  public static void unlock(DistributedLock lock) {
-    Optional<Lease> lease = lock.currentLease();
-    if (lease.isEmpty()) {
-      throw new IllegalMonitorStateException(
-          "Lock '%s' is not held by this thread: lock it before unlockAfterTransaction"
-              .formatted(lock.name()));
-    }
-    releaseAfterTransaction(lease.get(), lock::unlock);
-  }
-
-  private static void releaseAfterTransaction(Lease lease, Runnable release) {
-    if (!ThreadTransaction.isOpen()) {
-      IllegalStateException refusal = noTransaction(lease.name(), "was released");
-      try {
-        release.run();
-      } catch (RuntimeException failure) {
-        refusal.addSuppressed(failure);
-      }
-      throw refusal;
-    }
-    KeptLocks kept = KeptLocks.ofCurrentTransaction();
-    kept.releaseAtEnd(release);
-    kept.requireAtCommit(lease);
-    OpenTransactions.checkSnapshot(
-        OpenTransactions.currentName(), OpenTransactions.reporter(), /* refreshes= */ false);
-  }
-
-  private static IllegalStateException noTransaction(String name, String outcome) {
-    return new IllegalStateException(
-        ("Lock '%s' %s: this thread has no open Spring transaction that could keep it. Call this"
-                + " from a @Transactional method at READ_COMMITTED, through its proxy. With JPA or"
-                + " MyBatis, use acquireForTransaction, which rereads entities and clears the session cache."
-                + " Reactive transactions are not supported")
-            .formatted(name, outcome));
   }
 }

@@ -141,12 +141,11 @@ public enum Warning {
           + " such transaction, and declare release = AFTER_METHOD to confirm"),
   STALE_SNAPSHOT(
       new Rule("intercept.OpenTransactions", ONCE_PER_PLACE, FAILS_COMMIT),
-      "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE{3}. If that has"
+      "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE{2}. If that has"
           + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
           + " wrote. {1} the lock before its first statement or outside it, or give the caller"
           + " @Transactional(isolation = READ_COMMITTED). "
-          + Switches.READ_COMMITTED_POOL
-          + "{2}"),
+          + Switches.READ_COMMITTED_POOL),
 
   // Kotlin. Correct programs can cause these, so they do not fail in strict mode.
 

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.holdfast.DistributedLock;
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.Locked;
-import dev.holdfast.spring.Locks;
 import dev.holdfast.testing.LogCapture;
 import java.time.Duration;
 import java.util.List;
@@ -54,11 +52,7 @@ abstract class CommitOutcomeContract extends GetLockFixture {
   Runnable keep(String form) {
     return switch (form) {
       case "getLock" -> steps(get("a")::lock, get("a")::unlock);
-      case "template" -> () -> lock("a").release(Locked.Release.AFTER_TRANSACTION).run(() -> {});
-      default -> {
-        DistributedLock lock = client.lock("a");
-        yield steps(lock::lock, () -> Locks.unlockAfterTransaction(lock));
-      }
+      default -> () -> lock("a").release(Locked.Release.AFTER_TRANSACTION).run(() -> {});
     };
   }
 
@@ -85,7 +79,7 @@ abstract class CommitOutcomeContract extends GetLockFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"getLock", "template", "client"})
+  @ValueSource(strings = {"getLock", "template"})
   void lossInALaterCallback_rollsBack(String form) {
     report(transaction(keep(form), this::deposit, beforeCommit(lose))).allowsARetry();
     report(transaction(keep(form), this::deposit, beforeCompletion(lose))).allowsARetry();
@@ -143,7 +137,7 @@ abstract class CommitOutcomeContract extends GetLockFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"getLock", "template", "client"})
+  @ValueSource(strings = {"getLock", "template"})
   void innerCommitUnderTheLock_isReported(String form) {
     report(transaction(keep(form), transaction(this::deposit), lose))
         .says("Another transaction has " + COMMITTED, NO_RETRY);

@@ -36,14 +36,14 @@ class StaleSnapshotTest extends DatabaseFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"annotation", "acquire", "release"})
+  @ValueSource(strings = {"annotation", "acquire"})
   void lockAfterTheFirstStatement_rollsBack_andIsReleased(String kind) {
     assertRefused(() -> keepLock(kind));
   }
 
   // Here the acquisition itself throws, because it is too late to register for the commit.
   @ParameterizedTest
-  @ValueSource(strings = {"annotation", "acquire", "release"})
+  @ValueSource(strings = {"annotation", "acquire"})
   void lockInACallbackBeforeTheCommit_rollsBack_andIsReleased(String kind) {
     TransactionSynchronization callback =
         new TransactionSynchronization() {
@@ -60,8 +60,7 @@ class StaleSnapshotTest extends DatabaseFixture {
     try {
       switch (kind) {
         case "annotation" -> context.getBean(Service.class).kept();
-        case "acquire" -> Locks.acquireForTransaction(client, "a", Duration.ZERO);
-        default -> Locks.releaseAfterTransaction(client.lock("a").acquire(Duration.ZERO));
+        default -> Locks.acquireForTransaction(client, "a", Duration.ZERO);
       }
     } catch (InterruptedException interrupted) {
       throw new AssertionError(interrupted);

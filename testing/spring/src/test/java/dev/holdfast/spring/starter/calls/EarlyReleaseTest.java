@@ -52,7 +52,7 @@ class EarlyReleaseTest extends CallsFixture {
     TEMPLATE_REQUIRES_NEW,
     MULTI_REQUIRES_NEW,
     READ_LOCK,
-    DEFERRED,
+    FOR_TRANSACTION,
     AFTER_COMMIT,
     TEMPLATE_KEPT,
     TEMPLATE_CONFIRMED,
@@ -66,6 +66,11 @@ class EarlyReleaseTest extends CallsFixture {
     } finally {
       lock.unlock();
     }
+  }
+
+  private void sellUnderAKeptLock() throws InterruptedException {
+    Locks.acquireForTransaction(locks(), "a", ZERO);
+    sell();
   }
 
   private Lease sellUnder(DistributedLock lock) throws InterruptedException {
@@ -159,7 +164,7 @@ class EarlyReleaseTest extends CallsFixture {
               newTransaction.executeWithoutResult(inner -> locked(locks().lock("b"), () -> sell()));
             }
           });
-      Locks.releaseAfterTransaction(sellUnder(locks().lock("a")));
+      sellUnderAKeptLock();
     });
     assertThat(log.lines()).singleElement().asString().contains("releases a lock before");
   }
@@ -222,7 +227,7 @@ class EarlyReleaseTest extends CallsFixture {
             locked(locks().readWriteLock("a").readLock(), () -> {});
             sell();
           });
-      case DEFERRED -> inTransaction(() -> Locks.releaseAfterTransaction(sellUnder(lock)));
+      case FOR_TRANSACTION -> inTransaction(this::sellUnderAKeptLock);
       case AFTER_COMMIT -> inTransaction(() -> closeAfterCommit(sellUnder(lock)));
       case TEMPLATE_KEPT ->
           inTransaction(() -> call.release(Locked.Release.AFTER_TRANSACTION).run(this::sell));

@@ -449,10 +449,10 @@ final class AdvisedApplication implements AutoCloseable {
           release = kept::unlock;
         } else if (has(Trait.UNLOCK)) {
           lock.lockInterruptibly();
-          release = has(Trait.KEEP) ? () -> Locks.unlockAfterTransaction(lock) : lock::unlock;
+          release = lock::unlock;
         } else if (has(Trait.CLOSE)) {
           Lease lease = lock.acquire();
-          release = has(Trait.KEEP) ? () -> Locks.releaseAfterTransaction(lease) : lease::close;
+          release = lease::close;
         } else {
           var _ =
               Locks.acquireForTransaction(

@@ -76,10 +76,6 @@ class TransactionAdviceTest {
   private static final Remedy ISOLATION =
       new Remedy("give the caller @Transactional(isolation = READ_COMMITTED)", "READ_COMMITTED");
 
-  private static Remedy acquireForTransaction(String words) {
-    return new Remedy(words, "-UNLOCK -CLOSE -NO_CALLER FOR_TRANSACTION KEEP READ_COMMITTED");
-  }
-
   private static final List<Mistake> IN_CODE =
       List.of(
           new Mistake(CALLS, "", Loss.ALWAYS, OUTSIDE, KEEP, SEPARATE),
@@ -93,19 +89,11 @@ class TransactionAdviceTest {
               TEMPLATE_OUTSIDE,
               ISOLATION),
           new Mistake(
-              "UNLOCK, CLOSE",
-              "KEEP REPEATABLE_READ",
-              Loss.ON_MYSQL,
-              TEMPLATE_OUTSIDE,
-              new Remedy(ISOLATION.words, "-JPA READ_COMMITTED"),
-              GET_LOCK),
-          new Mistake(
-              "UNLOCK, CLOSE, FOR_TRANSACTION",
+              "FOR_TRANSACTION",
               "KEEP NO_CALLER",
               Loss.NOT_SHOWN,
               new Remedy(
-                  "method at READ_COMMITTED, through its proxy", "-JPA -NO_CALLER READ_COMMITTED"),
-              acquireForTransaction("With JPA or MyBatis, use acquireForTransaction")),
+                  "method at READ_COMMITTED, through its proxy", "-NO_CALLER READ_COMMITTED")),
           new Mistake(
               CALLS,
               "FENCED",
@@ -150,12 +138,6 @@ class TransactionAdviceTest {
   private static final List<Mistake> WITH_MYBATIS =
       List.of(
           new Mistake("UNLOCK, CLOSE", "MYBATIS", Loss.ALWAYS, GET_LOCK, GET_LOCK_FIRST),
-          new Mistake("UNLOCK, CLOSE", "MYBATIS KEEP REPEATABLE_READ", Loss.ON_MYSQL, GET_LOCK),
-          new Mistake(
-              "UNLOCK, CLOSE",
-              "MYBATIS KEEP NO_CALLER",
-              Loss.NOT_SHOWN,
-              acquireForTransaction("With JPA or MyBatis, use acquireForTransaction")),
           new Mistake(CALLS, "MYBATIS", Loss.ALWAYS, OUTSIDE, KEEP, SEPARATE));
 
   private static final List<Mistake> IN_SETUP =
@@ -221,15 +203,8 @@ class TransactionAdviceTest {
   @ParameterizedTest
   @CsvSource({"MYSQL", "POSTGRESQL"})
   @CiCases("MYSQL")
-  void adviceWithMyBatis_works_andOmitsTheDeferredReleaseThatLosesAnUpdate(DatabaseProgram server)
-      throws Exception {
+  void adviceWithMyBatis_works(DatabaseProgram server) throws Exception {
     check(WITH_MYBATIS, server, "JDBC");
-    for (String form : List.of("UNLOCK", "CLOSE")) {
-      interleave(traits(form + " MYBATIS KEEP READ_COMMITTED"));
-      assertThat(amount()).isOne();
-      interleave(traits(form + " MYBATIS"));
-      assertThat(messages()).singleElement().asString().doesNotContain("AfterTransaction");
-    }
   }
 
   @Tag("full")
