@@ -51,11 +51,6 @@ public class HoldfastTemplate {
     PersistenceContexts.observeIf(interceptor::isPresent);
   }
 
-  /** Code that Spring has generated ahead of time for an earlier release calls this. */
-  HoldfastTemplate(Optional<LockedInterceptor> interceptor) {
-    this(interceptor, Optional.empty());
-  }
-
   /** The test starter calls this by reflection, which keeps it out of the public API. */
   HoldfastTemplate(Locking locking) {
     this.locking = locking;

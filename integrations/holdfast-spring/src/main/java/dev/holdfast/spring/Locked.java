@@ -225,7 +225,6 @@ public @interface Locked {
    * @return a duration as for {@link #waitFor}; empty for a lease that is renewed until the method
    *     ends
    */
-  @AliasFor("atMost")
   String lease() default "";
 
   /**
@@ -235,7 +234,6 @@ public @interface Locked {
    *
    * @return a duration as for {@link #waitFor}; empty for no limit
    */
-  @AliasFor("lease")
   String atMost() default "";
 
   /**
