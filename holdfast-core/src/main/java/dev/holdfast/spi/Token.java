@@ -41,6 +41,20 @@ public final class Token {
   }
 
   /**
+   * Validates a token.
+   *
+   * @param token a number
+   * @return the same number
+   * @throws IllegalArgumentException if it is not positive
+   */
+  public static long requireValid(long token) {
+    if (token <= 0) {
+      throw new IllegalArgumentException("A fencing token must be positive, not " + token);
+    }
+    return token;
+  }
+
+  /**
    * Extracts the sequence from a token.
    *
    * @param token a fencing token

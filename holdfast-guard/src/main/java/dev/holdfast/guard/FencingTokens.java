@@ -37,18 +37,4 @@ public final class FencingTokens {
             + abbreviated
             + "'");
   }
-
-  /**
-   * Validates a token.
-   *
-   * @param token a number
-   * @return the same number
-   * @throws IllegalArgumentException if it is not positive
-   */
-  public static long requireToken(long token) {
-    if (token <= 0) {
-      throw new IllegalArgumentException("A fencing token must be positive, not " + token);
-    }
-    return token;
-  }
 }

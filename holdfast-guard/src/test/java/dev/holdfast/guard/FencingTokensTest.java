@@ -32,11 +32,4 @@ class FencingTokensTest {
         .extracting(error -> error.getMessage().length())
         .matches(length -> (int) length < 200);
   }
-
-  @Test
-  void nonPositiveToken_isRejected() {
-    assertThat(FencingTokens.requireToken(1)).isEqualTo(1);
-    assertThatThrownBy(() -> FencingTokens.requireToken(0))
-        .isInstanceOf(IllegalArgumentException.class);
-  }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.guard.file;
 
 import dev.holdfast.guard.FencingTokens;
 import dev.holdfast.guard.StaleTokenException;
+import dev.holdfast.spi.Token;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemLoopException;
@@ -144,7 +145,7 @@ public final class FileGuard {
   /** Under the file lock: rejects a stale token, records a higher one, then runs the action. */
   private Optional<byte[]> runFenced(long token, ExclusiveAccess.Work<Optional<byte[]>> work)
       throws IOException {
-    FencingTokens.requireToken(token);
+    Token.requireValid(token);
     return ExclusiveAccess.runLocked(
         lockFile,
         () -> {

@@ -1,9 +1,9 @@
 package dev.holdfast.guard.jdbc;
 
-import dev.holdfast.guard.FencingTokens;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.guard.fence.table.GuardTable;
 import dev.holdfast.guard.fence.table.TokenColumn;
+import dev.holdfast.spi.Token;
 import dev.holdfast.sql.ReplayBarrier;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.Trait;
@@ -172,7 +172,7 @@ public final class FencedTable {
   private boolean executeFenced(
       Connection connection, Object key, long token, String sql, List<@Nullable Object> parameters)
       throws SQLException {
-    FencingTokens.requireToken(token);
+    Token.requireValid(token);
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       ReplayBarrier barrier =
           connection.getAutoCommit() ? () -> {} : ReplayBarrier.prepare(connection);

@@ -1,13 +1,13 @@
 package dev.holdfast.guard.jdbc;
 
 import dev.holdfast.Lease;
-import dev.holdfast.guard.FencingTokens;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.guard.fence.table.GuardPruner;
 import dev.holdfast.guard.fence.table.GuardTable;
 import dev.holdfast.guard.fence.table.Rejections;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreLease;
+import dev.holdfast.spi.Token;
 import dev.holdfast.sql.ParsingWrappers;
 import dev.holdfast.sql.ReplayBarrier;
 import dev.holdfast.sql.SqlDialect;
@@ -148,7 +148,7 @@ public final class JdbcGuard {
   private long record(Connection connection, String resource, long token, long tokenToRecord)
       throws SQLException {
     ResourceNames.check(resource);
-    FencingTokens.requireToken(token);
+    Token.requireValid(token);
     if (connection.getAutoCommit()) {
       throw new IllegalStateException(
           "The guard of '"

@@ -1,8 +1,8 @@
 package dev.holdfast.guard.redis;
 
-import dev.holdfast.guard.FencingTokens;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.spi.Token;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -117,7 +117,7 @@ public final class RedisGuard {
 
   private List<?> runScript(
       String key, long token, String operation, String value, String ttlMillis) {
-    FencingTokens.requireToken(token);
+    Token.requireValid(token);
     List<String> keys = List.of(key, fenceKey(key));
     Object reply = redis.eval(SCRIPT, keys, List.of(zeroPad(token), operation, value, ttlMillis));
     if (!(reply instanceof List<?> list) || list.isEmpty()) {

@@ -21,12 +21,9 @@ public final class FencedRollbackException extends HoldfastException {
    * @param lockName the lock that was lost
    * @param store the store's address without secrets
    * @param cause the stale token, lost lease or database error that ended the transaction
+   * @param outcome a sentence about the call's transactions, without its full stop
    */
-  public FencedRollbackException(String method, String lockName, String store, Throwable cause) {
-    this(method, lockName, store, cause, "No fenced write was committed");
-  }
-
-  private FencedRollbackException(
+  public FencedRollbackException(
       String method, String lockName, String store, Throwable cause, String outcome) {
     super(
         ("%s lost lock '%s'. %s. Other effects, such as writes outside JDBC or on other threads, are"
@@ -36,21 +33,6 @@ public final class FencedRollbackException extends HoldfastException {
         lockName,
         store,
         cause);
-  }
-
-  /**
-   * Creates the exception with a description of what is known.
-   *
-   * @param method the fenced method
-   * @param lockName the lock that was lost
-   * @param store the store's address without secrets
-   * @param cause the stale token, lost lease or database error that ended the call
-   * @param outcome a sentence about the call's transactions, without its full stop
-   * @return the exception
-   */
-  public static FencedRollbackException withOutcome(
-      String method, String lockName, String store, Throwable cause, String outcome) {
-    return new FencedRollbackException(method, lockName, store, cause, outcome);
   }
 
   /** Repeats a guard's advice, because many logs show only the outermost message. */

@@ -169,8 +169,7 @@ final class MethodCall extends FencedCall {
             .orElseGet(this::subjectOfLoss);
     return whole.mayHaveCommitted()
         ? new PartialCommitException(subject, lockName, store, cause)
-        : FencedRollbackException.withOutcome(
-            subject, lockName, store, cause, whole.describeRollback());
+        : new FencedRollbackException(subject, lockName, store, cause, whole.describeRollback());
   }
 
   private String subjectOfLoss() {
