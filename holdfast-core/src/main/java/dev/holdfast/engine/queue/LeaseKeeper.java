@@ -117,12 +117,11 @@ public final class LeaseKeeper {
     var _ =
         LeaseExtension.startStep(lease, time)
             .result()
-            .whenComplete((answer, failure) ->
-                lease.queue().transition(effects -> onResult(answer, effects)));
+            .whenComplete((answer, failure) -> lease.queue().transition(_ -> onResult(answer)));
   }
 
   /** The answer is null after a failure, which is retried for as long as the lease lasts. */
-  private void onResult(@Nullable HoldAnswer answer, Effects effects) {
+  private void onResult(@Nullable HoldAnswer answer) {
     extending = false;
     schedule(answer == HoldAnswer.STORED ? 0 : leaseNanos / RETRY_DIVISOR);
   }

@@ -313,23 +313,27 @@ final class StoreRequest extends RequestDriver {
       ClientSession session = session();
       effects.add(() -> session.pollOldest(resource()));
     }
-    if (answer instanceof RequestAnswer.Granted granted) {
-      if (state.isWaiting()) {
-        units = granted.units();
+    switch (answer) {
+      case RequestAnswer.Granted granted -> {
+        if (state.isWaiting()) {
+          units = granted.units();
+        }
+        onGranted(granted.grant(), effects);
       }
-      onGranted(granted.grant(), effects);
-    } else if (answer instanceof RequestAnswer.Queued queued) {
-      onQueued(queued, effects);
-    } else if (answer instanceof RequestAnswer.Refused) {
-      finish(ReleaseOutcome.RELEASED, effects);
-      modeState().onRefused(this, effects);
-    } else {
-      finish(ReleaseOutcome.RELEASED, effects);
-      modeState()
-          .onFailed(
-              this,
-              QueueFailures.unsatisfiable(answer, resource().name(), spec.units(), client.store()),
-              effects);
+      case RequestAnswer.Queued queued -> onQueued(queued, effects);
+      case RequestAnswer.Refused _ -> {
+        finish(ReleaseOutcome.RELEASED, effects);
+        modeState().onRefused(this, effects);
+      }
+      default -> {
+        finish(ReleaseOutcome.RELEASED, effects);
+        modeState()
+            .onFailed(
+                this,
+                QueueFailures.unsatisfiable(
+                    answer, resource().name(), spec.units(), client.store()),
+                effects);
+      }
     }
     if (!state.isWaiting()) {
       // A full or partial release may have been waiting for this response.

@@ -20,6 +20,7 @@ import dev.holdfast.engine.session.SessionManager;
 import dev.holdfast.engine.session.StoreHealth;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.Grant;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.ListPage;
@@ -484,6 +485,12 @@ class StoreRequestTest {
     @Override
     public CompletionStage<RenewAnswer> renew(List<Known> held) {
       return renewal;
+    }
+
+    @Override
+    public CompletionStage<HoldAnswer> extendLeaseTime(
+        ResourceId resource, RequestId id, Duration leaseTime) {
+      throw new UnsupportedOperationException();
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.holdfast.engine.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LatchAnswer;
 import dev.holdfast.spi.LatchRequest;
 import dev.holdfast.spi.PermitsAnswer;
@@ -211,6 +212,12 @@ class SessionRenewerTest {
     @Override
     public CompletionStage<LatchAnswer> latch(LatchRequest request) {
       throw new AssertionError("unexpected call");
+    }
+
+    @Override
+    public CompletionStage<HoldAnswer> extendLeaseTime(
+        ResourceId resource, RequestId id, Duration leaseTime) {
+      throw new UnsupportedOperationException();
     }
 
     @Override

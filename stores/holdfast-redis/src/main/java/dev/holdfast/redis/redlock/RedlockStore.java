@@ -271,8 +271,8 @@ final class RedlockStore implements LockStore, ReplacesConnections {
   }
 
   /**
-   * Stores nothing: a lock's counter expires, and the tokens of earlier releases would then fall
-   * back to the clock. Succeeds only if every node's clock already yields higher sequences.
+   * Stores nothing: a lock's counter expires, and the tokens then fall back to the clock. Succeeds
+   * only if every node's clock already yields higher sequences.
    */
   @Override
   public CompletionStage<Void> raiseSequences(long floor) {

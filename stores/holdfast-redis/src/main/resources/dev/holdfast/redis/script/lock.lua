@@ -75,9 +75,21 @@ local function removeWaiter(lock, request)
   return queued
 end
 
+-- Keys that release 0.1 has left have a TTL, which would also end the holders that join them. The
+-- queue and the holders have one only together with the waiters.
+local function removeTtls(semaphore, record, queue, waiters, holders)
+  if not semaphore then
+    redis.call('PERSIST', record)
+  end
+  if redis.call('PERSIST', waiters) == 1 then
+    redis.call('PERSIST', queue)
+    redis.call('PERSIST', holders)
+  end
+end
+
 -- For a lock that stays in use. Redis allows the first write even when it is out of memory.
 local function retain(lock)
-  redis.call('PERSIST', lock.shard.sessions)
+  removeTtls(lock.semaphore, lock.record, lock.queue, lock.waiters, lock.holders)
   addToIndex(lock.shard, lock.record)
 end
 

@@ -63,9 +63,5 @@ end
 if #dead >= 50 then
   return 'more'
 end
--- Keys that release 0.1 has left expire within a day, with the holders that have joined since.
-for key = 2, 5 do
-  redis.call('PERSIST', KEYS[key])
-end
-addToIndex(shard, record)
+retain(lock)
 return 'kept'

@@ -47,6 +47,9 @@ local function tryAcquireShared(shard, record, queue, waiters, holders, request,
   redis.call('HSET', waiters, request, encodeSharer(shard.session, sequence, units, bound, about),
     '#', existing == 0 and units or needed)
   addToIndex(shard, record, sequence)
+  if existing == 1 then
+    removeTtls(semaphore, record, queue, waiters, holders)
+  end
   return 'shared ' .. sequence .. ' alone ' .. units
 end
 

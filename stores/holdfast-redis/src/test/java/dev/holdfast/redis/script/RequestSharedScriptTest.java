@@ -233,6 +233,20 @@ class RequestSharedScriptTest extends ScriptTestBase {
         .containsOnlyKeys("{hf:0}:s", "{hf:0}:m:n", "{hf:0}:mq:n", "{hf:0}:mw:n", "{hf:0}:mh:n");
   }
 
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void keysWithATtl_loseItWhenAHolderJoins(boolean semaphore) {
+    (semaphore ? fixture.semaphore().permits(3) : fixture)
+        .session("s")
+        .sharedHolder("r0", "dead", 1);
+    fixture.redis().command("PEXPIRE", fixture.waitersKey(), ScriptFixture.DAY_MILLIS);
+    fixture.redis().command("PEXPIRE", fixture.holdersKey(), ScriptFixture.DAY_MILLIS);
+
+    assertThat(request("s", "r", "1")).startsWith("shared");
+
+    assertThat(fixture.lockKeys().forRequests()).allMatch(key -> fixture.millisLeft(key) < 0);
+  }
+
   @Test
   void permits_drainAcquiresAllAvailable_orIsRefused() {
     fixture.semaphore().permits(3).session("s").sharedHolder("r0", "dead", 1);
