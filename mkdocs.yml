@@ -54,9 +54,8 @@ markdown_extensions:
       # The same anchors as on GitHub.
       slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
 
-# Archived pages, decision records and linked sources are reached through links.
+# Decision records and linked sources are reached through links.
 not_in_nav: |
-  /docs/archive/
   /docs/decisions/
   /sources/
 

@@ -30,7 +30,6 @@ SECONDARY = (
     "CHANGELOG.md",
     "CONTRIBUTING.md",
     "docs/README.md",
-    "docs/archive/",
     "docs/decisions/",
     "docs/internals/",
     "docs/protocol/",

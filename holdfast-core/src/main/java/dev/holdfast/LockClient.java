@@ -230,8 +230,7 @@ public interface LockClient extends AutoCloseable {
    * a cycle. A thread's consecutive attempts on one lock, as in a {@code tryLock} loop, count as
    * one wait.
    *
-   * <p>The search is bounded, and sees neither semaphores, asynchronous waits nor clients before
-   * version 0.5.
+   * <p>The search is bounded, and sees neither semaphores nor asynchronous waits.
    *
    * @return up to 20 cycles; always empty for a store without queues
    * @throws StoreUnavailableException if the store did not respond
@@ -302,8 +301,7 @@ public interface LockClient extends AutoCloseable {
    *     has seen; a guard's exception suggests one
    * @throws IllegalArgumentException if it is not positive, or would leave too few tokens
    * @throws StoreUnavailableException if the store did not respond; repeat the call
-   * @throws StoreRefusedException if the store's layout, or a client of an earlier release, would
-   *     ignore the raise
+   * @throws StoreRefusedException if the store's layout would ignore the raise
    */
   void raiseTokens(long above);
 

@@ -58,11 +58,6 @@
  * dev.holdfast.LockClientBuilder#interruptOnLoss interruptOnLoss}. The client remains usable, and
  * the lock can be acquired again.
  *
- * <h2>Other stores</h2>
- *
- * <p>To add a store, implement the service provider interface in {@link dev.holdfast.spi}, starting
- * with {@link dev.holdfast.spi.LockStoreProvider}.
- *
  * <h2>Null</h2>
  *
  * <p>No method accepts or returns null unless its comment says so; a null argument causes a {@link

@@ -1,13 +1,9 @@
 /**
- * The service provider interface for stores: asynchronous sessions, requests and grants. The
- * engine, the store-independent part of the client, adds threads, reentrancy and Java locks.
+ * What a client's builder takes besides an address: the clocks, the timer and a store's provider.
  *
- * <p>A store registers a {@link dev.holdfast.spi.LockStoreProvider} for its URI schemes with {@link
- * java.util.ServiceLoader}. {@link dev.holdfast.spi.StoreSession} and {@link
- * dev.holdfast.spi.SessionListener} define the rules for retries, ordering and events.
- *
- * <p>{@link dev.holdfast.spi.StoreAddress} and {@link dev.holdfast.spi.AddressOptions} parse
- * addresses, and {@link dev.holdfast.spi.Serial} serializes tasks without a lock.
+ * <p>Only {@link dev.holdfast.spi.TimeSource}, {@link dev.holdfast.spi.Scheduler} and {@link
+ * dev.holdfast.spi.LockStoreProvider} are public API. The other types are the internal interface
+ * between the engine and the stores, and can change in any release.
  */
 @NullMarked
 package dev.holdfast.spi;
