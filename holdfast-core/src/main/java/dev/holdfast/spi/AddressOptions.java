@@ -33,9 +33,9 @@ public final class AddressOptions {
       throw new IllegalArgumentException(
           "The options cert and key must both be set (client certificate and private key)");
     }
-    file("ca").ifPresent(path -> PemFile.readIssuers("ca", path));
-    file("cert").ifPresent(path -> PemFile.checkCertificates("cert", path));
-    file("key").ifPresent(path -> PemFile.checkKey("key", path));
+    file("ca").ifPresent(path -> PemFile.readCertificates("ca", path));
+    file("cert").ifPresent(path -> PemFile.readCertificates("cert", path));
+    file("key").ifPresent(path -> PemFile.readKey("key", path));
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.holdfast.spi;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -11,54 +12,44 @@ import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Reads certificate and key files. Pass the results to a driver instead of the paths: drivers
  * accept fewer formats, and report a bad file as an unreachable server.
  *
- * <p>Blanks, byte order marks, other blocks and the text around blocks are ignored. Error messages
- * name the file and the cause, and never quote a key.
+ * <p>The blocks are separated here, because {@link CertificateFactory} rejects a file that also has
+ * a key. Error messages name the file and the cause, and never quote a key.
  */
 public final class PemFile {
 
   private static final int BYTES_MAX = 16 << 20;
 
+  /** Starts a line or a pasted value, or follows an END line. One in a comment does not match. */
+  private static final Pattern BLOCK =
+      Pattern.compile(
+          "(?ms)(?:^(?:[^#\\n]*?[\"'=:])?|(?<=-----))[^\\p{Graph}\\n]*+"
+              + "-----BEGIN (?<label>[A-Z0-9 #.]{1,40})-----"
+              + "(?<body>.*?)(?:(?<end>-----END)|(?=-----)|\\z)");
+
   private final String option;
   private final Path path;
   private final byte[] content;
-  private final List<PemBlock> blocks;
+  private final String text;
+  private final List<MatchResult> blocks;
 
   private PemFile(String option, Path path) {
     this.option = option;
     this.path = path;
     this.content = read();
-    this.blocks = PemBlock.findAll(content);
-  }
-
-  /**
-   * Checks that a file contains a certificate.
-   *
-   * @param option the option that names it, for messages
-   * @param path the file
-   * @throws IllegalArgumentException if the file is unreadable or has no certificate
-   */
-  public static void checkCertificates(String option, Path path) {
-    var _ = readCertificates(option, path);
-  }
-
-  /**
-   * Checks that a file contains an unencrypted private key.
-   *
-   * @param option the option that names it, for messages
-   * @param path the file
-   * @throws IllegalArgumentException if the file is unreadable or has no such key
-   */
-  public static void checkKey(String option, Path path) {
-    var _ = readKey(option, path);
+    this.text = new String(content, StandardCharsets.UTF_8);
+    this.blocks = BLOCK.matcher(text).results().toList();
   }
 
   /**
@@ -70,24 +61,17 @@ public final class PemFile {
    * @throws IllegalArgumentException if the file is unreadable, damaged or has no certificate
    */
   public static List<X509Certificate> readCertificates(String option, Path path) {
-    return new PemFile(option, path).certificates(block -> true);
-  }
-
-  /**
-   * Like {@link #readCertificates}, but omits those that the file marks as not trusted for servers.
-   *
-   * @param option the option that names it, for messages
-   * @param path the file
-   * @return at least one certificate
-   * @throws IllegalArgumentException if the file is unreadable, damaged or has no such certificate
-   */
-  public static List<X509Certificate> readIssuers(String option, Path path) {
     PemFile file = new PemFile(option, path);
-    List<X509Certificate> issuers = file.certificates(PemBlock::mayIssueForServers);
-    if (issuers.isEmpty()) {
-      throw file.invalid("marks all its certificates as not trusted for servers");
+    List<X509Certificate> certificates =
+        file.blocks.isEmpty()
+            ? certificates(file.content).orElse(List.of())
+            : file.blocks("(X\\.?509 )?CERTIFICATE( CHAIN)?|PKCS ?#?7.*|CMS")
+                .flatMap(block -> file.decode(block, PemFile::certificates, "").stream())
+                .toList();
+    if (certificates.isEmpty()) {
+      throw file.missing("certificate");
     }
-    return issuers;
+    return certificates;
   }
 
   /**
@@ -99,71 +83,48 @@ public final class PemFile {
    * @throws IllegalArgumentException if the file is unreadable, damaged or has no unencrypted key
    */
   public static PrivateKey readKey(String option, Path path) {
-    return new PemFile(option, path).key();
-  }
-
-  private List<X509Certificate> certificates(Predicate<PemBlock> wanted) {
-    List<PemBlock> found = blocks.stream().filter(PemBlock::hasCertificates).toList();
-    if (found.isEmpty()) {
-      List<X509Certificate> binary = parseCertificates(content);
-      if (binary.isEmpty()) {
-        throw missing("certificate");
-      }
-      return binary;
+    PemFile file = new PemFile(option, path);
+    MatchResult block =
+        file.blocks(".*PRIVATE KEY").findFirst().orElseThrow(() -> file.missing("private key"));
+    String label = block.group("label");
+    if (label.startsWith("ENCRYPTED") || block.group("body").contains(",ENCRYPTED")) {
+      throw file.invalid("is encrypted; decrypt it with: openssl pkey -in " + path + " -out FILE");
     }
-    List<X509Certificate> certificates = new ArrayList<>();
-    for (PemBlock block : found) {
-      List<X509Certificate> parsed = parseCertificates(withoutTrustSettings(decode(block)));
-      if (parsed.isEmpty()) {
-        throw invalid(block, "is damaged, or of a kind that this JVM does not support");
-      }
-      if (wanted.test(block)) {
-        certificates.addAll(parsed);
-      }
-    }
-    return List.copyOf(certificates);
+    return file.decode(
+        block,
+        der -> PrivateKeys.decode(label, der),
+        ". The label must match the key, which must be RSA, Ed25519, or EC with a named curve");
   }
 
-  private static byte[] withoutTrustSettings(byte[] der) {
-    List<Der> values = Der.parse(der);
-    return values.size() == 2 ? Der.encode(Der.SEQUENCE, values.get(0).content()) : der;
-  }
-
-  private static List<X509Certificate> parseCertificates(byte[] der) {
+  private static Optional<List<X509Certificate>> certificates(byte[] der) {
     try {
-      return CertificateFactory.getInstance("X.509")
-          .generateCertificates(new ByteArrayInputStream(der))
-          .stream()
-          .map(X509Certificate.class::cast)
-          .toList();
+      var all =
+          CertificateFactory.getInstance("X.509")
+              .generateCertificates(new ByteArrayInputStream(der));
+      return Optional.of(all.stream().map(X509Certificate.class::cast).toList())
+          .filter(list -> !list.isEmpty());
     } catch (CertificateException invalid) {
       // The exception's own message is not actionable.
-      return List.of();
+      return Optional.empty();
     }
   }
 
-  private PrivateKey key() {
-    PemBlock block = blocks.stream().filter(PemBlock::isPrivateKey).findFirst().orElse(null);
-    if (block == null) {
-      return PrivateKeys.decode(content).orElseThrow(() -> missing("private key"));
-    }
-    if (block.isEncrypted()) {
-      throw invalid("is encrypted; decrypt it with: openssl pkey -in " + path + " -out FILE");
-    }
-    String problem =
-        "is damaged or not supported; use an RSA key, an Ed25519 key, or an EC key with a named curve";
-    return PrivateKeys.decode(decode(block)).orElseThrow(() -> invalid(block, problem));
+  private Stream<MatchResult> blocks(String labels) {
+    return blocks.stream().filter(block -> block.group("label").matches(labels));
   }
 
-  private byte[] decode(PemBlock block) {
-    if (!block.isComplete()) {
+  private <T> T decode(MatchResult block, Function<byte[], Optional<T>> parser, String advice) {
+    if (block.group("end") == null) {
       throw invalid(block, "has no END line; copy the whole file again");
     }
+    Optional<T> value;
     try {
-      return block.decode();
-    } catch (IllegalArgumentException malformed) {
-      throw invalid(block, "is not valid Base64; look for lost or stray characters, such as \\n");
+      value = parser.apply(Base64.getMimeDecoder().decode(block.group("body")));
+    } catch (IllegalArgumentException notBase64) {
+      value = Optional.empty();
     }
+    String problem = "is damaged or not supported; look for lost or stray characters, such as \\n";
+    return value.orElseThrow(() -> invalid(block, problem + advice));
   }
 
   private byte[] read() {
@@ -179,28 +140,27 @@ public final class PemFile {
     } catch (AccessDeniedException denied) {
       reason = "permission denied";
     } catch (IOException other) {
-      reason = Files.isDirectory(path) ? "it is a directory" : String.valueOf(other.getMessage());
+      reason = String.valueOf(other.getMessage());
     }
     throw invalid("is not a readable file: " + reason);
   }
 
   private IllegalArgumentException missing(String what) {
-    String detail;
+    List<String> labels = blocks.stream().map(block -> block.group("label")).distinct().toList();
+    String detail = ", only: " + String.join(", ", labels);
     if (content.length == 0) {
       detail = ": it is empty";
-    } else if (blocks.isEmpty()) {
-      detail = "; use a PEM file, which has a -----BEGIN line, and not a PKCS #12 or JKS key store";
-    } else {
+    } else if (labels.isEmpty()) {
       detail =
-          ", only: "
-              + blocks.stream().map(PemBlock::label).distinct().collect(Collectors.joining(", "));
+          "; use a PEM file, which has a -----BEGIN line, and not UTF-16 text, a binary key, or a"
+              + " PKCS #12 or JKS key store";
     }
     return invalid("contains no " + what + detail);
   }
 
-  private IllegalArgumentException invalid(PemBlock block, String problem) {
-    return invalid(
-        "is unusable: the " + block.label() + " at line " + block.line() + " " + problem);
+  private IllegalArgumentException invalid(MatchResult block, String problem) {
+    long line = text.substring(0, block.start("label")).lines().count();
+    return invalid("is unusable: the " + block.group("label") + " at line " + line + " " + problem);
   }
 
   private IllegalArgumentException invalid(String problem) {

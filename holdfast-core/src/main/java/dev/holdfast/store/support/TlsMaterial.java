@@ -29,7 +29,7 @@ public final class TlsMaterial {
     Optional<KeyManagerFactory> suppliedKeys = supplied.flatMap(TlsManagers::keys);
     Optional<TrustManagerFactory> suppliedIssuers = supplied.flatMap(TlsManagers::issuers);
     caFile = options.file("ca").filter(file -> suppliedIssuers.isEmpty());
-    caCertificates = caFile.map(file -> PemFile.readIssuers("ca", file)).orElse(List.of());
+    caCertificates = caFile.map(file -> PemFile.readCertificates("ca", file)).orElse(List.of());
     issuers =
         caFile
             .map(file -> KeyStores.trustManagers(caCertificates, "ca=" + file))
