@@ -108,8 +108,7 @@ final class DemoCommand implements Callable<Integer> {
               name,
               password.insertInto(Optional.ofNullable(url)),
               Optional.ofNullable(out),
-              !noGuard,
-              password::explain));
+              !noGuard));
     } catch (DemoRefusedException e) {
       throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
     }

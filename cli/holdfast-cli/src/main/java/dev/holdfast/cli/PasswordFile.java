@@ -6,41 +6,28 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 
-/** A file whose only non-blank line is a password. Errors never quote its content. */
+/** A file whose only non-blank line is a password. Messages never quote its content. */
 final class PasswordFile {
 
   private static final int BYTES_MAX = 64 * 1024;
-  private static final String BYTE_ORDER_MARK = "\uFEFF";
-  private static final String NOT_TEXT = "is not UTF-8 text";
+  private static final String NOT_TEXT = "is not UTF-8 text; save it as UTF-8";
 
   private static final Pattern SURROUNDING_SPACE =
       Pattern.compile("\\A[\\p{Z}\\p{Cc}\\p{Cf}]|[\\p{Z}\\p{Cc}\\p{Cf}]\\z");
 
-  /**
-   * How the stores report refused credentials. Only the text is available, because a finding has no
-   * exception, and Redlock joins the errors of its nodes. ZooKeeper accepts any password, and then
-   * denies access.
-   */
-  private static final Pattern REFUSED_LOGIN =
-      Pattern.compile("WRONGPASS|refused the login|authentication failed|check the credentials");
-
-  /** These logins do not use the file. */
-  private static final Pattern OTHER_LOGIN =
-      Pattern.compile("This is the previous store|sentinelPassword|JAAS section");
-
   private final Path path;
 
-  /** Describes the password that was read last. Written by any thread that reads the file. */
-  private volatile boolean hasSurroundingSpace;
+  /** Prevents a warning for every connection. */
+  private final AtomicBoolean hadSurroundingSpace = new AtomicBoolean();
 
   PasswordFile(Path path) {
     this.path = path;
@@ -63,7 +50,7 @@ final class PasswordFile {
     } catch (IOException e) {
       // Logged here, because the lock client omits the message of a supplier's exception in case it
       // contains a secret.
-      warn(e);
+      warn(String.valueOf(e.getMessage()));
       throw e;
     }
   }
@@ -76,50 +63,34 @@ final class PasswordFile {
     if (lines.size() > 1) {
       throw problem("has " + lines.size() + " lines; it must contain only the password");
     }
-    hasSurroundingSpace = SURROUNDING_SPACE.matcher(lines.get(0)).find();
-    return lines.get(0);
-  }
-
-  /**
-   * Adds the likely cause to an error, if it is the refusal of a password with spaces around it.
-   */
-  String explain(String error) {
-    return hasSurroundingSpace
-            && REFUSED_LOGIN.matcher(error).find()
-            && !OTHER_LOGIN.matcher(error).find()
-        ? error
-            + "; "
-            + describe(
-                "has leading or trailing spaces or invisible characters, which count as part of the password")
-        : error;
+    boolean hasSurroundingSpace = SURROUNDING_SPACE.matcher(lines.getFirst()).find();
+    if (!hadSurroundingSpace.getAndSet(hasSurroundingSpace) && hasSurroundingSpace) {
+      warn(
+          describe(
+              "has leading or trailing spaces or invisible characters, which count as part of the"
+                  + " password"));
+    }
+    return lines.getFirst();
   }
 
   private String text() throws IOException {
-    byte[] bytes = bytes();
-    if (bytes.length > BYTES_MAX) {
-      throw problem("is larger than 64 KiB");
-    }
     String text;
     try {
-      text = charset(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes())).toString();
     } catch (CharacterCodingException e) {
       throw problem(NOT_TEXT);
     }
-    if (text.indexOf('\0') >= 0) {
+    // UTF-16 without a byte order mark can be valid UTF-8.
+    if (text.contains("\0")) {
       throw problem(NOT_TEXT);
     }
-    return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
-  }
-
-  /** Windows PowerShell writes UTF-16 with a byte order mark. */
-  private static Charset charset(byte[] bytes) {
-    int mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
-    return mark == 0xFEFF || mark == 0xFFFE ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+    return text.replaceFirst("^\uFEFF", "");
   }
 
   private byte[] bytes() throws IOException {
+    byte[] bytes;
     try (InputStream in = Files.newInputStream(path)) {
-      return in.readNBytes(BYTES_MAX + 1);
+      bytes = in.readNBytes(BYTES_MAX + 1);
     } catch (NoSuchFileException e) {
       throw problem("does not exist");
     } catch (AccessDeniedException e) {
@@ -127,11 +98,14 @@ final class PasswordFile {
     } catch (IOException e) {
       throw problem("cannot be read: " + e.getMessage());
     }
+    if (bytes.length > BYTES_MAX) {
+      throw problem("is larger than 64 KiB");
+    }
+    return bytes;
   }
 
-  private static void warn(IOException problem) {
-    System.getLogger(PasswordFile.class.getName())
-        .log(System.Logger.Level.WARNING, problem.getMessage());
+  private static void warn(String message) {
+    System.getLogger(PasswordFile.class.getName()).log(System.Logger.Level.WARNING, message);
   }
 
   private IOException problem(String problem) {

@@ -23,16 +23,10 @@ final class PasswordOption {
       names = "--password-file",
       paramLabel = "FILE",
       description =
-          "A file with the store's password: one line, in UTF-8 or in UTF-16 with a byte order"
-              + " mark. It overrides a password in --url, and is reread for each connection unless"
-              + " it is a pipe. Default, except for demo: $HOLDFAST_PASSWORD_FILE if the URL has no"
-              + " password.")
+          "A file with the store's password: one line, in UTF-8. It overrides a password in --url,"
+              + " and is reread for each connection unless it is a pipe. Default, except for demo:"
+              + " $HOLDFAST_PASSWORD_FILE if the URL has no password.")
   private @Nullable Path file;
-
-  /**
-   * The file that supplies the password. Set before the command connects, and read by any thread.
-   */
-  private volatile @Nullable PasswordFile inUse;
 
   /**
    * Returns the credentials from the password file, if one applies. {@code --password-file}
@@ -42,22 +36,10 @@ final class PasswordOption {
     requireUrl(url);
     try {
       Path path = path(url, environment).orElse(null);
-      return path == null ? Optional.empty() : Optional.of(use(path).supplier());
+      return path == null ? Optional.empty() : Optional.of(new PasswordFile(path).supplier());
     } catch (IOException | IllegalArgumentException e) {
       throw usageError(e);
     }
-  }
-
-  private PasswordFile use(Path path) {
-    PasswordFile used = new PasswordFile(path);
-    inUse = used;
-    return used;
-  }
-
-  /** See {@link PasswordFile#explain}. */
-  String explain(String error) {
-    PasswordFile used = inUse;
-    return used == null ? error : used.explain(error);
   }
 
   /** The file that {@link #credentials} reads. */
@@ -83,7 +65,7 @@ final class PasswordOption {
       return url;
     }
     try {
-      String password = use(file).read();
+      String password = new PasswordFile(file).read();
       return url.map(this::parse)
           .map(address -> address.withLogin(address.user(), password).withSecrets());
     } catch (IOException e) {

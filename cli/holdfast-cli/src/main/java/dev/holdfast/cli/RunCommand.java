@@ -206,8 +206,6 @@ final class RunCommand implements Callable<Integer> {
     Notices notices =
         json ? new JsonNotices(System.err, verbosity) : new TextNotices(System.err, verbosity);
     NoticeLoggerFinder.sendTo(notices, verbosity);
-    // A password that is refused after a rotation appears only in the library's warnings.
-    NoticeLoggerFinder.explainWith(password::explain);
     DriverLog.install();
     return new Run(options(notices), notices, environment).execute();
   }
@@ -250,7 +248,6 @@ final class RunCommand implements Callable<Integer> {
             url,
             credentials.map(used -> password.source()),
             previousStore.map(used -> previous.source())),
-        password::explain,
         busyExitCode == null ? OptionalInt.empty() : OptionalInt.of(busyExitCode),
         killAfter,
         !noPdeathsig);

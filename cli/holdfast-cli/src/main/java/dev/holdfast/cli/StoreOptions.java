@@ -63,7 +63,7 @@ class StoreOptions {
     previousStore.ifPresent(address ->
         again.addAddress(
             PreviousUrlOption.NAME, previous().orElseThrow().source(), address, false));
-    return new AdminCommand(json, System.out, System.err, again.toSuggestions(), password::explain)
+    return new AdminCommand(json, System.out, System.err, again.toSuggestions())
         .run(store, previousStore, credentials, sources, task);
   }
 

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -38,38 +37,8 @@ class PasswordFileTest {
   @ValueSource(strings = {"", "\n", "\r\n", "\r", "\n \n"})
   void lineEndsAndByteOrderMarks_areDropped_spacesAreKept(String end) throws IOException {
     assertThat(new PasswordFile(write(PASSWORD + end, "UTF-8")).read()).isEqualTo(PASSWORD);
-    for (String charset : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
-      Path file = write("\uFEFF" + PASSWORD + end, charset);
-      assertThat(new PasswordFile(file).read()).isEqualTo(PASSWORD);
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {" %s", "%s \r\n", "%s\t\n\n", "\uFEFF %s", "\uFEFF\uFEFF%s", "%s\u00A0"})
-  void surroundingSpace_explainsOnlyARefusalOfThisLogin(String content) throws IOException {
-    Path path = write(content.replace("%s", "s3cret"), "UTF-8");
-    PasswordFile file = new PasswordFile(path);
-    file.supplier();
-
-    assertThat(file.explain("WRONGPASS"))
-        .startsWith("WRONGPASS; the password file '" + path + "' has leading or trailing spaces")
-        .doesNotContain("s3cret");
-    for (String other :
-        List.of("connection refused", "NOPERM", "WRONGPASS. This is the previous store")) {
-      assertThat(file.explain(other)).isEqualTo(other);
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"s3 cret", "s3cret\r\n", "\uFEFFs3cret\n", " \n\ns3cret\n\t\n"})
-  void rotationToAFileWithoutSurroundingSpace_explainsNothing(String content) throws IOException {
-    Path path = write("s3cret ", "UTF-8");
-    PasswordFile file = new PasswordFile(path);
-    var supplier = file.supplier();
-    Files.writeString(path, content);
-    supplier.get();
-
-    assertThat(file.explain("WRONGPASS")).isEqualTo("WRONGPASS");
+    Path marked = write("\uFEFF" + PASSWORD + end, "UTF-8");
+    assertThat(new PasswordFile(marked).read()).isEqualTo(PASSWORD);
   }
 
   @Test
@@ -81,6 +50,8 @@ class PasswordFileTest {
     assertRejected(write("user\n" + PASSWORD, "UTF-8"), "has 2 lines");
     assertRejected(write(PASSWORD, "ISO-8859-1"), "is not UTF-8");
     assertRejected(write("s3cret", "UTF-16LE"), "is not UTF-8");
+    assertRejected(write("\uFEFFs3cret\r\n", "UTF-16LE"), "is not UTF-8 text; save it as UTF-8");
+    assertRejected(write("\uFEFFs3cret\r\n", "UTF-16BE"), "is not UTF-8 text; save it as UTF-8");
     assertRejected(write(PASSWORD.repeat(10_000), "UTF-8"), "is larger");
   }
 

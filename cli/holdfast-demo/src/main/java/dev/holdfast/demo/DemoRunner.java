@@ -69,8 +69,7 @@ public final class DemoRunner implements Demos {
       }
       return fail(ExitCode.INTERNAL, "the demo did not finish: " + e.getMessage());
     } catch (StoreUnavailableException | StoreRefusedException | EmbeddedRedisException e) {
-      return fail(
-          ExitCode.UNAVAILABLE, request.passwordHint().apply(String.valueOf(e.getMessage())));
+      return fail(ExitCode.UNAVAILABLE, String.valueOf(e.getMessage()));
     } catch (RedisException e) {
       return fail(ExitCode.INTERNAL, "the demo did not finish: " + e);
     } catch (InterruptedException | RuntimeException e) {
@@ -139,7 +138,7 @@ public final class DemoRunner implements Demos {
   private int runAll(List<Demo> demos, DemoRequest request) throws Exception {
     Optional<String> problem = connectionProblem(request.store());
     if (problem.isPresent()) {
-      return fail(ExitCode.UNAVAILABLE, request.passwordHint().apply(problem.get()));
+      return fail(ExitCode.UNAVAILABLE, problem.get());
     }
     Optional<Path> folder = prepareFolder(request.folder());
     List<String> failedDemos = new ArrayList<>();

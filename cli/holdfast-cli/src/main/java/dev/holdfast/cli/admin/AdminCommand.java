@@ -4,7 +4,6 @@ import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
-import dev.holdfast.StoreFinding;
 import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.JsonLine;
 import dev.holdfast.cli.report.NoticeLoggerFinder;
@@ -13,7 +12,6 @@ import dev.holdfast.cli.report.TextNotices;
 import dev.holdfast.cli.report.Verbosity;
 import dev.holdfast.cli.run.Failure;
 import dev.holdfast.embedded.EmbeddedRedisException;
-import dev.holdfast.spi.StoreAddress;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -22,10 +20,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Runs an administrative subcommand: connects to the store, runs a {@link Task}, and maps failures
@@ -59,9 +53,7 @@ public final class AdminCommand {
   private final PrintStream out;
   private final PrintStream err;
   private final Suggestions suggestions;
-  private final UnaryOperator<String> passwordHint;
   private boolean embedded;
-  private Predicate<String> isOfPreviousStore = error -> false;
 
   /**
    * Creates the command.
@@ -69,21 +61,11 @@ public final class AdminCommand {
    * @param json whether to print results as JSON lines
    */
   public AdminCommand(boolean json, PrintStream out, PrintStream err) {
-    this(json, out, err, Suggestions.NONE, UnaryOperator.identity());
+    this(json, out, err, Suggestions.NONE);
   }
 
-  /**
-   * Creates a command whose suggested commands have connection options.
-   *
-   * @param passwordHint adds to an error what may be wrong with the password file
-   */
-  public AdminCommand(
-      boolean json,
-      PrintStream out,
-      PrintStream err,
-      Suggestions suggestions,
-      UnaryOperator<String> passwordHint) {
-    this.passwordHint = passwordHint;
+  /** Creates a command whose suggested commands have connection options. */
+  public AdminCommand(boolean json, PrintStream out, PrintStream err, Suggestions suggestions) {
     this.suggestions = suggestions;
     this.json = json;
     this.out = out;
@@ -109,7 +91,6 @@ public final class AdminCommand {
     Optional<AdminConnection> opened = Optional.empty();
     try {
       embedded = url.isEmpty();
-      isOfPreviousStore = error -> names(error, previousUrl) && !names(error, url);
       opened =
           AdminConnection.open(
               url,
@@ -131,11 +112,7 @@ public final class AdminCommand {
           : code.code();
     } catch (IllegalArgumentException | EmbeddedRedisException | HoldfastException e) {
       Failure failure = opened.isEmpty() ? Failure.ofConnecting(e, sources) : Failure.of(e);
-      boolean ofOtherStore =
-          opened.isPresent()
-              && e instanceof HoldfastException error
-              && !error.store().equals(opened.get().client().store());
-      return fail(failure.code(), ofOtherStore ? failure.message() : explain(failure.message()));
+      return fail(failure.code(), failure.message());
     } finally {
       out.flush();
       opened.ifPresent(AdminConnection::close);
@@ -148,27 +125,6 @@ public final class AdminCommand {
 
   Suggestions suggestions() {
     return suggestions;
-  }
-
-  /** Adds to a store's error what may be wrong with the password file. */
-  String explain(String error) {
-    return passwordHint.apply(error);
-  }
-
-  /**
-   * Returns a finding's detail. Sentinels and the previous store do not get the file's password.
-   */
-  String explain(StoreFinding finding) {
-    return finding.check().equals("sentinel") || isOfPreviousStore.test(finding.detail())
-        ? finding.detail()
-        : explain(finding.detail());
-  }
-
-  /** Whether an error is about one of an address's hosts, which may omit their ports. */
-  private static boolean names(String error, Optional<String> url) {
-    return url.stream()
-        .flatMap(address -> Stream.of(StoreAddress.parse(address).hosts().split(",")))
-        .anyMatch(host -> error.matches("(?s).* at " + Pattern.quote(host) + "[:,/ ].*"));
   }
 
   boolean isJson() {

@@ -47,7 +47,6 @@ public final class DoctorTask implements AdminCommand.Task {
     List<StoreFinding> findings = new ArrayList<>(client.diagnose());
     findings.replaceAll(finding -> withConnection(finding, command.suggestions()));
     guard.ifPresent(check -> findings.add(check.run(client, command.usesEmbeddedStore())));
-    findings.replaceAll(finding -> explained(finding, command));
     Status worst = Collections.max(findings.stream().map(StoreFinding::status).toList());
     if (command.isJson()) {
       Map<String, Object> report = new LinkedHashMap<>();
@@ -65,16 +64,6 @@ public final class DoctorTask implements AdminCommand.Task {
       case FAILED -> ExitCode.UNAVAILABLE;
       case UNSAFE -> ExitCode.UNSAFE;
     };
-  }
-
-  private static StoreFinding explained(StoreFinding finding, AdminCommand command) {
-    return new StoreFinding(
-        finding.check(),
-        finding.server(),
-        finding.status(),
-        command.explain(finding),
-        finding.consequence(),
-        finding.remedy());
   }
 
   /** Completes the release command with which a cycle's remedy ends. */

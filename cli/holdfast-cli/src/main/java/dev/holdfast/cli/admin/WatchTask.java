@@ -50,7 +50,7 @@ public final class WatchTask implements AdminCommand.Task {
       Duration previous = Duration.ZERO;
       for (boolean first = true; ; first = false) {
         long start = System.nanoTime();
-        WatchSnapshot snapshot = list(client, command, first);
+        WatchSnapshot snapshot = list(client, first);
         Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
         boolean failed = !snapshot.error().isEmpty();
         Duration pause = failed ? atLeastInterval(elapsed) : pause(elapsed, previous);
@@ -78,7 +78,7 @@ public final class WatchTask implements AdminCommand.Task {
     return Collections.max(List.of(interval, pause));
   }
 
-  private WatchSnapshot list(LockClient client, AdminCommand command, boolean first) {
+  private WatchSnapshot list(LockClient client, boolean first) {
     try {
       return WatchSnapshot.of(client.list(pattern), limit);
     } catch (StoreUnavailableException | StoreRefusedException e) {
@@ -86,7 +86,7 @@ public final class WatchTask implements AdminCommand.Task {
       if (first && e instanceof StoreRefusedException) {
         throw e;
       }
-      return WatchSnapshot.failed(command.explain(String.valueOf(e.getMessage())));
+      return WatchSnapshot.failed(String.valueOf(e.getMessage()));
     }
   }
 

@@ -2,7 +2,6 @@ package dev.holdfast.cli.demo;
 
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 
 /**
  * The parsed options of {@code holdfast demo}.
@@ -11,14 +10,9 @@ import java.util.function.UnaryOperator;
  * @param store the user's store; empty to start temporary servers
  * @param folder the output folder for the pictures; empty for a new temporary folder
  * @param guarded whether the database checks fencing tokens in the Holdfast variant
- * @param passwordHint adds to an error what may be wrong with the password file
  */
 public record DemoRequest(
-    DemoName name,
-    Optional<String> store,
-    Optional<Path> folder,
-    boolean guarded,
-    UnaryOperator<String> passwordHint) {
+    DemoName name, Optional<String> store, Optional<Path> folder, boolean guarded) {
 
   /** Omits the store, which may have a password. */
   @Override

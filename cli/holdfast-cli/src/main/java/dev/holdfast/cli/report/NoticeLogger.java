@@ -71,7 +71,7 @@ final class NoticeLogger implements System.Logger {
     if (NEVER_QUIET.contains(name)) {
       NoticeLoggerFinder.notices().exclusionWarning(text);
     } else {
-      NoticeLoggerFinder.notices().log(level, NoticeLoggerFinder.explain(text));
+      NoticeLoggerFinder.notices().log(level, text);
     }
   }
 }

@@ -1,7 +1,5 @@
 package dev.holdfast.cli.report;
 
-import java.util.function.UnaryOperator;
-
 /**
  * Provides the library's loggers through the {@link System.LoggerFinder} service, so that log
  * messages are formatted like other notices and no logging framework has to be loaded.
@@ -11,22 +9,12 @@ public final class NoticeLoggerFinder extends System.LoggerFinder {
   // Static, because the JVM creates the only instance and the CLI cannot pass it arguments.
   private static volatile Notices notices = new TextNotices(System.err, Verbosity.NORMAL);
   private static volatile System.Logger.Level minimumLevel = System.Logger.Level.WARNING;
-  private static volatile UnaryOperator<String> hint = UnaryOperator.identity();
 
   /** Redirects all later log messages to the given notices. */
   public static void sendTo(Notices target, Verbosity verbosity) {
     notices = target;
     minimumLevel =
         verbosity == Verbosity.VERBOSE ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING;
-  }
-
-  /** Passes all later log messages through a function that may add their cause. */
-  public static void explainWith(UnaryOperator<String> explanation) {
-    hint = explanation;
-  }
-
-  static String explain(String message) {
-    return hint.apply(message);
   }
 
   static Notices notices() {

@@ -176,8 +176,7 @@ public final class Run {
   }
 
   private int fail(Failure failure) {
-    notices.failed(
-        options.name(), failure.code().code(), options.passwordHint().apply(failure.message()));
+    notices.failed(options.name(), failure.code().code(), failure.message());
     return failure.code().code();
   }
 }

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.function.UnaryOperator;
 
 /**
  * The validated options of {@code holdfast run}.
@@ -22,7 +21,6 @@ import java.util.function.UnaryOperator;
  * @param previousUrl the previous store during a move
  * @param credentials overrides the password in the URL
  * @param sources where the connection settings came from, for errors
- * @param passwordHint adds to an error what may be wrong with the password file
  * @param busyExitCode the exit code when the lock was not acquired
  * @param killAfter the time between TERM and KILL
  * @param killOnParentDeath whether the command is killed if the CLI dies
@@ -40,7 +38,6 @@ public record RunOptions(
     Optional<String> previousUrl,
     Optional<CredentialsSupplier> credentials,
     String sources,
-    UnaryOperator<String> passwordHint,
     OptionalInt busyExitCode,
     Duration killAfter,
     boolean killOnParentDeath) {

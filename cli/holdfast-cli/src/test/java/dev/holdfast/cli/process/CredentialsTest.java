@@ -10,6 +10,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Password files against a Redis that requires a password. */
 @Tag("slow")
@@ -47,19 +49,31 @@ class CredentialsTest {
     holder.awaitErr("the password file 'pw' has leading or trailing spaces");
     Files.writeString(file, "\uFEFFs3cret-2\r\n");
 
-    command("ls").environment("HOLDFAST_PASSWORD_FILE", "pw").run().expect(0);
+    assertThat(command("ls").environment("HOLDFAST_PASSWORD_FILE", "pw").run().expect(0).err())
+        .doesNotContain("password");
     command("show job").inScript("\"$@\" --password-file <(cat pw)").run().expect(0);
     // Succeeds only if the holder has reconnected and releases the lock.
     command("release job --any-holder --wait 25s --password-file pw").run().expect(0);
     assertThat(holder.awaitExit().expect(79).err()).doesNotContain("s3cret");
   }
 
-  @Test
-  void trailingSpace_isReportedAsTheLikelyCause() throws IOException {
-    Files.writeString(folder.resolve("pw"), "s3cret-1 \n");
-    assertThat(command("ls --password-file pw").run().expect(69).err())
-        .contains("trailing spaces")
+  @ParameterizedTest
+  @CsvSource({"ls, ' s3cret-1'", "doctor --json, 's3cret-1\t'", "run job -- true, s3cret-1\u00A0"})
+  void surroundingSpace_causesOneWarning(String line, String password) throws IOException {
+    Files.writeString(folder.resolve("pw"), password + "\r\n");
+    assertThat(command(line).environment("HOLDFAST_PASSWORD_FILE", "pw").run().expect(69).err())
+        .containsOnlyOnce("warning: the password file 'pw' has leading or trailing spaces")
         .doesNotContain("s3cret");
+  }
+
+  @Test
+  void surroundingSpace_isPartOfThePassword_andQuietHidesItsWarning() throws IOException {
+    Files.writeString(folder.resolve("pw"), "s3cret-1 \n");
+    try (var admin = server.raw()) {
+      admin.command("CONFIG", "SET", "requirepass", "s3cret-1 ");
+    }
+    assertThat(command("run job --quiet --password-file pw -- true").run().expect(0).err())
+        .doesNotContain("password");
   }
 
   @Test
