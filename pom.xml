@@ -218,6 +218,12 @@
         <version>${jspecify.version}</version>
       </dependency>
       <dependency>
+        <!-- The CLI writes JSON with it. gRPC asks for an older one. -->
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>2.15.0</version>
+      </dependency>
+      <dependency>
         <!-- For the CLI and the tests. A module's own import, such as Spring Boot's, wins. -->
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>

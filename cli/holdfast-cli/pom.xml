@@ -85,6 +85,17 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+      <exclusions>
+        <exclusion>
+          <!-- Annotations only. -->
+          <groupId>com.google.errorprone</groupId>
+          <artifactId>error_prone_annotations</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <!-- For posix_spawn: Java cannot hand descriptors or a signal mask to a child. -->
       <groupId>net.java.dev.jna</groupId>
       <artifactId>jna</artifactId>

@@ -15,11 +15,12 @@ class JsonLineTest {
     value.put("text", "a \"quoted\" \\ back\nslash\ttab \u0001 größe \uD83D\uDD12");
     value.put("number", 1839142199937024000L);
     value.put("yes", true);
+    value.put("url", "redis://h?a=b&c=<d>");
     value.put("list", List.of("x", 1L, Map.of("deep", "er")));
     value.put("empty", List.of());
 
     String line = JsonLine.of(value);
-    assertThat(line).doesNotContain("\n");
+    assertThat(line).matches("[ -~]*").contains("gr\\u00f6\\u00dfe", "h?a=b&c=<d>");
     assertThat(Json.object(line)).isEqualTo(value);
   }
 

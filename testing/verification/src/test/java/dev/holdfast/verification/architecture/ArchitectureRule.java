@@ -17,6 +17,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import dev.holdfast.ApiDependingOnEngine;
 import dev.holdfast.cli.fixture.CliDependingOnDemo;
 import dev.holdfast.cli.fixture.CliDependingOnEngine;
+import dev.holdfast.cli.report.JsonLine;
 import dev.holdfast.demo.fixture.DemoDependingOnEngine;
 import dev.holdfast.engine.fixture.EngineCycleA;
 import dev.holdfast.engine.fixture.EngineDependingOnDriver;
@@ -181,10 +182,12 @@ enum ArchitectureRule {
           .resideInAnyPackage("io.lettuce..", "io.netty..", "reactor.."),
       EngineDependingOnDriver.class),
 
+  /** Covers the libraries that gRPC brings. The CLI declares one of them, Gson, itself. */
   ONLY_ETCD_CONNECTIONS_USE_GRPC(
       noClasses()
-          .that()
-          .resideOutsideOfPackage("dev.holdfast.etcd.connection..")
+          .that(
+              resideOutsideOfPackage("dev.holdfast.etcd.connection..")
+                  .and(not(type(JsonLine.class))))
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.grpc..", "com.google.."),
