@@ -67,6 +67,8 @@ class DriverOptionsTest {
     "postgresql, schema=public&statement_timeout=5&search_path=a&pool_max_conns=4, 4",
     "mysql, reconnect=true&permitMysqlScheme=true&collation=utf8mb4_bin&loc=Local, 4",
     "postgresql, allowPublicKeyRetrieval=true&TTL=5s&useReadReplica=false, 3",
+    "mariadb, useCursorFetch=true&passwordCharacterEncoding=utf8&allowUrlInLocalInfile=false, 3",
+    "mysql, usePipelineAuth=false&disableSslContextCache=true&sslResponseTimeout=5, 3",
     "postgresql, password=a&s3cret=s3cret, 1",
     "postgresql, socketFactory=a.Plugin&cloudSqlInstance=a:b:c, 1"
   })
@@ -108,6 +110,23 @@ class DriverOptionsTest {
     String url = StoreFixture.SHARED.get(program).jdbcUrl();
     try (Connection connection = source(url + "&" + options).open(null)) {
       assertThat(connection.isValid(10)).isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "POSTGRESQL, postgresql, PostgreSQL JDBC Driver",
+    "MARIADB, mariadb, MariaDB Connector/J",
+    "MARIADB, mysql, MySQL Connector/J"
+  })
+  void addressWithOptionsOfEveryDriver_connects(
+      DatabaseProgram program, String scheme, String driver) throws SQLException {
+    String url = StoreFixture.SHARED.get(program).jdbcUrl().replaceFirst(":\\w+", ":" + scheme);
+    String options =
+        "&ttl=10s&sslmode=prefer&allowPublicKeyRetrieval=true&useCursorFetch=true"
+            + "&usePipelineAuth=false&gssResponseTimeout=5000&serverTimezone=UTC";
+    try (Connection connection = source(url + options).open(null)) {
+      assertThat(connection.getMetaData().getDriverName()).isEqualTo(driver);
     }
   }
 

@@ -57,6 +57,13 @@ final class DriverOptions {
               + "|gss|sspi|spnego|kerberos|krb|jaas|scram|sasl|ldap|principal|^require"
               + "|proxy|^ssh|socketfactory|^(use|enable)?[stl]{2,4}(mode?)?$(?<!^ttl)");
 
+  /** The keys that those two patterns match, although ignoring them weakens no connection. */
+  private static final Pattern HARMLESS =
+      Pattern.compile(
+          "allow(loadlocalinfileinpath|publickeyretrieval|urlinlocalinfile)|(gss|ssl)responsetimeout"
+              + "|classloaderstrategy|disablesslcontextcache|disconnectonexpiredpasswords"
+              + "|password(2|3|characterencoding)|usecursorfetch|usepipelineauth");
+
   private static final Pattern MISPLACED_TLS_OPTION =
       Pattern.compile("(?i)[?&;,\\s]((use|require)?ssl|ssl[_-]?mode|tls)=");
 
@@ -143,16 +150,18 @@ final class DriverOptions {
   private String translate(String name, boolean hasPlugin) {
     String key = key(name);
     String own = listedName(key);
-    boolean ignorable = IgnorableOptions.KEYS.contains(key);
-    // An ignorable name is not corrected: if "currentschema" took effect, an upgraded client would
-    // use other tables than its peers. MariaDB's driver ignores case itself.
+    boolean forSecurity =
+        (protectsConnection(name) || SECURITY.matcher(key).find())
+            && !HARMLESS.matcher(key).matches();
+    // Other names are not corrected: if "currentschema" took effect, an upgraded client would use
+    // other tables than its peers. MariaDB's driver ignores case itself.
     if (own != null
-        && (!ignorable
+        && (forSecurity
             || own.equals(name)
             || (vendor == Vendor.MARIADB && own.equalsIgnoreCase(name)))) {
       return own;
     }
-    if (!ignorable && (protectsConnection(name) || (!hasPlugin && SECURITY.matcher(key).find()))) {
+    if (forSecurity && (!hasPlugin || protectsConnection(name))) {
       throw new IllegalArgumentException(
           ("Unknown option %s: neither the SQL store nor its driver (%s) has it, and it resembles"
                   + " a security option; correct or remove it. For TLS, write sslmode=verify-full")
