@@ -6,6 +6,7 @@ import dev.holdfast.RevokeMode;
 import dev.holdfast.RevokeOutcome;
 import dev.holdfast.cli.report.ExitCode;
 import dev.holdfast.cli.report.Printable;
+import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -120,10 +121,6 @@ public final class ReleaseTask implements AdminCommand.Task {
     };
   }
 
-  private static String formatWait(Duration wait) {
-    return wait.toMillis() < 1_000 ? wait.toMillis() + "ms" : Printable.duration(wait);
-  }
-
   private void report(
       long leaseToken, RevokeOutcome outcome, LockClient client, AdminCommand command) {
     String lock = "'" + Printable.text(name) + "'";
@@ -150,7 +147,9 @@ public final class ReleaseTask implements AdminCommand.Task {
               "the holder of "
                   + lock
                   + " has been notified"
-                  + (wait.isZero() ? "" : ", but has not released it within " + formatWait(wait))
+                  + (wait.isZero()
+                      ? ""
+                      : ", but has not released it within " + DurationText.of(wait))
                   + ". The notification repeats until its session ends. "
                   + show);
     }
