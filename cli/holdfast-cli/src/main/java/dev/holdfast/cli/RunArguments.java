@@ -1,6 +1,7 @@
 package dev.holdfast.cli;
 
 import dev.holdfast.spi.StoreAddress;
+import dev.holdfast.store.support.ShellWords;
 import java.io.File;
 import java.util.List;
 import java.util.Set;
@@ -24,7 +25,6 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
 
   private static final Set<String> HELP_OPTIONS = Set.of("--help", "-h", "--version", "-V");
   private static final Pattern OPTION = Pattern.compile("--[^=]+|-[A-Za-z]");
-  private static final Pattern NEEDS_NO_QUOTES = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
 
   /**
    * The {@code flock(1)} options that take a shell command. Users may try them here too, so the
@@ -126,7 +126,6 @@ record RunArguments(List<String> options, List<String> command, boolean hasSepar
   }
 
   private static String quoted(String argument) {
-    String arg = StoreAddress.redact(argument);
-    return NEEDS_NO_QUOTES.matcher(arg).matches() ? arg : "'" + arg.replace("'", "'\\''") + "'";
+    return ShellWords.quote(StoreAddress.redact(argument));
   }
 }

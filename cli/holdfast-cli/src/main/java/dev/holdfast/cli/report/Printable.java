@@ -1,5 +1,6 @@
 package dev.holdfast.cli.report;
 
+import dev.holdfast.store.support.ShellWords;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -116,8 +117,6 @@ public final class Printable {
       }
       return quoted.append('\'').toString();
     }
-    return text.matches("[A-Za-z0-9_@%+=:,./-]+") && !text.startsWith("-")
-        ? text
-        : "'" + text.replace("'", "'\\''") + "'";
+    return ShellWords.quote(text);
   }
 }

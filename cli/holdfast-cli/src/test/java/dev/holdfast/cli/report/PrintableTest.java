@@ -85,12 +85,7 @@ class PrintableTest {
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '"',
-      value = {
-        "order:42 | order:42",
-        "a b      | 'a b'",
-        "it's     | 'it'\\''s'",
-        "-n       | '-n'"
-      })
+      value = {"order:42 | order:42", "a b      | 'a b'", "it's     | 'it'\\''s'", "-n       | -n"})
   void shellQuoted_quotesOnlyWhenNeeded(String name, String quoted) {
     assertThat(Printable.shellQuoted(name)).isEqualTo(quoted);
   }

@@ -9,6 +9,7 @@ import dev.holdfast.spi.StoreLease.Confirmation;
 import dev.holdfast.spi.Token;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.LeaseTimes;
+import dev.holdfast.store.support.ShellWords;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Optional;
@@ -57,7 +58,7 @@ public final class Rejections {
       advice =
           store.highestToken() < accepted && accepted <= RAISABLE_MAX
               ? BEHIND.formatted(
-                  shellQuoted(store.location()),
+                  ShellWords.quote(store.location()),
                   storeLease.raiseTarget(Math.max(accepted, table.highestToken(connection))))
               : NOT_BEHIND;
     }
@@ -77,9 +78,5 @@ public final class Rejections {
     } catch (ExecutionException | RuntimeException unconfirmed) {
       return Optional.empty();
     }
-  }
-
-  private static String shellQuoted(String text) {
-    return text.matches("[\\w%+=:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 }

@@ -65,6 +65,7 @@ import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.MemberNames;
 import dev.holdfast.store.support.PauseWait;
 import dev.holdfast.store.support.SharedThreads;
+import dev.holdfast.store.support.ShellWords;
 import dev.holdfast.tck.fixture.ContractDependingOnStore;
 import java.util.Map;
 import java.util.Timer;
@@ -408,6 +409,7 @@ enum ArchitectureRule {
         LeaseTimes.class,
         MemberNames.class,
         SharedThreads.class,
+        ShellWords.class,
         Blocking.class,
         Futures.class);
   }
