@@ -1,6 +1,7 @@
 package dev.holdfast;
 
 import dev.holdfast.LockView.Party;
+import dev.holdfast.store.support.ShellWords;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -72,7 +73,7 @@ public record LockCycle(boolean deadlock, List<Link> links) {
           + HexFormat.of().withPrefix("\\x").formatHex(name.getBytes(StandardCharsets.UTF_8))
           + "'";
     }
-    return name.matches("[\\w:./-]+") ? name : "'" + name.replace("'", "'\\''") + "'";
+    return ShellWords.quote(name);
   }
 
   @Override
