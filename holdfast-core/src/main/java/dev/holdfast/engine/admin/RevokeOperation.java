@@ -94,15 +94,13 @@ final class RevokeOperation {
   }
 
   private void onAnswer(@Nullable RevokeAnswer answer, @Nullable Throwable failure) {
-    if (answer == null) {
-      onFailure(failure);
-    } else if (answer instanceof RevokeAnswer.HoldEnded) {
+    switch (answer) {
+      case null -> onFailure(failure);
       // Only a minimum hold time was keeping the lock held, and the store has removed it.
-      result.complete(RevokeOutcome.RELEASED);
-    } else if (answer instanceof RevokeAnswer.Noted recorded) {
-      onRecorded(recorded);
-    } else {
-      result.complete(timesRecorded == 0 ? RevokeOutcome.NOT_HELD : RevokeOutcome.RELEASED);
+      case RevokeAnswer.HoldEnded _ -> result.complete(RevokeOutcome.RELEASED);
+      case RevokeAnswer.Noted recorded -> onRecorded(recorded);
+      case RevokeAnswer.NotHeld _ ->
+          result.complete(timesRecorded == 0 ? RevokeOutcome.NOT_HELD : RevokeOutcome.RELEASED);
     }
   }
 

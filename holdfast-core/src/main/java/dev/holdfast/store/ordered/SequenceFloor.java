@@ -29,8 +29,6 @@ public abstract class SequenceFloor {
   /** Ends each session record. Release 0.9 refuses to raise tokens while a session lacks it. */
   public static final String SESSION_MARKER = " floor=1";
 
-  private static final String REMEDY = "every client to Holdfast 0.4 or later";
-
   /** A revision at which no entry was created, and a version that was read at or after it. */
   public record Ticket(long revision, FloorValue value) {}
 
