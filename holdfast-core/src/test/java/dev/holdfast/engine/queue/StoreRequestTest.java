@@ -54,11 +54,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests the state transitions of a lock request, against a store whose responses the test controls.
@@ -91,10 +89,10 @@ class StoreRequestTest {
   }
 
   @Test
-  void resentRequestReturnsSameGrant_keepsTheLease() {
+  void heldRequest_isNeverResent() {
     EngineLease lease = acquire();
     time.advance(TTL.multipliedBy(2));
-    assertThat(store.requested).hasSizeGreaterThan(3);
+    assertThat(store.requested).hasSize(1);
     assertThat(lease.held(time.nanos())).isTrue();
     assertThat(store.released).isEmpty();
   }
@@ -223,19 +221,10 @@ class StoreRequestTest {
     assertThat(store.listener.known()).extracting(Known::id).containsExactly(lease.request().id());
   }
 
-  static Stream<RequestAnswer> otherAnswers() {
-    return Stream.of(
-        new RequestAnswer.Granted(new Grant(8, false)),
-        new RequestAnswer.Queued(1, Duration.ofSeconds(1)),
-        new RequestAnswer.Refused());
-  }
-
-  @ParameterizedTest
-  @MethodSource("otherAnswers")
-  void resentRequestReturnsOtherResponse_losesAndReleasesTheLease(RequestAnswer other) {
+  @Test
+  void secondGrant_losesAndReleasesTheLease() {
     EngineLease lease = acquire();
-    store.answer = other;
-    time.advance(TTL.dividedBy(2));
+    store.listener.onGrant(lease.request().id(), lock, new Grant(8, false));
     assertThat(lease.lossReason()).isEqualTo(LossReason.STORE_SAID);
     assertThat(lease.held(time.nanos())).isFalse();
     assertThat(store.released).containsExactly(store.requested.get(0));
@@ -283,12 +272,9 @@ class StoreRequestTest {
           ok ok shrink notHolding             | DONE       | request shrink
           ok ok shrink release fail           | RELEASING  | request shrink release
           ok push shrink queued               | SHRINKING  | request shrink
-          ok ok renew fail backoff            | GRANTED    | request request
-          ok ok renew shrink ok               | SHRINKING  | request request shrink
-          ok ok renew missing ok              | RELEASING  | request request release
           ok ok missing                       | RELEASING  | request release
           ok ok missingOnAttach               | DONE       | request
-          ok ok renew sessionLost ok          | DONE       | request request
+          ok ok sessionLost                   | DONE       | request
           """)
   void eventSequence_leadsToExpectedStateAndCalls(String events, RequestState state, String calls) {
     store.manual = true;

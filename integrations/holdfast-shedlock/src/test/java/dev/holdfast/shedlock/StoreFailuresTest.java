@@ -23,8 +23,6 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A failed call to the store neither runs a job without its lock nor frees that lock early. */
 class StoreFailuresTest {
@@ -89,11 +87,10 @@ class StoreFailuresTest {
     assertThatThrownBy(() -> provider.lock(job())).isSameAs(unavailable);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void minimumHoldThatWasNotStored_isKeptByTheClient(boolean unsupported) {
+  @Test
+  void minimumHoldThatWasNotStored_isKeptByTheClient() {
     SimpleLock lock = provider.lock(job()).orElseThrow();
-    failNext("holdAtLeast", unsupported ? new UnsupportedOperationException() : unavailable);
+    failNext("holdAtLeast", unavailable);
 
     lock.extend(LONG, LONG).orElseThrow().unlock();
 

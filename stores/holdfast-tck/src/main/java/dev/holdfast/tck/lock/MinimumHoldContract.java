@@ -265,7 +265,8 @@ final class MinimumHoldContract {
       assertThat(inspectedHolder.remaining()).isGreaterThan(Duration.ofDays(399));
       assertThat(inspectedHolder.fencingToken()).isEqualTo(lease.fencingToken());
       assertThat(inspectedHolder.party().client()).isEqualTo("client-2");
-      assertThat(inspectedHolder.party().note()).startsWith("report [");
+      assertThat(inspectedHolder.party().note()).isEqualTo("report");
+      assertThat(inspectedHolder.describe()).contains("report [holder gone, minimum hold until ");
     }
     revokeMinimumHold(name, lease.fencingToken());
     next.get().close();
