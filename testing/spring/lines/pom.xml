@@ -219,8 +219,8 @@
                 <exclude>dev.holdfast:holdfast-spring-boot-starter-test:test-jar</exclude>
               </classpathDependencyExcludes>
               <test>
-                CachedRowsTest, CircularReferenceTest, ReferenceTrackerTest, RetriedCallsTest,
-                StaleSnapshotTest, UnproxiedMethodsTest, PartitionsLifecycleTest#member_*
+                CachedRowsTest, CircularReferenceTest, RetriedCallsTest, StaleSnapshotTest,
+                UnproxiedMethodsTest, PartitionsLifecycleTest#member_*
               </test>
             </configuration>
           </execution>

@@ -1,20 +1,19 @@
 package dev.holdfast.spring.bytecode;
 
-import java.io.IOException;
-import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.lang.classfile.Annotation;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.attribute.RuntimeVisibleAnnotationsAttribute;
 import java.lang.reflect.InvocationHandler;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.springframework.asm.AnnotationVisitor;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.SpringAsmInfo;
+import org.springframework.cglib.core.DefaultGeneratorStrategy;
 import org.springframework.cglib.proxy.Enhancer;
 import org.springframework.cglib.proxy.Factory;
 import org.springframework.cglib.proxy.MethodInterceptor;
 import org.springframework.objenesis.SpringObjenesis;
-import org.springframework.util.ClassUtils;
 
 /**
  * A class proxy that repeats its class's annotations, which post-processors may read from {@code
@@ -34,6 +33,7 @@ public final class AnnotatedSubclass extends Enhancer {
     setSuperclass(type);
     setInterfaces(Stream.of(interfaces).filter(it -> it != Factory.class).toArray(Class<?>[]::new));
     setCallbackType(MethodInterceptor.class);
+    setStrategy(generator -> annotate(DefaultGeneratorStrategy.INSTANCE.generate(generator)));
     Class<?> generated = createClass();
     Factory instance = (Factory) new SpringObjenesis().newInstance(generated);
     MethodInterceptor callback = (self, method, args, _) -> handler.invoke(self, method, args);
@@ -47,20 +47,22 @@ public final class AnnotatedSubclass extends Enhancer {
     // None is called, so private ones will do.
   }
 
-  @Override
-  public void generateClass(ClassVisitor subclass) throws Exception {
-    super.generateClass(subclass);
-    ClassVisitor copier =
-        new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-          @Override
-          public @Nullable AnnotationVisitor visitAnnotation(String name, boolean visible) {
-            return name.startsWith("Lkotlin/") ? null : subclass.visitAnnotation(name, visible);
-          }
-        };
-    try (InputStream bytes = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
-      new ClassReader(bytes).accept(copier, ClassReader.SKIP_CODE);
-    } catch (IOException | IllegalArgumentException unreadable) {
+  private byte[] annotate(byte[] subclass) {
+    try {
+      ClassModel original = ClassFiles.read(type, ClassFiles.internalName(type));
+      if (original != null) {
+        List<Annotation> annotations =
+            ClassFiles.annotations(original).stream()
+                .filter(it -> !it.className().stringValue().startsWith("Lkotlin/"))
+                .toList();
+        var attribute = RuntimeVisibleAnnotationsAttribute.of(annotations);
+        ClassFile files = ClassFile.of();
+        return files.transformClass(
+            files.parse(subclass), ClassTransform.endHandler(it -> it.with(attribute)));
+      }
+    } catch (UncheckedIOException | IllegalArgumentException unreadable) {
       // SelfCalls reports that, and the locks work without the annotations.
     }
+    return subclass;
   }
 }

@@ -1,31 +1,21 @@
 package dev.holdfast.spring.bytecode;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.lang.reflect.Constructor;
+import dev.holdfast.spring.bytecode.ThisFlow.Use;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.Opcode;
 import java.lang.reflect.Executable;
-import java.lang.reflect.Method;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.springframework.asm.AnnotationVisitor;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.Handle;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 
 /**
  * Finds what one Kotlin function calls on its own {@code this}. The compiler moves code into static
@@ -58,138 +48,104 @@ public final class CallsOnThis {
   /** Its subclasses call a suspended function again, to resume it. */
   private static final String CONTINUATION = "kotlin/coroutines/jvm/internal/ContinuationImpl";
 
-  private final Function<String, @Nullable ClassReader> classFiles;
+  private final Function<String, @Nullable ClassModel> classFiles;
   private final List<Call> calls = new ArrayList<>();
   private final Set<String> fields = new HashSet<>();
-  private final Set<Code> seen = new HashSet<>();
-  private final Queue<Code> pending = new ArrayDeque<>();
+  private final List<Code> found = new ArrayList<>();
 
-  private CallsOnThis(Function<String, @Nullable ClassReader> classFiles) {
+  private CallsOnThis(Function<String, @Nullable ClassModel> classFiles) {
     this.classFiles = classFiles;
   }
 
   /** Returns the search for one class's functions, which reads each class file once. */
   public static Function<Executable, List<Call>> in(Class<?> type) {
-    Map<String, ClassReader> files = new HashMap<>();
-    return function -> of(function, name -> files.computeIfAbsent(name, it -> read(type, it)));
+    Map<String, ClassModel> files = new HashMap<>();
+    return function ->
+        new CallsOnThis(name -> files.computeIfAbsent(name, _ -> ClassFiles.read(type, name)))
+            .search(function);
   }
 
   /** In a static method, the first parameter counts as {@code this}. */
-  private static List<Call> of(Executable function, Function<String, @Nullable ClassReader> files) {
-    String signature =
-        function instanceof Method method
-            ? SelfCalls.signature(method)
-            : "<init>" + Type.getConstructorDescriptor((Constructor<?>) function);
+  private List<Call> search(Executable function) {
     BitSet receiver = new BitSet();
     receiver.set(0);
-    CallsOnThis search = new CallsOnThis(files);
-    search.follow(Type.getInternalName(function.getDeclaringClass()), signature, receiver);
-    while (!search.pending.isEmpty()) {
-      search.scan(search.pending.remove());
+    String owner = ClassFiles.internalName(function.getDeclaringClass());
+    follow(owner, SelfCalls.signature(function), receiver);
+    // The list grows meanwhile.
+    for (int i = 0; i < found.size(); i++) {
+      scan(found.get(i));
     }
-    return search.calls;
-  }
-
-  /** Reads a class file through the loader of {@code context}; null if that has none. */
-  static @Nullable ClassReader read(Class<?> context, String internalName) {
-    try (InputStream bytes = context.getResourceAsStream("/" + internalName + ".class")) {
-      return bytes == null ? null : new ClassReader(bytes);
-    } catch (IOException failure) {
-      throw new UncheckedIOException(failure);
-    }
+    return calls;
   }
 
   private void follow(String owner, @Nullable String signature, BitSet parameters) {
     Code code = new Code(owner, signature, parameters);
-    if (!LIBRARY.matcher(owner).matches() && seen.add(code)) {
-      pending.add(code);
+    if (!LIBRARY.matcher(owner).matches() && !found.contains(code)) {
+      found.add(code);
     }
   }
 
   private void scan(Code code) {
-    ClassReader file = classFiles.apply(code.owner());
-    if (file != null && !CONTINUATION.equals(file.getSuperName())) {
-      ClassScanner scanner = new ClassScanner(code);
-      file.accept(scanner, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
-      if (!scanner.declaresMethod && code.signature() != null) {
-        follow(file.getSuperName(), code.signature(), code.parameters());
+    ClassModel file = classFiles.apply(code.owner());
+    String parent = file == null ? "" : file.superclass().orElseThrow().asInternalName();
+    if (file == null || parent.equals(CONTINUATION)) {
+      return;
+    }
+    List<MethodModel> methods =
+        file.methods().stream()
+            .filter(
+                it -> code.signature() == null || ClassFiles.signature(it).equals(code.signature()))
+            .toList();
+    if (methods.isEmpty() && code.signature() != null) {
+      follow(parent, code.signature(), code.parameters());
+    } else if (ClassFiles.annotations(file).stream()
+        .anyMatch(it -> it.className().equalsString("Lkotlin/Metadata;"))) {
+      methods.forEach(it -> it.code().ifPresent(body -> scan(code, body)));
+    }
+  }
+
+  private void scan(Code code, CodeModel body) {
+    String caller = body.parent().orElseThrow().methodName().stringValue();
+    // Only what another object captures counts. The bean's own fields may be injected later.
+    boolean captures = caller.equals("<init>") && !code.parameters().get(0);
+    ThisFlow flow =
+        new ThisFlow(
+            body,
+            code.parameters(),
+            it -> fields.contains(it.owner().asInternalName() + "." + it.name().stringValue()));
+    for (Use use : flow.uses()) {
+      if (use.opcode() == Opcode.PUTFIELD) {
+        if (captures && use.slots().get(1)) {
+          capture(use.owner(), use.name());
+        }
+      } else if (use.owner().startsWith("kotlin/jvm/internal/") && use.name().equals("<init>")) {
+        if (captures && !use.slots().isEmpty()) {
+          // A reference such as this::buy keeps its receiver in an inherited field.
+          capture(code.owner(), "receiver");
+        }
+      } else if (!use.slots().isEmpty()) {
+        onCall(caller, use);
       }
     }
   }
 
-  private final class ClassScanner extends ClassVisitor {
-    private final Code code;
-    private boolean isKotlin;
-    private boolean declaresMethod;
-
-    ClassScanner(Code code) {
-      super(SpringAsmInfo.ASM_VERSION);
-      this.code = code;
-    }
-
-    @Override
-    public @Nullable AnnotationVisitor visitAnnotation(String descriptor, boolean visible) {
-      isKotlin |= descriptor.equals("Lkotlin/Metadata;");
-      return null;
-    }
-
-    @Override
-    public @Nullable MethodVisitor visitMethod(
-        int access,
-        String name,
-        String descriptor,
-        @Nullable String genericSignature,
-        String @Nullable [] exceptions) {
-      boolean matches = code.signature() == null || code.signature().equals(name + descriptor);
-      declaresMethod |= matches;
-      return matches && isKotlin ? new MethodScanner(code, name) : null;
-    }
+  private void capture(String owner, String field) {
+    fields.add(owner + "." + field);
+    follow(owner, null, new BitSet());
   }
 
-  private final class MethodScanner extends ReferenceTracker {
-    private final Code code;
-    private final String name;
-
-    MethodScanner(Code code, String name) {
-      super(code.parameters());
-      this.code = code;
-      this.name = name;
+  private void onCall(String caller, Use call) {
+    String descriptor = call.member().type().stringValue();
+    if (call.isOnThis()) {
+      calls.add(new Call(caller, call.name(), descriptor, call.opcode() == Opcode.INVOKESPECIAL));
+    } else if (call.slots().get(0) && call.owner().endsWith("$DefaultImpls")) {
+      // Before Kotlin 2.2, the body of an interface's function is a static method.
+      String withoutReceiver = "(" + descriptor.substring(descriptor.indexOf(';') + 1);
+      calls.add(new Call(caller, call.name(), withoutReceiver, true));
     }
-
-    @Override
-    void onCall(Handle callee, BitSet parameters) {
-      String owner = callee.getOwner();
-      String descriptor = callee.getDesc();
-      boolean onThis = parameters.get(0) && callee.getTag() != Opcodes.H_INVOKESTATIC;
-      if (onThis) {
-        boolean isSuper = callee.getTag() == Opcodes.H_INVOKESPECIAL;
-        calls.add(new Call(name, callee.getName(), descriptor, isSuper));
-      } else if (parameters.get(0) && owner.endsWith("$DefaultImpls")) {
-        // Before Kotlin 2.2, the body of an interface's function is a static method.
-        String withoutReceiver = "(" + descriptor.substring(descriptor.indexOf(';') + 1);
-        calls.add(new Call(name, callee.getName(), withoutReceiver, true));
-      } else if (owner.startsWith("kotlin/jvm/internal/") && callee.getName().equals("<init>")) {
-        // A reference such as this::buy keeps its receiver in an inherited field.
-        onFieldStore(code.owner(), "receiver");
-      }
-      // The object's own functions get a search of their own.
-      if (!onThis || parameters.cardinality() > 1) {
-        follow(owner, callee.getName() + descriptor, parameters);
-      }
-    }
-
-    /** Only what another object captures counts. The bean's own fields may be injected later. */
-    @Override
-    void onFieldStore(String owner, String field) {
-      if (name.equals("<init>") && !code.parameters().get(0)) {
-        fields.add(owner + "." + field);
-        follow(owner, null, new BitSet());
-      }
-    }
-
-    @Override
-    boolean isInField(String owner, String field) {
-      return fields.contains(owner + "." + field);
+    // The object's own functions get a search of their own.
+    if (!call.isOnThis() || call.slots().cardinality() > 1) {
+      follow(call.owner(), call.signature(), call.slots());
     }
   }
 }

@@ -1,18 +1,19 @@
 package dev.holdfast.spring.bytecode;
 
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.instruction.BranchInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LoadInstruction;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.Label;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 import org.springframework.core.KotlinDetector;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -43,25 +44,15 @@ public final class KotlinBridge {
   /** Reads a bridge method; null if it has no class file, or does not call its own object. */
   public static @Nullable KotlinBridge of(Method bridge) {
     Class<?> type = bridge.getDeclaringClass();
-    ClassReader file = CallsOnThis.read(type, Type.getInternalName(type));
-    if (file == null) {
-      return null;
-    }
-    String wanted = SelfCalls.signature(bridge);
+    ClassModel file = ClassFiles.read(type, ClassFiles.internalName(type));
     Reader reader = new Reader(bridge);
-    file.accept(
-        new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-          @Override
-          public @Nullable MethodVisitor visitMethod(
-              int access,
-              String name,
-              String descriptor,
-              @Nullable String signature,
-              String @Nullable [] exceptions) {
-            return wanted.equals(name + descriptor) ? reader : null;
-          }
-        },
-        ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
+    if (file != null) {
+      file.methods().stream()
+          .filter(it -> ClassFiles.signature(it).equals(SelfCalls.signature(bridge)))
+          .flatMap(it -> it.code().stream())
+          .flatMap(CodeModel::elementStream)
+          .forEach(reader::read);
+    }
     return reader.function == null ? null : new KotlinBridge(reader.function, reader);
   }
 
@@ -98,7 +89,7 @@ public final class KotlinBridge {
         : ReflectionUtils.invokeMethod(boxer, null, new @Nullable Object[] {result});
   }
 
-  private static final class Reader extends MethodVisitor {
+  private static final class Reader {
     private final Method bridge;
     private final Map<Integer, Method> unboxers = new HashMap<>();
     private @Nullable Method function;
@@ -109,36 +100,39 @@ public final class KotlinBridge {
     private int parameter;
 
     Reader(Method bridge) {
-      super(SpringAsmInfo.ASM_VERSION);
       this.bridge = bridge;
     }
 
-    @Override
-    public void visitVarInsn(int opcode, int slot) {
-      Type[] types = Type.getArgumentTypes(bridge);
-      parameter = 0;
-      // Slot 0 has this. A long or a double takes two slots.
-      for (int next = 1; next < slot && parameter < types.length; parameter++) {
-        next += types[parameter].getSize();
+    void read(CodeElement element) {
+      switch (element) {
+        case LoadInstruction it -> load(it.slot());
+        // After the call, only the test of a nullable result jumps.
+        case BranchInstruction _ -> boxesNull &= function == null;
+        case InvokeInstruction it -> invoke(it);
+        default -> {}
       }
     }
 
-    @Override
-    public void visitJumpInsn(int opcode, Label label) {
-      // After the call, only the test of a nullable result jumps.
-      boxesNull &= function == null;
+    private void load(int slot) {
+      Class<?>[] types = bridge.getParameterTypes();
+      parameter = 0;
+      // Slot 0 has this. A long or a double takes two slots.
+      for (int next = 1; next < slot && parameter < types.length; parameter++) {
+        next += TypeKind.from(types[parameter]).slotSize();
+      }
     }
 
-    @Override
-    public void visitMethodInsn(
-        int opcode, String owner, String name, String descriptor, boolean isInterface) {
+    private void invoke(InvokeInstruction call) {
       Class<?> type = bridge.getDeclaringClass();
-      if (name.equals("unbox-impl") && function == null) {
-        unboxers.put(parameter, converter(owner, name + descriptor));
-      } else if (name.equals("box-impl") && function != null) {
-        boxer = converter(owner, name + descriptor);
-      } else if (opcode == Opcodes.INVOKESPECIAL || owner.equals(Type.getInternalName(type))) {
-        function = find(type, name + descriptor);
+      String owner = call.owner().asInternalName();
+      String signature = call.name().stringValue() + call.type().stringValue();
+      if (call.name().equalsString("unbox-impl") && function == null) {
+        unboxers.put(parameter, converter(owner, signature));
+      } else if (call.name().equalsString("box-impl") && function != null) {
+        boxer = converter(owner, signature);
+      } else if (call.opcode() == Opcode.INVOKESPECIAL
+          || owner.equals(ClassFiles.internalName(type))) {
+        function = find(type, signature);
       }
     }
 

@@ -1,42 +1,43 @@
 package dev.holdfast.spring.bytecode;
 
-import dev.holdfast.spring.bytecode.ThisFlow.Site;
+import dev.holdfast.spring.bytecode.ThisFlow.Use;
 import dev.holdfast.spring.report.Warning;
-import java.io.IOException;
-import java.io.InputStream;
+import java.lang.classfile.Attributes;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.constantpool.Utf8Entry;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.AccessFlag;
+import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.FieldVisitor;
-import org.springframework.asm.Handle;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Scans bytecode for self-invocations of {@code @Locked} methods, which bypass the proxy. It lists
- * the calls on the bean's class, and reports those whose receiver may be the bean itself.
+ * Scans bytecode for self-invocations of {@code @Locked} methods, which bypass the proxy. A report
+ * can stop the application, so the receiver must be {@code this} on every path.
  */
 public final class SelfCalls {
 
-  /** A call on the bean's class. */
-  private record Candidate(String caller, String callee, Site site, boolean isSuper) {}
+  /** A call of an annotated method on the bean's class. */
+  private record Candidate(MethodModel caller, Use call) {}
 
   private final Set<String> signatures;
   private final BiConsumer<Warning, String> report;
   private final Class<?> beanType;
-  private final Set<String> hierarchy = new HashSet<>();
-  private final List<ClassReader> files = new ArrayList<>();
+  private final Set<Class<?>> hierarchy = new HashSet<>();
+  private final Set<String> calledOnThis = new HashSet<>();
   private final List<Candidate> candidates = new ArrayList<>();
 
   /**
@@ -64,8 +65,11 @@ public final class SelfCalls {
         || type.getName().matches(".*\\$(\\$|MockitoMock|ByteBuddy).*");
   }
 
-  public static String signature(Method method) {
-    return method.getName() + Type.getMethodDescriptor(method);
+  /** Returns the name and the descriptor. */
+  public static String signature(Executable function) {
+    Class<?> result = function instanceof Method method ? method.getReturnType() : void.class;
+    return (function instanceof Method ? function.getName() : "<init>")
+        + MethodType.methodType(result, function.getParameterTypes()).descriptorString();
   }
 
   public static String describe(String caller, String callee) {
@@ -76,31 +80,46 @@ public final class SelfCalls {
    * Scans the class files of the class, its supertypes and their inner classes.
    *
    * @param proxy the bean as its callers see it; null if it does not exist yet
-   * @return the names of the methods that call an annotated one through the proxy
+   * @return the names of the methods that may call an annotated one through the proxy
    */
   public Set<String> scan(@Nullable Object proxy) {
     scanHierarchy(beanType);
-    if (candidates.isEmpty()) {
-      return Set.of();
-    }
-    ThisFlow flow = new ThisFlow(hierarchy, files, proxy);
     Set<String> reported = new HashSet<>();
     Set<String> throughProxy = new HashSet<>();
-    for (Candidate call : candidates) {
-      String description = describe(call.caller(), call.callee());
-      if (!call.isSuper() && !flow.mayBeOnThis(call.site())) {
-        throughProxy.add(call.caller());
-      } else if (reported.add(description)) {
-        report.accept(Warning.SELF_INVOCATION, description);
+    for (Candidate candidate : candidates) {
+      Use call = candidate.call();
+      String caller = candidate.caller().methodName().stringValue();
+      boolean isVirtual = call.opcode() != Opcode.INVOKESPECIAL;
+      if (!call.isOnThis()
+          || (isVirtual && AopUtils.isCglibProxy(proxy) && runsOnProxy(candidate.caller()))) {
+        throughProxy.add(caller);
+      } else if (reported.add(describe(caller, call.name()))) {
+        report.accept(Warning.SELF_INVOCATION, describe(caller, call.name()));
       }
     }
     return Set.copyOf(throughProxy);
   }
 
+  /**
+   * A class-based proxy cannot forward a final method, so there {@code this} is the proxy. {@code
+   * QuartzJobBean.execute} reaches {@code executeInternal} in this way. But Spring calls setters,
+   * annotated methods and lifecycle methods, which have no parameters, on the bean itself.
+   */
+  private boolean runsOnProxy(MethodModel method) {
+    String signature = ClassFiles.signature(method);
+    String owner = method.parent().orElseThrow().thisClass().asInternalName();
+    return hierarchy.stream().map(ClassFiles::internalName).anyMatch(owner::equals)
+        && method.flags().has(AccessFlag.PUBLIC)
+        && method.flags().has(AccessFlag.FINAL)
+        && !signature.matches("set.*|.*\\(\\).*")
+        && ClassFiles.annotations(method).isEmpty()
+        && !calledOnThis.contains(signature);
+  }
+
   private void scanHierarchy(@Nullable Class<?> type) {
-    if (type != null && type != Object.class && hierarchy.add(Type.getInternalName(type))) {
+    if (type != null && type != Object.class && hierarchy.add(type)) {
       if (!isGenerated(type)) {
-        new CallScanner(type, Type.getInternalName(type)).scan();
+        scanFile(type, ClassFiles.internalName(type));
       }
       scanHierarchy(type.getSuperclass());
       for (Class<?> implemented : type.getInterfaces()) {
@@ -113,115 +132,69 @@ public final class SelfCalls {
     }
   }
 
-  /** Reads one class file: that of a type, or of a class nested in it. */
-  private final class CallScanner extends ClassVisitor {
-
-    private final Class<?> type;
-    private final String typeName;
-    private final String scannedClassName;
-    private final List<String> nestedClassNames = new ArrayList<>();
-    private boolean canReachBeanInstance;
-
-    CallScanner(Class<?> type, String scannedClassName) {
-      super(SpringAsmInfo.ASM_VERSION);
-      this.type = type;
-      this.typeName = Type.getInternalName(type);
-      this.scannedClassName = scannedClassName;
-      this.canReachBeanInstance = scannedClassName.equals(typeName);
+  /** Reads the file of a type, or of a class nested in it. */
+  private void scanFile(Class<?> type, String name) {
+    boolean isNested = !name.equals(ClassFiles.internalName(type));
+    List<String> innerClasses = new ArrayList<>();
+    String unreadable = null;
+    try {
+      ClassModel file = ClassFiles.read(type, name);
+      if (file == null) {
+        // A nested class that is missing beside its outer class cannot be loaded either.
+        unreadable = isNested ? null : "its class loader does not provide the file";
+      } else if (!isNested || file.fields().stream().anyMatch(it -> isOuter(it.fieldName()))) {
+        file.methods().forEach(it -> it.code().ifPresent(code -> scanCode(type, name, code)));
+        file.findAttribute(Attributes.innerClasses()).stream()
+            .flatMap(it -> it.classes().stream())
+            .map(it -> it.innerClass().asInternalName())
+            .filter(it -> it.startsWith(name) && it.lastIndexOf('$') == name.length())
+            .forEach(innerClasses::add);
+      }
+    } catch (RuntimeException failure) {
+      unreadable = failure.toString();
     }
-
-    void scan() {
-      String unreadable = null;
-      try (InputStream bytes = type.getResourceAsStream("/" + scannedClassName + ".class")) {
-        if (bytes != null) {
-          ClassReader file = new ClassReader(bytes);
-          file.accept(this, ClassReader.SKIP_FRAMES);
-          files.add(file);
-        } else if (scannedClassName.equals(typeName)) {
-          // A nested class that is missing beside its outer class cannot be loaded either.
-          unreadable = "its class loader does not provide the file";
-        }
-      } catch (IOException | RuntimeException failure) {
-        unreadable = failure.toString();
-      }
-      if (unreadable != null) {
-        String name = scannedClassName.replace('/', '.');
-        report.accept(Warning.UNREADABLE_CLASS, name + " (" + unreadable + ")");
-      }
-      if (canReachBeanInstance) {
-        nestedClassNames.forEach(name -> new CallScanner(type, name).scan());
-      }
+    if (unreadable != null) {
+      report.accept(Warning.UNREADABLE_CLASS, name.replace('/', '.') + " (" + unreadable + ")");
     }
+    innerClasses.forEach(it -> scanFile(type, it));
+  }
 
-    @Override
-    public void visitInnerClass(
-        String name, @Nullable String outer, @Nullable String simple, int access) {
-      if (name.startsWith(scannedClassName) && name.lastIndexOf('$') == scannedClassName.length()) {
-        nestedClassNames.add(name);
-      }
+  private static boolean isOuter(Utf8Entry field) {
+    return field.stringValue().startsWith("this$");
+  }
+
+  private void scanCode(Class<?> type, String className, CodeModel code) {
+    MethodModel method = code.parent().orElseThrow();
+    // A bridge only forwards to the overriding method.
+    if (method.flags().has(AccessFlag.BRIDGE) || method.flags().has(AccessFlag.STATIC)) {
+      return;
     }
-
-    @Override
-    public @Nullable FieldVisitor visitField(
-        int access,
-        String name,
-        String descriptor,
-        @Nullable String signature,
-        @Nullable Object value) {
-      canReachBeanInstance |= name.startsWith("this$");
-      return null;
-    }
-
-    @Override
-    public @Nullable MethodVisitor visitMethod(
-        int access,
-        String caller,
-        String descriptor,
-        @Nullable String signature,
-        String @Nullable [] exceptions) {
-      if (!canReachBeanInstance || (access & (Opcodes.ACC_BRIDGE | Opcodes.ACC_STATIC)) != 0) {
-        // Skip bridge methods, which only forward to the overriding method. Also skip static
-        // methods and static nested classes, which have no reference to the bean.
-        return null;
+    String typeName = ClassFiles.internalName(type);
+    String descriptor = type.descriptorString();
+    String caller = ClassFiles.signature(method);
+    boolean isNested = !className.equals(typeName);
+    BitSet parameters = new BitSet();
+    parameters.set(0, !isNested);
+    // An inner class's constructor first takes the outer object.
+    parameters.set(1, isNested && caller.startsWith("<init>(" + descriptor));
+    ThisFlow flow =
+        new ThisFlow(
+            code,
+            parameters,
+            it -> isNested && isOuter(it.name()) && it.type().equalsString(descriptor));
+    for (Use call : flow.uses()) {
+      if (call.isOnThis()) {
+        calledOnThis.add(call.signature());
       }
-      return new MethodVisitor(SpringAsmInfo.ASM_VERSION) {
-        @Override
-        public void visitMethodInsn(
-            int opcode, String callOwner, String name, String callDescriptor, boolean isInterface) {
-          // A super call from an override of the same method is not a self-invocation, because the
-          // call to the override has already passed through the proxy.
-          boolean onSelf =
-              opcode == Opcodes.INVOKESPECIAL
-                  ? scannedClassName.equals(typeName)
-                      && !caller.startsWith("lambda$" + name + "$")
-                      && !(caller.equals(name) && signatures.contains(caller + descriptor))
-                  : opcode != Opcodes.INVOKESTATIC && callOwner.equals(typeName);
-          if (onSelf && signatures.contains(name + callDescriptor)) {
-            add(name, callDescriptor, /* isSuper= */ opcode == Opcodes.INVOKESPECIAL);
-          }
-        }
-
-        @Override
-        public void visitInvokeDynamicInsn(
-            String name, String callDescriptor, Handle bootstrap, Object... arguments) {
-          for (Object argument : arguments) {
-            // A reference such as this::name.
-            if (argument instanceof Handle handle
-                && (handle.getTag() == Opcodes.H_INVOKEVIRTUAL
-                    || handle.getTag() == Opcodes.H_INVOKEINTERFACE)
-                && handle.getOwner().equals(typeName)
-                && signatures.contains(handle.getName() + handle.getDesc())) {
-              add(handle.getName(), handle.getDesc(), /* isSuper= */ false);
-            }
-          }
-        }
-
-        private void add(String callee, String calleeDescriptor, boolean isSuper) {
-          Site site =
-              new Site(scannedClassName, caller + descriptor, typeName, callee + calleeDescriptor);
-          candidates.add(new Candidate(caller, callee, site, isSuper));
-        }
-      };
+      // An override that calls super has already passed through the proxy.
+      boolean mayBypass =
+          call.opcode() == Opcode.INVOKESPECIAL
+              ? !caller.startsWith("lambda$" + call.name() + "$")
+                  && !(caller.startsWith(call.name() + "(") && signatures.contains(caller))
+              : call.opcode() != Opcode.INVOKESTATIC && call.owner().equals(typeName);
+      if (mayBypass && signatures.contains(call.signature())) {
+        candidates.add(new Candidate(method, call));
+      }
     }
   }
 }

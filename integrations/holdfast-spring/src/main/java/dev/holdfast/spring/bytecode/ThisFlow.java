@@ -1,284 +1,294 @@
 package dev.holdfast.spring.bytecode;
 
-import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
-import java.util.ArrayList;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.Instruction;
+import java.lang.classfile.Label;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.attribute.CodeAttribute;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.MethodHandleEntry;
+import java.lang.classfile.instruction.ArrayLoadInstruction;
+import java.lang.classfile.instruction.ArrayStoreInstruction;
+import java.lang.classfile.instruction.BranchInstruction;
+import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.classfile.instruction.ConvertInstruction;
+import java.lang.classfile.instruction.DiscontinuedInstruction;
+import java.lang.classfile.instruction.ExceptionCatch;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.LoadInstruction;
+import java.lang.classfile.instruction.LookupSwitchInstruction;
+import java.lang.classfile.instruction.NewMultiArrayInstruction;
+import java.lang.classfile.instruction.OperatorInstruction;
+import java.lang.classfile.instruction.ReturnInstruction;
+import java.lang.classfile.instruction.StoreInstruction;
+import java.lang.classfile.instruction.SwitchCase;
+import java.lang.classfile.instruction.TableSwitchInstruction;
+import java.lang.classfile.instruction.ThrowInstruction;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.invoke.MethodHandleInfo;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.regex.Pattern;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.framework.AopProxyUtils;
-import org.springframework.aop.support.AopUtils;
-import org.springframework.asm.AnnotationVisitor;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.Handle;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
-import org.springframework.util.ReflectionUtils;
 
 /**
- * Finds the calls whose receiver may be a bean itself, rather than its proxy. It follows {@code
- * this} through the variables, fields, parameters and results of the bean's classes, and reads them
- * again until it learns nothing new. Other classes are not read: one that may keep the bean may
- * also return it, or pass it to a lambda. Confined to one thread.
+ * Follows {@code this} through one method's variables and operand stack. Where branches meet, a
+ * slot has it only if it does in all of them. As in the JVM, a long or a double takes two slots.
+ * Confined to one thread.
  */
 final class ThisFlow {
 
-  /** A call or a method reference. Both methods are given as name and descriptor. */
-  record Site(String callerClass, String caller, String calleeClass, String callee) {}
-
   /**
-   * Stands for arrays, collections and the JDK's functions, which hand their elements to each
-   * other.
-   */
-  private static final String CONTAINERS = "java/util/";
-
-  /** These classes only check or print their arguments. */
-  private static final Pattern KEEPS_NOTHING =
-      Pattern.compile("java/lang/String.*|java/util/Objects|kotlin/.*/Intrinsics|.*Log(ger)?");
-
-  private final Set<String> hierarchy;
-  private final Set<String> ownClasses = new HashSet<>();
-  private final @Nullable Object proxy;
-
-  // Members are known without their class, because code names an inherited one by any subclass.
-  private final Set<String> fields = new HashSet<>();
-  private final Set<String> returning = new HashSet<>();
-  private final Map<String, BitSet> parameters = new HashMap<>();
-
-  private final Set<String> keepers = new HashSet<>();
-  private final Map<String, Map<Integer, BitSet>> loops = new HashMap<>();
-  private final Set<Site> sites = new HashSet<>();
-  private boolean passedOn;
-  private boolean changed;
-
-  /**
-   * Reads the files.
+   * A call, a lambda, a method reference, or a store in an object's field.
    *
-   * @param hierarchy the internal names of the bean's class and its supertypes
-   * @param files those types and their nested classes
-   * @param proxy the bean as its callers see it; null if it does not exist yet
+   * @param slots the operands that have {@code this}, beginning with any receiver
    */
-  ThisFlow(Set<String> hierarchy, List<ClassReader> files, @Nullable Object proxy) {
-    this.hierarchy = hierarchy;
-    this.proxy = proxy;
-    files.forEach(it -> ownClasses.add(it.getClassName()));
-    // The sets only grow, so this ends.
-    do {
-      changed = false;
-      files.forEach(this::scan);
-    } while (changed);
-  }
-
-  boolean mayBeOnThis(Site site) {
-    return sites.contains(site);
-  }
-
-  private void scan(ClassReader file) {
-    file.accept(
-        new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-          @Override
-          public MethodVisitor visitMethod(
-              int access,
-              String name,
-              String descriptor,
-              @Nullable String signature,
-              String @Nullable [] exceptions) {
-            return new MethodScanner(file.getClassName(), access, name + descriptor);
-          }
-        },
-        ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
-  }
-
-  private BitSet slotsAtEntry(String owner, int access, String method) {
-    BitSet slots = (BitSet) parameters.getOrDefault(method, new BitSet()).clone();
-    if (!Modifier.isStatic(access)) {
-      slots.set(0, hierarchy.contains(owner) && (slots.get(0) || !runsOnProxy(access, method)));
+  record Use(Opcode opcode, MemberRefEntry member, BitSet slots) {
+    String owner() {
+      return member.owner().asInternalName();
     }
-    return slots;
+
+    String name() {
+      return member.name().stringValue();
+    }
+
+    String signature() {
+      return name() + member.type().stringValue();
+    }
+
+    boolean isOnThis() {
+      return slots.get(0) && opcode != Opcode.INVOKESTATIC;
+    }
   }
+
+  /** The variables, followed by the stack, which ends before {@code top}. */
+  private record Frame(BitSet slots, int top) {}
+
+  private final List<CodeElement> code;
+  private final int variables;
+  private final boolean isCoroutine;
+  private final Predicate<FieldInstruction> fields;
+  private final Map<Label, Integer> positions = new HashMap<>();
+  private final Map<Integer, Frame> frames = new HashMap<>();
+  private final Map<Integer, Use> uses = new TreeMap<>();
+  private final BitSet pending = new BitSet();
+  private int position;
+  private BitSet slots;
+  private int top;
 
   /**
-   * A class-based proxy cannot forward a final method, so there {@code this} is the proxy. {@code
-   * QuartzJobBean.execute} reaches {@code executeInternal} in this way. But Spring calls setters
-   * and lifecycle methods, which have no parameters, on the bean itself. So may its other users.
+   * Reads the code.
+   *
+   * @param parameters the slots that have {@code this} at the start
+   * @param fields tells which fields have it
    */
-  private boolean runsOnProxy(int access, String method) {
-    return AopUtils.isCglibProxy(proxy)
-        && Modifier.isPublic(access)
-        && Modifier.isFinal(access)
-        && !method.startsWith("set")
-        && !method.contains("()")
-        && !passedOn;
-  }
-
-  private boolean hasProxy(String fieldName) {
-    Object bean = proxy == null ? null : AopProxyUtils.getSingletonTarget(proxy);
-    Field field = bean == null ? null : ReflectionUtils.findField(bean.getClass(), fieldName);
-    return field != null
-        && field.trySetAccessible()
-        && AopUtils.isAopProxy(ReflectionUtils.getField(field, bean));
-  }
-
-  private static String keeperOf(String type) {
-    return isContainer(type) ? CONTAINERS : type;
-  }
-
-  private static boolean isContainer(String type) {
-    return type.startsWith(CONTAINERS) || type.startsWith("kotlin/collections/");
-  }
-
-  private static boolean returnsObject(String descriptor) {
-    return Type.getReturnType(descriptor).getSort() >= Type.ARRAY;
-  }
-
-  /** A helper that returns an object, such as {@code getAopProxy(this)}, is no keeper. */
-  private void passOn(Handle callee) {
-    String type = callee.getOwner();
-    // Any lambda may implement an interface.
-    boolean isRead = ownClasses.contains(type) && !callee.isInterface();
-    if (!isRead && !KEEPS_NOTHING.matcher(type).matches()) {
-      changed |= !passedOn;
-      passedOn = true;
-      if (isContainer(type) || !returnsObject(callee.getDesc())) {
-        changed |= keepers.add(keeperOf(type));
+  ThisFlow(CodeModel method, BitSet parameters, Predicate<FieldInstruction> fields) {
+    this.fields = fields;
+    code = method.elementList();
+    variables = ((CodeAttribute) method).maxLocals();
+    isCoroutine =
+        ClassFiles.signature(method.parent().orElseThrow())
+            .matches("invokeSuspend\\(.*|.*Lkotlin/coroutines/Continuation;\\).*");
+    for (int i = 0; i < code.size(); i++) {
+      if (code.get(i) instanceof LabelTarget target) {
+        positions.put(target.label(), i);
       }
     }
-  }
-
-  private final class MethodScanner extends ReferenceTracker {
-    private final String owner;
-    private final String method;
-    private final boolean isOfBean;
-
-    /** The slots of the current call that have the bean. */
-    private BitSet operands = new BitSet();
-
-    MethodScanner(String owner, int access, String method) {
-      super(
-          slotsAtEntry(owner, access, method),
-          loops.computeIfAbsent(owner + "." + method, absent -> new HashMap<>()));
-      this.owner = owner;
-      this.method = method;
-      this.isOfBean = hierarchy.contains(owner) && !Modifier.isStatic(access);
-    }
-
-    /** Spring may call an annotated method on the bean itself, as for {@code @Autowired}. */
-    @Override
-    public @Nullable AnnotationVisitor visitAnnotation(String descriptor, boolean visible) {
-      if (visible && isOfBean) {
-        markVariable(0);
-      }
-      return null;
-    }
-
-    @Override
-    void onCall(Handle callee, BitSet slots) {
-      operands = slots;
-      String signature = callee.getName() + callee.getDesc();
-      boolean isStatic = callee.getTag() == H_INVOKESTATIC;
-      if (slots.get(0) && !isStatic && callee.getTag() != H_INVOKESPECIAL) {
-        sites.add(new Site(owner, method, callee.getOwner(), signature));
-      }
-      BitSet known = parameters.computeIfAbsent(signature, absent -> new BitSet());
-      int before = known.cardinality();
-      known.or(slots);
-      changed |= known.cardinality() > before;
-      if (slots.length() > (isStatic ? 0 : 1)) {
-        passOn(callee);
-      }
-    }
-
-    @Override
-    public void visitMethodInsn(
-        int opcode, String type, String name, String descriptor, boolean isInterface) {
-      operands = new BitSet();
-      super.visitMethodInsn(opcode, type, name, descriptor, isInterface);
-      // Where the bean returns itself, its proxy returns the proxy.
-      boolean onProxy = opcode != INVOKESTATIC && hierarchy.contains(type) && operands.isEmpty();
-      boolean fromJdk =
-          type.startsWith("java/") && !operands.isEmpty() && descriptor.endsWith("/Object;");
-      if ((returning.contains(name + descriptor) && !onProxy)
-          || fromJdk
-          || (keepers.contains(keeperOf(type)) && returnsObject(descriptor))) {
-        markTop();
-      }
-    }
-
-    @Override
-    public void visitInvokeDynamicInsn(
-        String name, String descriptor, Handle bootstrap, Object... arguments) {
-      super.visitInvokeDynamicInsn(name, descriptor, bootstrap, arguments);
-      if (bootstrap.getOwner().endsWith("/LambdaMetafactory")
-          && arguments[1] instanceof Handle body) {
-        if (returning.contains(body.getName() + body.getDesc())) {
-          changed |= keepers.add(keeperOf(Type.getReturnType(descriptor).getInternalName()));
-        }
-        if (passedOn) {
-          onCall(body, beanParameters(body, Type.getArgumentTypes(descriptor).length));
+    slots = parameters;
+    top = variables;
+    reach(0);
+    // A frame can only lose bits, so this ends.
+    while ((position = pending.nextSetBit(0)) >= 0) {
+      pending.clear(position);
+      Frame frame = Objects.requireNonNull(frames.get(position));
+      slots = (BitSet) frame.slots().clone();
+      top = frame.top();
+      method.exceptionHandlers().forEach(this::reachHandler);
+      switch (code.get(position)) {
+        case BranchInstruction it -> branch(it);
+        case TableSwitchInstruction it -> select(it.cases(), it.defaultTarget());
+        case LookupSwitchInstruction it -> select(it.cases(), it.defaultTarget());
+        case ReturnInstruction _, ThrowInstruction _, DiscontinuedInstruction _ -> {}
+        case CodeElement it -> {
+          execute(it);
+          reach(position + 1);
         }
       }
     }
+  }
 
-    /** Those that a lambda's caller supplies. They include the receiver of {@code Orders::pay}. */
-    private BitSet beanParameters(Handle body, int captured) {
-      List<Type> types = new ArrayList<>(List.of(Type.getArgumentTypes(body.getDesc())));
-      if (body.getTag() != H_INVOKESTATIC && body.getTag() != H_NEWINVOKESPECIAL) {
-        types.add(0, Type.getObjectType(body.getOwner()));
-      }
-      BitSet slots = new BitSet();
-      for (int i = 0, slot = 0; i < types.size(); slot += types.get(i++).getSize()) {
-        slots.set(slot, i >= captured && hierarchy.contains(types.get(i).getInternalName()));
-      }
-      return slots;
+  /** In the order of the code. */
+  Collection<Use> uses() {
+    return uses.values();
+  }
+
+  /** The height of the stack; null if no path reaches the label. */
+  @Nullable Integer depthAt(Label label) {
+    Frame frame = frames.get(positionOf(label));
+    return frame == null ? null : frame.top() - variables;
+  }
+
+  private void execute(CodeElement element) {
+    switch (element) {
+      case LoadInstruction it -> push(it.typeKind(), slots.get(it.slot()));
+      case StoreInstruction it -> slots.set(it.slot(), pop(it.typeKind().slotSize()).get(0));
+      case ConstantInstruction it -> push(it.typeKind(), false);
+      case ConvertInstruction it -> replace(it.fromType().slotSize(), it.toType());
+      case ArrayLoadInstruction it -> replace(2, it.typeKind());
+      case ArrayStoreInstruction it -> pop(2 + it.typeKind().slotSize());
+      case NewMultiArrayInstruction it -> replace(it.dimensions(), TypeKind.REFERENCE);
+      case OperatorInstruction it -> pop(shrinkage(it));
+      case FieldInstruction it -> access(it);
+      case InvokeInstruction it ->
+          use(it.opcode(), it.method(), call(it.typeSymbol(), it.opcode() != Opcode.INVOKESTATIC));
+      case InvokeDynamicInstruction it -> bind(it, call(it.typeSymbol(), false));
+      case Instruction it -> execute(it.opcode());
+      default -> {}
     }
+  }
 
-    @Override
-    public void visitInsn(int opcode) {
-      if (opcode == ARETURN && isOnTop()) {
-        changed |= returning.add(method);
-      } else if (opcode == AASTORE && isOnTop()) {
-        changed |= keepers.add(CONTAINERS);
+  private void execute(Opcode opcode) {
+    switch (opcode) {
+      case NEW -> push(TypeKind.REFERENCE, false);
+      case NEWARRAY, ANEWARRAY, INSTANCEOF -> replace(1, TypeKind.REFERENCE);
+      case POP, MONITORENTER, MONITOREXIT -> pop(1);
+      case POP2 -> pop(2);
+      case DUP, DUP_X1, DUP_X2 -> duplicate(1, opcode.bytecode() - Opcode.DUP.bytecode());
+      case DUP2, DUP2_X1, DUP2_X2 -> duplicate(2, opcode.bytecode() - Opcode.DUP2.bytecode());
+      case SWAP -> {
+        duplicate(1, 1);
+        pop(1);
       }
-      super.visitInsn(opcode);
-      if (opcode == AALOAD && keepers.contains(CONTAINERS)) {
-        markTop();
+      default -> {}
+    }
+  }
+
+  private static int shrinkage(OperatorInstruction operator) {
+    return switch (operator.opcode()) {
+      case ARRAYLENGTH, INEG, LNEG, FNEG, DNEG -> 0;
+      case LSHL, LSHR, LUSHR -> 1;
+      case LCMP, DCMPL, DCMPG -> 3;
+      default -> operator.typeKind().slotSize();
+    };
+  }
+
+  private void access(FieldInstruction field) {
+    TypeKind type = TypeKind.from(field.typeSymbol());
+    switch (field.opcode()) {
+      case PUTFIELD -> use(Opcode.PUTFIELD, field.field(), pop(1 + type.slotSize()));
+      case PUTSTATIC -> pop(type.slotSize());
+      case GETSTATIC -> push(type, false);
+      default -> {
+        pop(1);
+        push(type, fields.test(field));
       }
     }
+  }
 
-    /** An object that the bean creates has no proxy either. */
-    @Override
-    public void visitTypeInsn(int opcode, String type) {
-      super.visitTypeInsn(opcode, type);
-      if (opcode == NEW && hierarchy.contains(type)) {
-        markTop();
+  private BitSet call(MethodTypeDesc type, boolean hasReceiver) {
+    int size = type.parameterList().stream().mapToInt(it -> TypeKind.from(it).slotSize()).sum();
+    return replace(hasReceiver ? size + 1 : size, TypeKind.from(type.returnType()));
+  }
+
+  /** What a lambda captures becomes the first parameters of the method with its body. */
+  private void bind(InvokeDynamicInstruction lambda, BitSet captured) {
+    if (lambda.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
+        && lambda.invokedynamic().bootstrap().arguments().get(1) instanceof MethodHandleEntry to) {
+      MemberRefEntry body = to.reference();
+      switch (to.kind()) {
+        case MethodHandleInfo.REF_newInvokeSpecial -> {}
+        case MethodHandleInfo.REF_invokeStatic -> use(Opcode.INVOKESTATIC, body, captured);
+        case MethodHandleInfo.REF_invokeSpecial -> use(Opcode.INVOKESPECIAL, body, captured);
+        default -> use(Opcode.INVOKEVIRTUAL, body, captured);
       }
     }
+  }
 
-    @Override
-    public void visitEnd() {
-      changed |= hasFoundMoreInLoops();
+  private void use(Opcode opcode, MemberRefEntry member, BitSet operands) {
+    uses.put(position, new Use(opcode, member, operands));
+  }
+
+  private void branch(BranchInstruction branch) {
+    String name = branch.opcode().name();
+    pop(name.startsWith("IF_") ? 2 : name.startsWith("IF") ? 1 : 0);
+    reach(positionOf(branch.target()));
+    if (name.startsWith("IF")) {
+      reach(position + 1);
     }
+  }
 
-    /** An initializer such as {@code self = this} may be only a default for unit tests. */
-    @Override
-    void onFieldStore(String fieldOwner, String field) {
-      if (!(isOfBean && method.startsWith("<init>") && hasProxy(field))) {
-        changed |= fields.add(field);
-      }
+  private void select(List<SwitchCase> cases, Label otherwise) {
+    pop(1);
+    // Kotlin's other cases resume a function, with the values that it had when it was suspended.
+    boolean resumes =
+        isCoroutine
+            && code.get(position - 1) instanceof FieldInstruction field
+            && field.name().equalsString("label");
+    cases.stream()
+        .filter(it -> !resumes || it.caseValue() == 0)
+        .forEach(it -> reach(positionOf(it.target())));
+    reach(positionOf(otherwise));
+  }
+
+  private void reachHandler(ExceptionCatch block) {
+    if (positionOf(block.tryStart()) < position && position < positionOf(block.tryEnd())) {
+      // A handler's stack has only the exception.
+      reach(positionOf(block.handler()), new Frame(slots.get(0, variables), variables + 1));
     }
+  }
 
-    /** Code outside these files may create an inner class, too. */
-    @Override
-    boolean isInField(String type, String field) {
-      String outer = type.substring(0, Math.max(0, type.lastIndexOf('$')));
-      return fields.contains(field) || (field.startsWith("this$") && hierarchy.contains(outer));
+  private void reach(int target) {
+    reach(target, new Frame(slots.get(0, top), top));
+  }
+
+  private void reach(int target, Frame frame) {
+    Frame known = frames.get(target);
+    if (known != null) {
+      frame.slots().and(known.slots());
+    }
+    if (known == null || !known.slots().equals(frame.slots())) {
+      frames.put(target, frame);
+      pending.set(target);
+    }
+  }
+
+  private int positionOf(Label label) {
+    return Objects.requireNonNull(positions.get(label));
+  }
+
+  private BitSet pop(int size) {
+    top -= size;
+    BitSet popped = slots.get(top, top + size);
+    slots.clear(top, top + size);
+    return popped;
+  }
+
+  private void push(TypeKind type, boolean isThis) {
+    slots.set(top, isThis && type == TypeKind.REFERENCE);
+    top += type.slotSize();
+  }
+
+  private BitSet replace(int operands, TypeKind result) {
+    BitSet popped = pop(operands);
+    push(result, false);
+    return popped;
+  }
+
+  /** Inserts a copy of the top slots beneath them and {@code skipped} more. */
+  private void duplicate(int size, int skipped) {
+    BitSet moved = pop(skipped + size);
+    for (int i = -size; i < skipped + size; i++) {
+      slots.set(top++, moved.get(i < 0 ? skipped + size + i : i));
     }
   }
 }

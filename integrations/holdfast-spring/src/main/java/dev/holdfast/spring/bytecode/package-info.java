@@ -1,5 +1,5 @@
 /**
- * Reads and generates classes. Only this package uses Spring's repackaged ASM, cglib and Objenesis,
+ * Reads and generates classes. Only this package uses Spring's repackaged cglib and Objenesis,
  * which Spring may change in any release. Not public API.
  */
 @NullMarked

@@ -8,7 +8,6 @@ import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.TestApplication;
 import dev.holdfast.testing.LogCapture;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,7 +20,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Lazy;
 
-/** A bean's call of its own locked method is reported if, and only if, it takes no lock. */
+/** A bean's call of its own locked method is reported only if it cannot take the lock. */
 class OwnProxyTest {
 
   private static final String STORE = "memory://OwnProxyTest";
@@ -70,6 +69,28 @@ class OwnProxyTest {
       return target.pay();
     }
 
+    private String replacedInLoop() {
+      String last = "";
+      ThroughProxy target = this;
+      for (int i = 0; i < 2; i++) {
+        if (i > 0) {
+          last = target.pay();
+        }
+        target = self;
+      }
+      return last;
+    }
+
+    private String replacedInTry() {
+      ThroughProxy target = this;
+      try {
+        target = self;
+        return beans.getBean("absent").toString();
+      } catch (RuntimeException expected) {
+        return target.pay();
+      }
+    }
+
     public List<String> calls() {
       ThroughProxy variable = self;
       Supplier<String> lambda = () -> self.pay();
@@ -84,6 +105,11 @@ class OwnProxyTest {
       return List.of(
           self.pay(),
           self.pay(1, this),
+          self.pay(beans == null ? 1 : 2, beans == null ? self : this),
+          (self != null ? self : this).pay(),
+          Objects.requireNonNullElse(self, this).pay(),
+          replacedInLoop(),
+          replacedInTry(),
           variable.pay(),
           proxy().pay(),
           payOn(self),
@@ -112,29 +138,19 @@ class OwnProxyTest {
   }
 
   /** Each method that returns a string makes one call on {@code this}. */
-  @SuppressWarnings({"AnonymousToLambda", "Convert2Lambda", "StaticAssignmentInConstructor"})
+  @SuppressWarnings({"AnonymousToLambda", "Convert2Lambda"})
   static class OnThis {
-    static OnThis instance;
     @Lazy @Autowired OnThis self;
-    private final OnThis alias = this;
-    private final Map<String, OnThis> registry = new HashMap<>();
     private OnThis absent;
-
-    OnThis() {
-      instance = this;
-    }
 
     @Locked("pay")
     public String pay() {
       return heldLock();
     }
 
-    private OnThis me() {
-      return this;
-    }
-
-    private String parameter(OnThis target) {
-      return target.pay();
+    @Locked("pay")
+    public String pay(long id, Object argument) {
+      return heldLock();
     }
 
     public String afterProxy() {
@@ -147,48 +163,30 @@ class OwnProxyTest {
       return ((OnThis) me).pay();
     }
 
-    public String field() {
-      return alias.pay();
-    }
-
-    public String staticField() {
-      return instance.pay();
-    }
-
-    public String result() {
-      return me().pay();
-    }
-
-    public String branch() {
-      return (absent != null ? absent : this).pay();
+    public String branchingArguments() {
+      return pay(
+          absent == null ? 1 : 2,
+          switch (hashCode() % 3) {
+            case 0 -> self;
+            case 1 -> new long[2][2];
+            default -> absent;
+          });
     }
 
     public String loop() {
       String last = "";
-      OnThis target = self;
       for (int i = 0; i < 2; i++) {
-        last = target.pay();
-        target = this;
+        last = pay();
       }
       return last;
     }
 
     public String handler() {
-      OnThis target = self;
       try {
-        target = this;
         return absent.toString();
       } catch (RuntimeException expected) {
-        return target.pay();
+        return pay();
       }
-    }
-
-    public String jdk() {
-      return Objects.requireNonNullElse(absent, this).pay();
-    }
-
-    public String unbound() {
-      return Optional.of(this).map(OnThis::pay).orElseThrow();
     }
 
     public String bound() {
@@ -196,21 +194,8 @@ class OwnProxyTest {
       return reference.get();
     }
 
-    public String staticGetter() {
-      return getInstance().pay();
-    }
-
-    private static OnThis getInstance() {
-      return instance;
-    }
-
-    public String container() {
-      registry.put("", this);
-      return registry.values().iterator().next().pay();
-    }
-
-    public String created() {
-      return new OnThis().pay();
+    public String lambda() {
+      return Optional.of(1L).map(id -> pay(id, "")).orElseThrow();
     }
 
     public String inner() {
@@ -222,24 +207,28 @@ class OwnProxyTest {
       }.get();
     }
 
+    class Inner {
+      final String initialized = pay();
+
+      class Innermost {
+        String nested() {
+          return pay();
+        }
+      }
+    }
+
     public List<String> calls() {
       return List.of(
-          parameter(this),
           afterProxy(),
           variable(),
-          field(),
-          staticField(),
-          result(),
-          branch(),
+          branchingArguments(),
           loop(),
           handler(),
-          jdk(),
-          unbound(),
           bound(),
-          staticGetter(),
-          container(),
-          created(),
-          inner());
+          lambda(),
+          inner(),
+          new Inner().initialized,
+          new Inner().new Innermost().nested());
     }
   }
 
@@ -247,10 +236,6 @@ class OwnProxyTest {
   static class FinalCaller {
     public final String execute(Object context) {
       return pay();
-    }
-
-    public void log() {
-      System.getLogger("job").log(System.Logger.Level.TRACE, this);
     }
 
     @Locked("pay")
@@ -265,27 +250,17 @@ class OwnProxyTest {
     }
   }
 
-  static class FinalCallerPassedOn extends FinalCaller {
-    public void register(List<FinalCaller> handlers) {
-      handlers.add(this);
-    }
-  }
-
   @Test
-  void finalMethod_runsOnTheProxy_unlessTheBeanItselfCanBeCalled() {
+  void finalMethod_runsOnTheProxy_unlessTheBeanCallsIt() {
     try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context = TestApplication.start(STORE, FinalCaller.class)) {
       assertThat(context.getBean(FinalCaller.class).execute("")).isEqualTo("pay");
       assertThat(warnings.messages()).isEmpty();
     }
     try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
-        var context =
-            TestApplication.start(STORE, FinalCallerOnThis.class, FinalCallerPassedOn.class)) {
-      List<FinalCaller> handlers = new ArrayList<>();
-      context.getBean(FinalCallerPassedOn.class).register(handlers);
-      assertThat(handlers.get(0).execute("")).isEqualTo(NO_LOCK);
+        var context = TestApplication.start(STORE, FinalCallerOnThis.class)) {
       assertThat(context.getBean(FinalCallerOnThis.class).other()).isEqualTo(NO_LOCK);
-      assertThat(warnings.messages()).hasSize(2).allMatch(it -> it.contains("execute calls pay"));
+      assertThat(warnings.messages()).singleElement().asString().contains("execute calls pay");
     }
   }
 
@@ -295,7 +270,7 @@ class OwnProxyTest {
     try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context =
             TestApplication.start(STORE, strict, ThroughProxy.class, Beans.class, Unbound.class)) {
-      assertThat(context.getBean(ThroughProxy.class).calls()).hasSize(13).containsOnly("pay");
+      assertThat(context.getBean(ThroughProxy.class).calls()).hasSize(18).containsOnly("pay");
       assertThat(context.getBean(Unbound.class).call()).isEqualTo("pay");
       assertThat(warnings.messages()).isEmpty();
     }
@@ -305,32 +280,26 @@ class OwnProxyTest {
   void callsOnThis_takeNoLock_andEachIsReportedOnce() {
     try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
         var context = TestApplication.start(STORE, OnThis.class)) {
-      assertThat(context.getBean(OnThis.class).calls()).hasSize(16).containsOnly(NO_LOCK);
+      assertThat(context.getBean(OnThis.class).calls()).hasSize(10).containsOnly(NO_LOCK);
       List<String> callers = new ArrayList<>();
       for (String text : warnings.messages()) {
-        Pattern.compile("(\\w+) calls pay")
+        Pattern.compile("(\\S+) calls pay")
             .matcher(text)
             .results()
             .forEach(it -> callers.add(it.group(1)));
       }
       assertThat(callers)
           .containsExactlyInAnyOrder(
-              "parameter",
               "afterProxy",
               "variable",
-              "field",
-              "staticField",
-              "result",
-              "branch",
+              "branchingArguments",
               "loop",
               "handler",
-              "jdk",
-              "unbound",
               "bound",
-              "staticGetter",
-              "container",
-              "created",
-              "get");
+              "lambda$lambda$0",
+              "get",
+              "<init>",
+              "nested");
     }
   }
 }

@@ -1,6 +1,31 @@
 package dev.holdfast.spring.starter;
 
 import java.io.IOException;
+import java.lang.classfile.Annotation;
+import java.lang.classfile.AttributedElement;
+import java.lang.classfile.Attributes;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.constantpool.InterfaceMethodRefEntry;
+import java.lang.classfile.constantpool.LoadableConstantEntry;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.MethodHandleEntry;
+import java.lang.classfile.constantpool.MethodTypeEntry;
+import java.lang.classfile.instruction.ConstantInstruction.LoadConstantInstruction;
+import java.lang.classfile.instruction.ExceptionCatch;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.NewObjectInstruction;
+import java.lang.classfile.instruction.NewReferenceArrayInstruction;
+import java.lang.classfile.instruction.TypeCheckInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Executable;
 import java.lang.reflect.Modifier;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -12,25 +37,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.springframework.asm.AnnotationVisitor;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.FieldVisitor;
-import org.springframework.asm.Handle;
-import org.springframework.asm.Label;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 
 /** Finds the classes, members and annotation elements that bytecode uses and this JVM lacks. */
-final class References extends ClassVisitor {
+final class References {
 
   private final Set<String> missing = new TreeSet<>();
   private String user = "";
 
-  private References() {
-    super(SpringAsmInfo.ASM_VERSION);
-  }
+  private References() {}
 
   /** Reads all classes of a jar or folder, and returns lines such as {@code User: Type.member}. */
   static Set<String> missingFrom(Path location) throws IOException {
@@ -46,18 +60,40 @@ final class References extends ClassVisitor {
     References references = new References();
     try (Stream<Path> files = Files.walk(root)) {
       for (Path file : files.filter(it -> it.toString().endsWith(".class")).toList()) {
-        new ClassReader(Files.readAllBytes(file)).accept(references, ClassReader.SKIP_DEBUG);
+        references.check(ClassFile.of().parse(file));
       }
     }
     return references.missing;
   }
 
-  @Override
-  public void visit(
-      int version, int access, String name, String signature, String parent, String[] interfaces) {
-    user = simpleName(name).replaceAll("\\$.*", "");
-    if (parent != null) {
-      load(Type.getObjectType(name)).forEach(this::checkAbstractMethods);
+  private void check(ClassModel file) {
+    user = file.thisClass().asSymbol().displayName().replaceAll("\\$.*", "");
+    if (!file.isModuleInfo()) {
+      load(file.thisClass().asSymbol()).forEach(this::checkAbstractMethods);
+    }
+    annotations(file);
+    file.fields().forEach(it -> load(it.fieldTypeSymbol()));
+    for (MethodModel method : file.methods()) {
+      annotations(method);
+      load(method.methodTypeSymbol());
+      method.code().ifPresent(code -> code.forEach(this::check));
+    }
+  }
+
+  private void check(CodeElement element) {
+    switch (element) {
+      case NewObjectInstruction it -> constant(it.className());
+      case NewReferenceArrayInstruction it -> constant(it.componentType());
+      case TypeCheckInstruction it -> constant(it.type());
+      case ExceptionCatch it -> it.catchType().ifPresent(this::constant);
+      case LoadConstantInstruction it -> constant(it.constantEntry());
+      case FieldInstruction it -> member(it.field());
+      case InvokeInstruction it -> member(it.method());
+      case InvokeDynamicInstruction it -> {
+        load(it.typeSymbol());
+        it.invokedynamic().bootstrap().arguments().forEach(this::constant);
+      }
+      default -> {}
     }
   }
 
@@ -75,109 +111,40 @@ final class References extends ClassVisitor {
     }
   }
 
-  @Override
-  public AnnotationVisitor visitAnnotation(String descriptor, boolean visible) {
-    return annotation(descriptor, visible);
+  private void annotations(AttributedElement annotated) {
+    annotated.findAttribute(Attributes.runtimeVisibleAnnotations()).stream()
+        .flatMap(it -> it.annotations().stream())
+        .forEach(this::annotation);
   }
 
-  @Override
-  public FieldVisitor visitField(
-      int access, String name, String descriptor, String signature, Object value) {
-    load(Type.getType(descriptor));
-    return null;
-  }
-
-  @Override
-  public MethodVisitor visitMethod(
-      int access, String name, String descriptor, String signature, String[] exceptions) {
-    constant(Type.getMethodType(descriptor));
-    return new MethodVisitor(api) {
-      @Override
-      public AnnotationVisitor visitAnnotation(String type, boolean visible) {
-        return annotation(type, visible);
-      }
-
-      @Override
-      public void visitTypeInsn(int opcode, String type) {
-        load(Type.getObjectType(type));
-      }
-
-      @Override
-      public void visitTryCatchBlock(Label start, Label end, Label handler, String type) {
-        if (type != null) {
-          load(Type.getObjectType(type));
-        }
-      }
-
-      @Override
-      public void visitLdcInsn(Object value) {
-        constant(value);
-      }
-
-      @Override
-      public void visitFieldInsn(int opcode, String owner, String member, String type) {
-        member(owner, member, type, false);
-      }
-
-      @Override
-      public void visitMethodInsn(
-          int opcode, String owner, String member, String type, boolean isInterface) {
-        member(owner, member, type, isInterface);
-      }
-
-      @Override
-      public void visitInvokeDynamicInsn(
-          String member, String type, Handle bootstrap, Object... arguments) {
-        constant(Type.getMethodType(type));
-        Arrays.stream(arguments).forEach(References.this::constant);
-      }
-    };
-  }
-
-  private AnnotationVisitor annotation(String descriptor, boolean visible) {
-    if (!visible) {
-      return null;
-    }
-    List<Class<?>> types = load(Type.getType(descriptor));
-    return new AnnotationVisitor(api) {
-      @Override
-      public void visit(String element, Object value) {
-        for (Class<?> type : types) {
-          if (Arrays.stream(type.getMethods()).noneMatch(it -> it.getName().equals(element))) {
-            report(type.getSimpleName() + "." + element);
-          }
-        }
-      }
-
-      @Override
-      public void visitEnum(String element, String type, String value) {
-        visit(element, value);
-      }
-
-      @Override
-      public AnnotationVisitor visitArray(String element) {
-        visit(element, "");
-        return null;
-      }
-    };
-  }
-
-  private void constant(Object value) {
-    if (value instanceof Handle handle) {
-      member(handle.getOwner(), handle.getName(), handle.getDesc(), handle.isInterface());
-    } else if (value instanceof Type type && type.getSort() == Type.METHOD) {
-      load(type.getReturnType());
-      Arrays.stream(type.getArgumentTypes()).forEach(this::load);
-    } else if (value instanceof Type type) {
-      load(type);
+  private void annotation(Annotation annotation) {
+    for (Class<?> type : load(annotation.classSymbol())) {
+      annotation.elements().stream()
+          .map(it -> it.name().stringValue())
+          .filter(
+              name -> Arrays.stream(type.getMethods()).noneMatch(it -> it.getName().equals(name)))
+          .forEach(name -> report(type.getSimpleName() + "." + name));
     }
   }
 
-  private void member(String owner, String name, String descriptor, boolean isInterface) {
+  private void constant(LoadableConstantEntry value) {
+    switch (value) {
+      case MethodHandleEntry it -> member(it.reference());
+      case MethodTypeEntry it -> load(it.asSymbol());
+      case ClassEntry it -> load(it.asSymbol());
+      default -> {}
+    }
+  }
+
+  private void member(MemberRefEntry member) {
+    String owner = member.owner().asInternalName();
     if (owner.startsWith("java/") || owner.startsWith("[")) {
       return;
     }
-    for (Class<?> type : load(Type.getObjectType(owner))) {
+    String name = member.name().stringValue();
+    String descriptor = member.type().stringValue();
+    boolean isInterface = member instanceof InterfaceMethodRefEntry;
+    for (Class<?> type : load(member.owner().asSymbol())) {
       boolean kindMatches = !descriptor.startsWith("(") || type.isInterface() == isInterface;
       try {
         if (!kindMatches || !has(type, name, descriptor)) {
@@ -192,39 +159,45 @@ final class References extends ClassVisitor {
   private static boolean has(Class<?> type, String name, String descriptor) {
     if (name.equals("<init>")) {
       return Arrays.stream(type.getDeclaredConstructors())
-          .anyMatch(it -> Type.getConstructorDescriptor(it).equals(descriptor));
+          .anyMatch(it -> descriptor(void.class, it).equals(descriptor));
     }
     List<Class<?>> parents = new ArrayList<>(List.of(type.getInterfaces()));
     if (type != Object.class) {
       parents.add(type.isInterface() ? Object.class : type.getSuperclass());
     }
     return Arrays.stream(type.getDeclaredMethods())
-            .anyMatch(
-                it -> it.getName().equals(name) && Type.getMethodDescriptor(it).equals(descriptor))
+            .anyMatch(it ->
+                it.getName().equals(name) && descriptor(it.getReturnType(), it).equals(descriptor))
         || Arrays.stream(type.getDeclaredFields())
             .anyMatch(it ->
-                it.getName().equals(name) && Type.getDescriptor(it.getType()).equals(descriptor))
+                it.getName().equals(name) && it.getType().descriptorString().equals(descriptor))
         || parents.stream().anyMatch(it -> has(it, name, descriptor));
   }
 
+  private static String descriptor(Class<?> result, Executable function) {
+    return MethodType.methodType(result, function.getParameterTypes()).descriptorString();
+  }
+
+  private void load(MethodTypeDesc type) {
+    load(type.returnType());
+    type.parameterList().forEach(this::load);
+  }
+
   /** Returns the class; nothing for a primitive type, or if it is missing. */
-  private List<Class<?>> load(Type type) {
-    if (type.getSort() != Type.OBJECT) {
-      return type.getSort() == Type.ARRAY ? load(type.getElementType()) : List.of();
+  private List<Class<?>> load(ClassDesc type) {
+    if (!type.isClassOrInterface()) {
+      return type.isArray() ? load(type.componentType()) : List.of();
     }
+    String name = type.descriptorString().replaceAll("^L|;$", "").replace('/', '.');
     try {
-      return List.of(Class.forName(type.getClassName(), false, getClass().getClassLoader()));
+      return List.of(Class.forName(name, false, getClass().getClassLoader()));
     } catch (ClassNotFoundException | LinkageError absent) {
-      report(type.getClassName());
+      report(name);
       return List.of();
     }
   }
 
   private void report(String reference) {
     missing.add(user + ": " + reference);
-  }
-
-  private static String simpleName(String internalName) {
-    return internalName.substring(internalName.lastIndexOf('/') + 1);
   }
 }

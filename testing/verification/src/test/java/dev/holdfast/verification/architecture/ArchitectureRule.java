@@ -269,10 +269,12 @@ enum ArchitectureRule {
           .resideOutsideOfPackage("dev.holdfast.spring.bytecode")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(
-              "org.springframework.asm..",
-              "org.springframework.cglib..",
-              "org.springframework.objenesis.."),
+          .resideInAnyPackage("org.springframework.cglib..", "org.springframework.objenesis.."),
+      SpringUsingInternals.class),
+
+  /** Unlike the JDK's parser, that copy may not know the running JDK's class files. */
+  NOTHING_USES_SPRINGS_ASM(
+      noClasses().should().dependOnClassesThat().resideInAPackage("org.springframework.asm.."),
       SpringUsingInternals.class),
 
   /** The fence also asks where an exception was created, but compares no class name. */
