@@ -309,7 +309,7 @@ public enum Warning {
 
   UNKNOWN_PROPERTY(
       new Rule("boot.UnknownProperties", EVERY_TIME, LOGS),
-      "The property {0} is unknown and ignored. The nearest valid name is {1}.{2}"),
+      "The property {0} is unknown and ignored.{1}"),
   SECRET_IN_PROPERTY_NAME(
       new Rule("boot.UnknownProperties", EVERY_TIME, LOGS),
       "The property {0}*** is unknown and ignored. If you meant {0}, put ''='' after the name."),

@@ -4,7 +4,6 @@ import static dev.holdfast.spring.boot.properties.PropertyNames.PREFIX;
 import static dev.holdfast.spring.boot.properties.PropertyNames.normalize;
 
 import dev.holdfast.spring.boot.HoldfastConfigurationException;
-import dev.holdfast.spring.boot.properties.PropertyNames.Match;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
 import java.util.HashSet;
@@ -35,10 +34,14 @@ public final class UnknownProperties {
 
   /**
    * Environment variables that are never reported, although they may resemble a property. The
-   * command-line tool and test runs use them.
+   * command-line tool and test runs use them, and Kubernetes describes its services with them.
    */
   private static final String UNRELATED_VARIABLES =
-      "locks?|lease|token|password\\.file|guard\\.url|sessions|(test|run|caller|demo)\\..*";
+      "locks?|lease|token|password\\.file|guard\\.url|(test|run|caller|demo)\\..*"
+          + "|(.*\\.)?(host|port|service)\\b.*";
+
+  /** A name with one typo still has one of these parts. */
+  private static final String MEANS_PREVIOUS_URL = ".*(previous|prev.*ur|iousur).*";
 
   private final Environment environment;
   private final Set<ConfigurationPropertyName> seen = new HashSet<>();
@@ -71,10 +74,7 @@ public final class UnknownProperties {
       return;
     }
     String actual = text.substring(PREFIX.length());
-    Match match = PropertyNames.nearest(actual);
-    // Other programs may set HOLDFAST_* environment variables too, so report a variable only if it
-    // looks like a misspelled property.
-    if (isEnvironment(source) && (!match.isClose() || actual.matches(UNRELATED_VARIABLES))) {
+    if (isEnvironment(source) && actual.matches(UNRELATED_VARIABLES)) {
       return;
     }
     Optional<String> secret = secretWithoutSeparator(actual, property);
@@ -84,23 +84,26 @@ public final class UnknownProperties {
     }
     String place = name + (property.getOrigin() == null ? "" : " (" + property.getOrigin() + ")");
     String unknown = "The property " + place + " is unknown";
-    if (match.name().equals(LAYOUT) && match.isClose() && requestsIgnoredRedissonLayout(name)) {
+    if (requestsIgnoredRedissonLayout(name)) {
       throw new HoldfastConfigurationException(
           unknown + ", so Holdfast and Redisson could hold the same lock at once.",
           "Replace it with\n\n    holdfast.redis.layout=redisson");
     }
-    if (((match.name().equals(PREVIOUS_URL) && match.isClose()) || actual.startsWith("previous"))
+    if (normalize(actual).matches(MEANS_PREVIOUS_URL)
         && !isEmpty(property)
         && valueOf(nameOf(PREVIOUS_URL)).isBlank()) {
       throw new HoldfastConfigurationException(
           unknown + ", so instances on the previous store could hold the same lock at once.",
           "Replace it with holdfast.previous-url.");
     }
+    // Other programs may set HOLDFAST_* environment variables too.
+    if (isEnvironment(source) && !PropertyNames.sharesWord(actual)) {
+      return;
+    }
     Reporter.LOG_ONLY.report(
         Warning.UNKNOWN_PROPERTY,
         place,
-        PREFIX + match.name(),
-        match.name().matches(".*prefix")
+        actual.contains("prefix")
             ? " Instances with different prefixes do not exclude each other, so stop all of them"
                 + " before you change it."
             : "");

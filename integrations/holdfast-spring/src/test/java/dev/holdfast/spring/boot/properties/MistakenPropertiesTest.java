@@ -13,7 +13,6 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.env.PropertiesPropertySourceLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -36,28 +35,29 @@ class MistakenPropertiesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "holdfast.layout, holdfast.redis.layout",
-    "holdfast.session-ttl, holdfast.session.ttl",
-    "holdfast.ttl, holdfast.session.ttl",
-    "holdfast.prefix, holdfast.key-prefix",
-    "holdfast.redis.key-prefix, holdfast.key-prefix",
-    "holdfast.enable, holdfast.enabled",
-    "holdfast.pasword, holdfast.password",
-    "holdfast.redis.password, holdfast.password",
-    "holdfast.redis.host, holdfast.url",
-    "holdfast.jdbc.initialise-schema, holdfast.jdbc.initialize-schema",
-    "holdfast.default.wait, holdfast.default-wait",
-    "spring.holdfast.url, holdfast.url"
-  })
-  void unknownProperty_isReportedWithTheNearestName_andItsLine(String name, String nearest)
-      throws Exception {
+  @ValueSource(
+      strings = {
+        "holdfast.layout",
+        "holdfast.session-ttl",
+        "holdfast.redis.key-prefix",
+        "holdfast.pasword",
+        "holdfast.redis.host",
+        "holdfast.default.wait",
+        "spring.holdfast.url"
+      })
+  void unknownProperty_isReportedWithItsLine(String name) throws Exception {
     assertStarts(withProperties("# Locks\n" + name + "=s3cret"));
     assertThat(unknown.messages())
         .singleElement()
         .asString()
-        .contains("property " + name + " (", " - 2:", "nearest valid name is " + nearest + ".")
+        .contains("property " + name + " (", " - 2:", "is unknown and ignored.")
         .doesNotContain("s3cret");
+  }
+
+  @Test
+  void unknownPrefix_isReportedWithTheRiskOfCorrectingIt() throws Exception {
+    assertStarts(withProperties("holdfast.prefix=shop:"));
+    assertThat(unknown.messages()).singleElement().asString().contains("stop all of them");
   }
 
   @ParameterizedTest
@@ -111,7 +111,7 @@ class MistakenPropertiesTest {
   }
 
   @Test
-  void environment_isCheckedOnlyForNearMisses() {
+  void environment_isCheckedOnlyForNamesThatResembleAProperty() {
     Map<String, Object> variables = new HashMap<>();
     for (String name :
         List.of(
@@ -134,6 +134,8 @@ class MistakenPropertiesTest {
             "TEST_RUN",
             "PORT",
             "SERVICE_HOST",
+            "REDIS_PORT_6379_TCP",
+            "REDIS_SERVICE_HOST",
             "KEY_PREFIX",
             "CLIENTNAME",
             "EVICTION")) {
@@ -145,7 +147,7 @@ class MistakenPropertiesTest {
     with(new SystemEnvironmentPropertySource(
             StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, variables))
         .run(context -> assertThat(TestContexts.client(context).sessionTtl()).hasSeconds(5));
-    assertThat(unknown.messages()).singleElement().asString().contains("holdfast.redis.eviction");
+    assertThat(unknown.messages()).singleElement().asString().contains("holdfast.eviction");
   }
 
   @ParameterizedTest

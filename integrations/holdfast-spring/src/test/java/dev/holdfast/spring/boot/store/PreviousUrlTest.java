@@ -61,6 +61,9 @@ class PreviousUrlTest {
     "previous-url=consul://app:s3cret@host, There is no store for the scheme",
     "previous.url=redis://app:s3cret@host, is unknown",
     "previus-url=redis://app:s3cret@host, is unknown",
+    "pervious-url=redis://app:s3cret@host, is unknown",
+    "previous-ulr=redis://app:s3cret@host, is unknown",
+    "redis.previous-url=redis://app:s3cret@host, is unknown",
     "previous-store=redis://app:s3cret@host, is unknown"
   })
   void mistake_failsStartupWithoutTheSecret(String property, String message) {
