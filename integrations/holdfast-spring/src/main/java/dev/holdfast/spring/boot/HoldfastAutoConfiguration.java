@@ -10,6 +10,7 @@ import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.EnableLocked;
 import dev.holdfast.spring.FencingSettings;
+import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.FencingTimeouts;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedSettings;
@@ -54,17 +55,7 @@ import org.springframework.core.env.Environment;
 /** Configures a lock client and support for {@code @Locked} methods. */
 @AutoConfiguration
 @ConditionalOnProperty(prefix = "holdfast", name = "enabled", matchIfMissing = true)
-@EnableConfigurationProperties({
-  HoldfastProperties.class,
-  HoldfastBacklogProperties.class,
-  HoldfastLeakProperties.class,
-  HoldfastMoveProperties.class,
-  HoldfastReclaimProperties.class,
-  HoldfastJdbcProperties.class,
-  HoldfastJdbcStoreProperties.class,
-  HoldfastFencingProperties.class,
-  HoldfastReleaseProperties.class
-})
+@EnableConfigurationProperties(HoldfastProperties.class)
 @EnableLocked
 public class HoldfastAutoConfiguration {
 
@@ -75,15 +66,17 @@ public class HoldfastAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  FencingSettings holdfastFencingSettings(HoldfastJdbcProperties properties) {
-    return new FencingSettings(properties.initializeSchema());
+  FencingSettings holdfastFencingSettings(HoldfastProperties properties) {
+    InitializeSchema mode = properties.jdbc().initializeSchema();
+    return new FencingSettings(mode == null ? InitializeSchema.EMBEDDED : mode);
   }
 
   @Bean
   @ConditionalOnMissingBean
-  FencingTimeouts holdfastFencingTimeouts(HoldfastFencingProperties properties) {
+  FencingTimeouts holdfastFencingTimeouts(HoldfastProperties properties) {
     try {
-      return new FencingTimeouts(properties.maxWait(), properties.idleTimeout());
+      return new FencingTimeouts(
+          properties.fencing().maxWait(), properties.fencing().idleTimeout());
     } catch (IllegalArgumentException invalid) {
       throw new HoldfastConfigurationException(
           "Invalid holdfast.fencing.max-wait or holdfast.fencing.idle-timeout: "
@@ -105,7 +98,7 @@ public class HoldfastAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  ReleaseSettings holdfastReleaseSettings(HoldfastReleaseProperties properties) {
+  ReleaseSettings holdfastReleaseSettings(HoldfastProperties properties) {
     return new ReleaseSettings(
         switch (properties.defaultRelease()) {
           case AFTER_METHOD -> Release.AFTER_METHOD;
@@ -163,8 +156,8 @@ public class HoldfastAutoConfiguration {
     }
 
     @Bean
-    StoreMove holdfastStoreMove(StoreChoice choice, HoldfastMoveProperties properties) {
-      Store previous = choice.previous(properties);
+    StoreMove holdfastStoreMove(StoreChoice choice) {
+      Store previous = choice.previous();
       return new StoreMove(
           previous == null ? null : StoreChoice.parse(previous.url()).withoutSecrets());
     }
@@ -172,11 +165,10 @@ public class HoldfastAutoConfiguration {
     @Bean
     @Lazy
     SqlStore holdfastSqlStore(
-        HoldfastJdbcStoreProperties properties,
+        HoldfastProperties properties,
         @HoldfastDataSource ObjectProvider<DataSource> markedSources,
-        ConfigurableListableBeanFactory beans,
-        Environment environment) {
-      return new SqlStore(properties, markedSources, beans, environment);
+        ConfigurableListableBeanFactory beans) {
+      return new SqlStore(properties.jdbc(), markedSources, beans);
     }
 
     @Bean
@@ -189,11 +181,6 @@ public class HoldfastAutoConfiguration {
     @Bean(name = StoreChoice.CLIENT_BEAN, destroyMethod = "close")
     LockClient holdfastLockClient(
         HoldfastProperties properties,
-        HoldfastBacklogProperties backlog,
-        HoldfastLeakProperties leak,
-        HoldfastReleaseProperties release,
-        HoldfastMoveProperties move,
-        HoldfastReclaimProperties reclaim,
         StoreChoice choice,
         ObjectProvider<SqlStore> sql,
         ObjectProvider<CredentialsSupplier> credentials,
@@ -202,14 +189,14 @@ public class HoldfastAutoConfiguration {
         ObjectProvider<LockClientCustomizer> customizers,
         ConfigurableListableBeanFactory beans,
         Environment environment) {
-      Duration longestTtl = reclaim.longestTtl();
+      Duration longestTtl = properties.redis().longestTtl();
       Store chosen = choice.get();
       Store store =
           LongestTtl.applyTo(
               chosen,
               longestTtl == null ? null : requireNonNegative("redis.longest-ttl", longestTtl));
-      new OverriddenOptions(chosen).report(properties, release, longestTtl);
-      Store previous = choice.previous(move);
+      new OverriddenOptions(chosen).report(properties);
+      Store previous = choice.previous();
       choice.checkDatabase(store, beans);
       if (choice.defaultsToLocalhost(store)) {
         Reporter.LOG_ONLY.report(Warning.STORE_ON_LOCALHOST, StoreChoice.parse(store.url()));
@@ -217,9 +204,7 @@ public class HoldfastAutoConfiguration {
       String name = name(properties, environment);
       UnaryOperator<LockClientBuilder> settings =
           builder -> {
-            apply(properties, backlog, builder.clientName(name));
-            apply(release, builder);
-            builder.leakThreshold(requireNonNegative("leak-threshold", leak.leakThreshold()));
+            apply(properties, builder.clientName(name));
             if (previous != null) {
               builder.previousStore(previous.url());
             }
@@ -247,7 +232,7 @@ public class HoldfastAutoConfiguration {
                   ? connect.apply(!properties.failFast())
                   : connectForMove(connect, properties.failFast());
         }
-        StoreReport.connected(client, withLayout, origin, release, properties.keyPrefix());
+        StoreReport.connected(client, withLayout, origin, properties);
         if (previous != null) {
           StoreReport.moving(previous);
         }
@@ -280,12 +265,11 @@ public class HoldfastAutoConfiguration {
       }
     }
 
-    private static void apply(
-        HoldfastProperties properties,
-        HoldfastBacklogProperties backlog,
-        LockClientBuilder builder) {
+    /** Where a property is unset, the option in the store's address applies. */
+    private static void apply(HoldfastProperties properties, LockClientBuilder builder) {
       builder
           .defaultWait(requireNonNegative("default-wait", properties.defaultWait()))
+          .leakThreshold(requireNonNegative("leak-threshold", properties.leakThreshold()))
           // No JVM shutdown hook: ClientShutdown closes the client instead, after the web server
           // has finished its last requests.
           .shutdownHook(false)
@@ -294,7 +278,7 @@ public class HoldfastAutoConfiguration {
       if (ttl != null) {
         builder.sessionTtl(ttl);
       }
-      Integer maxBacklog = backlog.maxBacklog();
+      Integer maxBacklog = properties.maxBacklog();
       if (maxBacklog != null) {
         builder.maxBacklog(maxBacklog);
       }
@@ -302,12 +286,8 @@ public class HoldfastAutoConfiguration {
       if (redis.minReplicas() != 0) {
         builder.minReplicas(redis.minReplicas(), redis.minReplicasTimeout());
       }
-    }
-
-    /** Applies the properties that are set. For the others, the store URL's options apply. */
-    private static void apply(HoldfastReleaseProperties properties, LockClientBuilder builder) {
       if (properties.release() != null) {
-        builder.asyncRelease(properties.release() == HoldfastReleaseProperties.Mode.ASYNC);
+        builder.asyncRelease(properties.release() == HoldfastProperties.ReleaseMode.ASYNC);
       }
       Duration lockCache = properties.lockCache();
       if (lockCache != null) {

@@ -17,7 +17,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -124,27 +123,15 @@ class CodeReferencesTest {
         .containsAll(List.of(optionList.group(1).replaceAll("[\\s\"]", "").split(",", -1)));
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "HoldfastProperties, holdfast.",
-    "HoldfastBacklogProperties, holdfast.",
-    "HoldfastLeakProperties, holdfast.",
-    "HoldfastMoveProperties, holdfast.",
-    "HoldfastReleaseProperties, holdfast.",
-    "HoldfastReclaimProperties, holdfast.redis.",
-    "HoldfastFencingProperties, holdfast.fencing.",
-    "HoldfastJdbcProperties, holdfast.jdbc.",
-    "HoldfastJdbcStoreProperties, holdfast.jdbc."
-  })
-  void everySpringBootProperty_isDocumented(String record, String prefix)
-      throws ClassNotFoundException {
+  @Test
+  void everySpringBootProperty_isDocumented() throws ClassNotFoundException {
     // Loaded by name, because its Spring Boot annotations are not on the class path.
-    Class<?> properties = Class.forName("dev.holdfast.spring.boot." + record);
+    Class<?> properties = Class.forName("dev.holdfast.spring.boot.HoldfastProperties");
 
     assertThat(
             codeSpans("docs/reference/spring-properties.md").stream()
                 .map(text -> text.replaceAll("\\[.*", "")))
-        .containsAll(properties(properties, prefix));
+        .containsAll(properties(properties, "holdfast."));
   }
 
   private static List<String> properties(Class<?> record, String prefix) {

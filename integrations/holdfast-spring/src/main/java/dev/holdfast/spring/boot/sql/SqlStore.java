@@ -9,8 +9,7 @@ import dev.holdfast.jdbc.JdbcStoreProvider;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.boot.HoldfastConfigurationException;
-import dev.holdfast.spring.boot.HoldfastJdbcStoreProperties;
-import dev.holdfast.spring.boot.properties.PropertyBinding;
+import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.store.OverriddenOptions;
 import dev.holdfast.spring.boot.store.StoreChoice;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
@@ -29,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.core.env.Environment;
 
 /** Connects the auto-configured client to the application's database, or to a SQL address. */
 public final class SqlStore {
@@ -47,20 +45,17 @@ public final class SqlStore {
    */
   public static final class Migrations {}
 
-  private final HoldfastJdbcStoreProperties properties;
+  private final HoldfastProperties.Jdbc properties;
   private final ObjectProvider<DataSource> markedSources;
   private final ConfigurableListableBeanFactory beans;
-  private final Environment environment;
 
   public SqlStore(
-      HoldfastJdbcStoreProperties properties,
+      HoldfastProperties.Jdbc properties,
       ObjectProvider<DataSource> markedSources,
-      ConfigurableListableBeanFactory beans,
-      Environment environment) {
+      ConfigurableListableBeanFactory beans) {
     this.properties = properties;
     this.markedSources = markedSources;
     this.beans = beans;
-    this.environment = environment;
   }
 
   /**
@@ -156,9 +151,7 @@ public final class SqlStore {
     put(options, "connectTimeout", properties.connectTimeout());
     put(options, "listen", properties.listen());
     put(options, "listenUrl", properties.listenUrl());
-    // Bind it directly, because HoldfastJdbcProperties replaces an unset value with a default.
-    InitializeSchema mode =
-        PropertyBinding.read(environment, INITIALIZE_SCHEMA, InitializeSchema.class);
+    InitializeSchema mode = properties.initializeSchema();
     String create = Boolean.toString(mode == null || mode == InitializeSchema.ALWAYS);
     String inAddress = options.putIfAbsent("createTables", create);
     if (mode != null && inAddress != null && !inAddress.equalsIgnoreCase(create)) {

@@ -1,9 +1,7 @@
 package dev.holdfast.spring.boot.store;
 
 import dev.holdfast.spi.DurationText;
-import dev.holdfast.spring.boot.HoldfastJdbcStoreProperties;
 import dev.holdfast.spring.boot.HoldfastProperties;
-import dev.holdfast.spring.boot.HoldfastReleaseProperties;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
@@ -38,20 +36,17 @@ public final class OverriddenOptions {
   }
 
   /** Checks the properties for all stores, and those for Redis. */
-  public void report(
-      HoldfastProperties properties,
-      HoldfastReleaseProperties release,
-      @Nullable Duration longestTtl) {
+  public void report(HoldfastProperties properties) {
     compare("session.ttl", properties.session().ttl(), "ttl");
-    compare("release", release.release(), "release");
-    compare("lock-cache", release.lockCache(), "lockCache");
+    compare("release", properties.release(), "release");
+    compare("lock-cache", properties.lockCache(), "lockCache");
     HoldfastProperties.Redis redis = properties.redis();
     if (store.supportsRedissonLayout()) {
       compare("redis.layout", redis.layout(), "layout");
     }
     if (store.isRedis()) {
       compare("redis.eviction", redis.eviction(), "eviction");
-      compare("redis.longest-ttl", longestTtl, "longestTtl");
+      compare("redis.longest-ttl", redis.longestTtl(), "longestTtl");
       if (redis.minReplicas() != 0) {
         compare("redis.min-replicas", redis.minReplicas(), "minReplicas");
         compare("redis.min-replicas-timeout", redis.minReplicasTimeout(), "minReplicasTimeout");
@@ -66,7 +61,7 @@ public final class OverriddenOptions {
   }
 
   /** Checks the properties for the SQL store. */
-  public void report(HoldfastJdbcStoreProperties jdbc) {
+  public void report(HoldfastProperties.Jdbc jdbc) {
     compare("jdbc.table-prefix", jdbc.tablePrefix(), "prefix");
     compare("jdbc.timeout", jdbc.timeout(), "timeout");
     compare("jdbc.connect-timeout", jdbc.connectTimeout(), "connectTimeout");

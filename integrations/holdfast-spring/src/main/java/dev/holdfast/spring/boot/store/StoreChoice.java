@@ -3,7 +3,6 @@ package dev.holdfast.spring.boot.store;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import dev.holdfast.spring.boot.HoldfastConnectionDetails;
-import dev.holdfast.spring.boot.HoldfastMoveProperties;
 import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.HoldfastProperties.Layout;
 import dev.holdfast.spring.boot.RedisAddress;
@@ -156,8 +155,8 @@ public final class StoreChoice {
    * Returns the store from which the application is moving, if any. An in-memory store that a test
    * has substituted replaces both stores.
    */
-  public @Nullable Store previous(HoldfastMoveProperties move) {
-    String url = move.previousUrl();
+  public @Nullable Store previous() {
+    String url = properties.previousUrl();
     HoldfastConnectionDetails substitute = details.getIfAvailable();
     if (url == null || (substitute != null && parse(substitute.url()).scheme().equals("memory"))) {
       return null;

@@ -4,7 +4,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreAddress;
-import dev.holdfast.spring.boot.HoldfastReleaseProperties;
+import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -21,11 +21,8 @@ public final class StoreReport {
   private StoreReport() {}
 
   public static void connected(
-      LockClient client,
-      Store store,
-      StoreOrigin origin,
-      HoldfastReleaseProperties properties,
-      String keyPrefix) {
+      LockClient client, Store store, StoreOrigin origin, HoldfastProperties properties) {
+    String keyPrefix = properties.keyPrefix();
     Map<String, String> options = StoreChoice.parse(store.url()).options();
     String release = Objects.toString(properties.release(), options.getOrDefault("release", ""));
     Duration lockCache = properties.lockCache();

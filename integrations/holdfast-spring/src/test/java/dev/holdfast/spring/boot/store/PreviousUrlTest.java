@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked;
-import dev.holdfast.spring.boot.HoldfastMoveProperties;
+import dev.holdfast.spring.boot.HoldfastConnectionDetails;
+import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.TestContexts;
 import java.time.Duration;
 import java.util.Map;
@@ -86,8 +87,12 @@ class PreviousUrlTest {
 
   @Test
   void properties_doNotPrintTheSecret() {
-    assertThat(new HoldfastMoveProperties("jdbc:postgresql://db/a?password=s3cret").toString())
-        .doesNotContain("s3cret");
+    RUNNER
+        .withBean(HoldfastConnectionDetails.class, () -> () -> "memory://PreviousUrlTest-details")
+        .withPropertyValues("holdfast.previous-url=jdbc:postgresql://db/a?password=s3cret")
+        .run(context ->
+            assertThat(context.getBean(HoldfastProperties.class).toString())
+                .doesNotContain("s3cret"));
   }
 
   @Test
