@@ -17,10 +17,7 @@ import org.springframework.context.annotation.Bean;
  * HoldfastConnectionDetails} bean.
  */
 @AutoConfiguration(before = HoldfastAutoConfiguration.class)
-public class MemoryLocksAutoConfiguration {
-
-  /** Called by Spring. */
-  public MemoryLocksAutoConfiguration() {}
+class MemoryLocksAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean

@@ -21,10 +21,7 @@ import org.springframework.test.context.transaction.TestTransaction;
       "org.springframework.test.context.transaction.TestTransaction",
       "org.springframework.transaction.TransactionStatus"
     })
-public class TestTransactionsAutoConfiguration {
-
-  /** Called by Spring. */
-  public TestTransactionsAutoConfiguration() {}
+class TestTransactionsAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean

@@ -2,7 +2,7 @@ package dev.holdfast.spring.boot4;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
-import dev.holdfast.spring.boot.LockHealth;
+import dev.holdfast.spring.boot.store.LockHealth;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;

@@ -2,9 +2,9 @@ package dev.holdfast.spring.boot4;
 
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
 import dev.holdfast.spring.boot.HoldfastConfigurationException;
-import dev.holdfast.spring.boot.RedisAddress;
-import dev.holdfast.spring.boot.RedisAddress.Kind;
-import dev.holdfast.spring.boot.RedisDetails;
+import dev.holdfast.spring.boot.store.RedisAddress;
+import dev.holdfast.spring.boot.store.RedisAddress.Kind;
+import dev.holdfast.spring.boot.store.RedisDetails;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;

@@ -2,7 +2,7 @@ package dev.holdfast.spring.boot3;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
-import dev.holdfast.spring.boot.LockHealth;
+import dev.holdfast.spring.boot.store.LockHealth;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;

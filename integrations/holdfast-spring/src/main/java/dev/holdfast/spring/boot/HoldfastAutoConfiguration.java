@@ -23,6 +23,7 @@ import dev.holdfast.spring.boot.sql.SqlStore;
 import dev.holdfast.spring.boot.store.ConnectFailures;
 import dev.holdfast.spring.boot.store.LongestTtl;
 import dev.holdfast.spring.boot.store.OverriddenOptions;
+import dev.holdfast.spring.boot.store.RedisDetails;
 import dev.holdfast.spring.boot.store.ReloadingTls;
 import dev.holdfast.spring.boot.store.StoreChoice;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;

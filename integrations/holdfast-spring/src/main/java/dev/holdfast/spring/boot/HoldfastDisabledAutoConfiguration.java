@@ -28,10 +28,7 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration(after = HoldfastAutoConfiguration.class)
 @ConditionalOnMissingBean(LockedStartup.class)
 @Import(HoldfastTemplate.class)
-public class HoldfastDisabledAutoConfiguration {
-
-  /** Called by Spring. */
-  public HoldfastDisabledAutoConfiguration() {}
+class HoldfastDisabledAutoConfiguration {
 
   /** Waits for the workers of partitions, which also run without Holdfast. */
   @Bean

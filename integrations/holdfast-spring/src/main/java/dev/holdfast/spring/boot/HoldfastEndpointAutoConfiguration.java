@@ -15,10 +15,7 @@ import org.springframework.context.annotation.Configuration;
 @AutoConfiguration(after = HoldfastAutoConfiguration.class)
 @ConditionalOnClass(ConditionalOnAvailableEndpoint.class)
 @ConditionalOnSingleCandidate(LockClient.class)
-public class HoldfastEndpointAutoConfiguration {
-
-  /** Called by Spring. */
-  public HoldfastEndpointAutoConfiguration() {}
+class HoldfastEndpointAutoConfiguration {
 
   /**
    * Spring reads this class only if Actuator is present. It loads all conditions of a class before

@@ -11,10 +11,7 @@ import org.springframework.core.annotation.Order;
 
 /** Explains startup failures caused by Holdfast, and how to fix them. */
 @Order(0) // Before Boot's analyzers, which print property values that may contain passwords.
-public final class HoldfastFailureAnalyzer implements FailureAnalyzer {
-
-  /** Called by Spring Boot. */
-  public HoldfastFailureAnalyzer() {}
+final class HoldfastFailureAnalyzer implements FailureAnalyzer {
 
   @Override
   public @Nullable FailureAnalysis analyze(Throwable failure) {

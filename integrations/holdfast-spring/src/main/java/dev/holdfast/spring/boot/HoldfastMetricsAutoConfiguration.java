@@ -40,10 +40,7 @@ import org.springframework.util.PatternMatchUtils;
     })
 @ConditionalOnClass({LockMetrics.class, MeterRegistry.class})
 @ConditionalOnBean(LockClient.class)
-public class HoldfastMetricsAutoConfiguration {
-
-  /** Called by Spring. */
-  public HoldfastMetricsAutoConfiguration() {}
+class HoldfastMetricsAutoConfiguration {
 
   /**
    * Meters for the only or primary client, whether auto-configured or defined by the application.

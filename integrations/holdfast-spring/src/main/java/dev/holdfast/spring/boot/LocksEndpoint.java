@@ -27,7 +27,7 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
  * in the store and, with write access, revokes a lease by its token.
  */
 @Endpoint(id = "locks", defaultAccess = Access.READ_ONLY)
-public class LocksEndpoint {
+class LocksEndpoint {
 
   private static final Logger LOGGER = System.getLogger(LocksEndpoint.class.getName());
   private static final int MAX_LISTED = 200;
@@ -35,12 +35,7 @@ public class LocksEndpoint {
 
   private final LockClient client;
 
-  /**
-   * Creates the endpoint.
-   *
-   * @param client the client
-   */
-  public LocksEndpoint(LockClient client) {
+  LocksEndpoint(LockClient client) {
     this.client = client;
   }
 

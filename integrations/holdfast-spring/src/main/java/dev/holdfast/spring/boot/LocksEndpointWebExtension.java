@@ -13,16 +13,11 @@ import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExten
  * reason}: 400 for an invalid name or token, and 503 if the store is unreachable.
  */
 @EndpointWebExtension(endpoint = LocksEndpoint.class)
-public class LocksEndpointWebExtension {
+class LocksEndpointWebExtension {
 
   private final LocksEndpoint endpoint;
 
-  /**
-   * Creates the extension.
-   *
-   * @param endpoint the endpoint
-   */
-  public LocksEndpointWebExtension(LocksEndpoint endpoint) {
+  LocksEndpointWebExtension(LocksEndpoint endpoint) {
     this.endpoint = endpoint;
   }
 
@@ -32,13 +27,7 @@ public class LocksEndpointWebExtension {
     WebEndpointResponse<Map<String, Object>> run() throws InterruptedException;
   }
 
-  /**
-   * Like {@link LocksEndpoint#locks}.
-   *
-   * @param name the name of a lock; null for all locks of this process
-   * @return the response; 404 if the lock has no holder or waiter
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Answers 404 if the lock has no holder or waiter. */
   @ReadOperation
   public WebEndpointResponse<Map<String, Object>> locks(
       @org.springframework.lang.Nullable @Nullable String name) throws InterruptedException {
@@ -51,14 +40,6 @@ public class LocksEndpointWebExtension {
     });
   }
 
-  /**
-   * Like {@link LocksEndpoint#release}.
-   *
-   * @param name the name of the lock
-   * @param token the lease's token
-   * @return the response
-   * @throws InterruptedException if the thread was interrupted
-   */
   @DeleteOperation
   public WebEndpointResponse<Map<String, Object>> release(String name, String token)
       throws InterruptedException {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
+import dev.holdfast.spring.boot.store.LockHealth;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -10,6 +10,7 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.ReleaseSettings;
+import dev.holdfast.spring.boot.store.LockHealth;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.testing.LogCapture;
 import io.micrometer.core.instrument.MeterRegistry;

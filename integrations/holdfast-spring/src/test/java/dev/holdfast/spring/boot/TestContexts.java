@@ -12,6 +12,8 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 /** Application contexts with only Holdfast's auto-configuration. */
 public final class TestContexts {
 
+  public static final Class<?> DISABLED_CONFIGURATION = HoldfastDisabledAutoConfiguration.class;
+
   private TestContexts() {}
 
   public static ApplicationContextRunner runner() {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.TestApplication;
-import dev.holdfast.spring.boot.HoldfastDisabledAutoConfiguration;
+import dev.holdfast.spring.boot.TestContexts;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,8 +78,7 @@ class UnfenceableApplicationTest {
   @Test
   void disabledHoldfast_refusesFencedMethodsAndTemplateCalls() {
     var disabled =
-        new ApplicationContextRunner()
-            .withUserConfiguration(HoldfastDisabledAutoConfiguration.class);
+        new ApplicationContextRunner().withUserConfiguration(TestContexts.DISABLED_CONFIGURATION);
 
     disabled
         .withBean(Service.class)

@@ -8,7 +8,7 @@ import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
 import dev.holdfast.spring.boot.LockClientCustomizer;
-import dev.holdfast.spring.boot.LockHealth;
+import dev.holdfast.spring.boot.store.LockHealth;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

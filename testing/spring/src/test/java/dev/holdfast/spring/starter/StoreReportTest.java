@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastConnectionDetails;
-import dev.holdfast.spring.boot.RedisDetails;
+import dev.holdfast.spring.boot.store.RedisDetails;
 import dev.holdfast.testing.LogCapture;
 import dev.holdfast.testing.server.RedisServer;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.holdfast.spring.starter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.boot.RedisDetails;
+import dev.holdfast.spring.boot.store.RedisDetails;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;

@@ -112,7 +112,7 @@ final class Exemptions {
           "dev.holdfast.spring.boot.HoldfastMetricsAutoConfiguration",
           "Applications exclude it by name. It labels meters with the store.",
           "dev.holdfast.spring.boot.HoldfastFailureAnalyzer",
-          "It is public API, and reports where the store's settings came from.");
+          "Spring Boot loads it by name. It reports the origin of the store's settings.");
 
   private Exemptions() {}
 

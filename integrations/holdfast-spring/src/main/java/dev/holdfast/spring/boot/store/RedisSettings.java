@@ -1,9 +1,8 @@
 package dev.holdfast.spring.boot.store;
 
 import dev.holdfast.spi.StoreAddress;
-import dev.holdfast.spring.boot.RedisAddress;
-import dev.holdfast.spring.boot.RedisAddress.Kind;
 import dev.holdfast.spring.boot.properties.PropertyBinding;
+import dev.holdfast.spring.boot.store.RedisAddress.Kind;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;

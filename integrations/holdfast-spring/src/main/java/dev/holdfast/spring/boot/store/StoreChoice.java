@@ -5,8 +5,6 @@ import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import dev.holdfast.spring.boot.HoldfastConnectionDetails;
 import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.HoldfastProperties.Layout;
-import dev.holdfast.spring.boot.RedisAddress;
-import dev.holdfast.spring.boot.RedisDetails;
 import dev.holdfast.spring.boot.properties.PropertyBinding;
 import dev.holdfast.spring.report.Reporter;
 import java.util.LinkedHashMap;

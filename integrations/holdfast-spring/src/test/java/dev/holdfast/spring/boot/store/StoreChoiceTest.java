@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.boot.HoldfastConnectionDetails;
-import dev.holdfast.spring.boot.RedisAddress;
-import dev.holdfast.spring.boot.RedisDetails;
 import dev.holdfast.spring.boot.TestContexts;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
 import java.util.List;

@@ -6,8 +6,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.LockSummary;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
-import dev.holdfast.spring.boot.HoldfastDisabledAutoConfiguration;
+import dev.holdfast.spring.boot.BootClasses.AutoConfigured;
 import dev.holdfast.testing.LogCapture;
 import java.util.List;
 import java.util.UUID;
@@ -17,7 +16,6 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -65,12 +63,6 @@ abstract class CallsFixture {
     newTransaction = new TransactionTemplate(transaction.getTransactionManager());
     newTransaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
   }
-
-  @ImportAutoConfiguration({
-    HoldfastAutoConfiguration.class,
-    HoldfastDisabledAutoConfiguration.class
-  })
-  static class AutoConfigured {}
 
   @AfterEach
   void close() {

@@ -7,8 +7,7 @@ import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
-import dev.holdfast.spring.boot.HoldfastDisabledAutoConfiguration;
+import dev.holdfast.spring.boot.BootClasses.AutoConfigured;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +18,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Import;
@@ -136,9 +134,7 @@ class FencingStartupTest {
 
   private static ApplicationContextRunner runner(Class<?>... beans) {
     return new ApplicationContextRunner()
-        .withConfiguration(
-            AutoConfigurations.of(
-                HoldfastAutoConfiguration.class, HoldfastDisabledAutoConfiguration.class))
+        .withUserConfiguration(AutoConfigured.class)
         .withUserConfiguration(beans)
         .withPropertyValues("holdfast.url=memory:");
   }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.spring.boot.BootClasses;
 import dev.holdfast.spring.boot.HoldfastAutoConfiguration;
-import dev.holdfast.spring.boot.HoldfastFailureAnalyzer;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -58,7 +58,7 @@ final class SqlContexts {
     assertThat(context).hasFailed();
     StringWriter trace = new StringWriter();
     context.getStartupFailure().printStackTrace(new PrintWriter(trace));
-    FailureAnalysis analysis = new HoldfastFailureAnalyzer().analyze(context.getStartupFailure());
+    FailureAnalysis analysis = BootClasses.failureAnalyzer().analyze(context.getStartupFailure());
     assertThat(analysis).as(trace.toString()).isNotNull();
     String text = analysis.getDescription() + "\n" + analysis.getAction();
     assertThat(text + trace).doesNotContain("s3cr3t");

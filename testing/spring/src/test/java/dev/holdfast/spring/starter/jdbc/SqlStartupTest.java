@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.boot.LockHealth;
+import dev.holdfast.spring.boot.store.LockHealth;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.net.InetAddress;

@@ -12,7 +12,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.StoreFinding;
 import dev.holdfast.guard.testing.Database;
-import dev.holdfast.spring.boot.LockHealth;
+import dev.holdfast.spring.boot.store.LockHealth;
 import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.RawEtcd;

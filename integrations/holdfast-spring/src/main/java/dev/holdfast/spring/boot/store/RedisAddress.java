@@ -1,4 +1,4 @@
-package dev.holdfast.spring.boot;
+package dev.holdfast.spring.boot.store;
 
 import dev.holdfast.spi.StoreAddress;
 import java.util.LinkedHashMap;
@@ -42,23 +42,13 @@ public record RedisAddress(
     CLUSTER
   }
 
-  /**
-   * Formats an element of {@link #nodes()}.
-   *
-   * @param host a name or an address; brackets around an IPv6 address are optional
-   * @param port the port
-   * @return {@code host:port}, with brackets around an IPv6 address
-   */
+  /** Formats an element of {@link #nodes()}, with brackets around an IPv6 address. */
   public static String node(String host, int port) {
     boolean needsBrackets = host.indexOf(':') >= 0 && !host.startsWith("[");
     return (needsBrackets ? "[" + host + "]" : host) + ":" + port;
   }
 
-  /**
-   * Formats these settings as a store address.
-   *
-   * @return the address, including passwords
-   */
+  /** Formats these settings as a store address, including passwords. */
   public String url() {
     String scheme =
         (ssl != null ? "rediss" : "redis")

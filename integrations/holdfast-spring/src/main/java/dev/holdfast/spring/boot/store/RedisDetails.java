@@ -1,4 +1,4 @@
-package dev.holdfast.spring.boot;
+package dev.holdfast.spring.boot.store;
 
 /**
  * The application's Redis connection, independent of the Spring Boot version. Used if no other lock
@@ -6,11 +6,5 @@ package dev.holdfast.spring.boot;
  */
 @FunctionalInterface
 public interface RedisDetails {
-
-  /**
-   * Returns the application's Redis connection settings.
-   *
-   * @return the address
-   */
   RedisAddress address();
 }

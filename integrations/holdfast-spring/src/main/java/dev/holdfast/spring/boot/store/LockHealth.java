@@ -1,4 +1,4 @@
-package dev.holdfast.spring.boot;
+package dev.holdfast.spring.boot.store;
 
 import dev.holdfast.ClientStatus;
 import dev.holdfast.ClientStatus.Session;
@@ -22,12 +22,7 @@ public record LockHealth(boolean up, Map<String, Object> details) {
 
   private static final String PROBE_LOCK_NAME = "holdfast:health";
 
-  /**
-   * Checks a client's health, with one query to its store.
-   *
-   * @param client the client
-   * @return its health
-   */
+  /** Checks a client's health, with one query to its store. */
   public static LockHealth of(LockClient client) {
     String failure = probeFailure(client);
     ClientStatus status = client.status();
