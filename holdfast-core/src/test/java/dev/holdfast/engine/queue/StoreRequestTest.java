@@ -419,7 +419,6 @@ class StoreRequestTest {
 
     private final List<RequestId> requested = new CopyOnWriteArrayList<>();
     private final List<RequestId> released = new CopyOnWriteArrayList<>();
-    private volatile RequestAnswer answer = GRANT;
     private final List<String> calls = new ArrayList<>();
     private boolean manual;
     private boolean down;
@@ -454,7 +453,7 @@ class StoreRequestTest {
     @Override
     public CompletionStage<RequestAnswer> request(Request request) {
       requested.add(request.id());
-      return respond("request", answer);
+      return respond("request", GRANT);
     }
 
     @Override
