@@ -36,10 +36,7 @@ import org.springframework.util.function.SingletonSupplier;
 @Configuration(proxyBeanMethods = false)
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 @Import(HoldfastTemplate.class) // Its full name is its bean name, which collides with no other.
-public class LockedConfiguration {
-
-  /** Called by Spring. */
-  public LockedConfiguration() {}
+class LockedConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)

@@ -40,20 +40,11 @@ public record ReleaseSettings(Release defaultRelease, Duration cancellationTimeo
   }
 
   /**
-   * Creates settings with a cancellation timeout of one minute.
-   *
-   * @param defaultRelease any value but {@link Release#DEFAULT}
-   */
-  public ReleaseSettings(Release defaultRelease) {
-    this(defaultRelease, Duration.ofMinutes(1));
-  }
-
-  /**
-   * The defaults: a lock is released when its method ends.
+   * The defaults: a lock is released when its method ends, and the timeout is one minute.
    *
    * @return the defaults
    */
   public static ReleaseSettings defaults() {
-    return new ReleaseSettings(Release.AFTER_METHOD);
+    return new ReleaseSettings(Release.AFTER_METHOD, Duration.ofMinutes(1));
   }
 }

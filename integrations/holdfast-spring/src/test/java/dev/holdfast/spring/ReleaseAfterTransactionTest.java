@@ -98,7 +98,7 @@ class ReleaseAfterTransactionTest {
   static class KeepByDefault {
     @Bean
     ReleaseSettings releaseSettings() {
-      return new ReleaseSettings(AFTER_TRANSACTION);
+      return new ReleaseSettings(AFTER_TRANSACTION, Duration.ofMinutes(1));
     }
   }
 
@@ -367,7 +367,7 @@ class ReleaseAfterTransactionTest {
           .asString()
           .startsWith("Service.mono() is asyn");
     }
-    assertThatThrownBy(() -> new ReleaseSettings(Locked.Release.DEFAULT))
+    assertThatThrownBy(() -> new ReleaseSettings(Locked.Release.DEFAULT, Duration.ZERO))
         .isInstanceOf(IllegalArgumentException.class);
   }
 

@@ -96,7 +96,7 @@ final class Exemptions {
           "dev.holdfast.spring.EnableLocked",
           "It is public API, and imports the configuration classes.",
           "dev.holdfast.spring.LockedConfiguration",
-          "It is public API, and creates the infrastructure beans.",
+          "EnableLocked imports it, and it creates the infrastructure beans.",
           "dev.holdfast.spring.ReactiveSupport",
           "It creates the reactive beans, and the names of its nested classes are bean names.",
           "dev.holdfast.spring.HoldfastTemplate",
