@@ -95,7 +95,7 @@ class DeferredWorkTest {
 
   @Test
   void ambiguousResults_keepWorking_withOneWarningEach() {
-    try (var warnings = LogCapture.of("dev.holdfast.spring.intercept.DeferredWork");
+    try (var warnings = LogCapture.of("dev.holdfast.spring.report");
         var context = TestApplication.start(STORE, Ambiguous.class)) {
       assertThat(warnings.messages()).singleElement().asString().startsWith("Ambiguous.stream()");
       Ambiguous bean = context.getBean(Ambiguous.class);

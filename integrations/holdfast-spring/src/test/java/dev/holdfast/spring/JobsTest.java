@@ -99,7 +99,7 @@ class JobsTest {
 
   @Test
   void periodicJobWithoutMinimumHold_logsAWarningAtStartup() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       TestApplication.start(store, Periodic.class).close();
       assertThat(warnings.messages())
           .allMatch(text -> text.contains("has no atLeast"))

@@ -79,7 +79,7 @@ class OpenTransactionsTest {
   }
 
   private static void assertOneWarning() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.OpenTransactions");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context =
             TestApplication.start(
                 "memory://OpenTransactions", Transactions.class, Outer.class, Inner.class)) {
@@ -135,7 +135,7 @@ class OpenTransactionsTest {
 
   @Test
   void warningsAboutProxiesTurnedOff_lostUpdatesAreStillReported() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring");
         var context =
             TestApplication.start(
                 "memory://OpenTransactions",
@@ -156,7 +156,7 @@ class OpenTransactionsTest {
 
   @Test
   void warningsAboutProxiesTurnedOff_wrongAdviceOrderIsStillReported() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring")) {
       TestApplication.start(
               "memory://OpenTransactions",
               TransactionsFirst.class,

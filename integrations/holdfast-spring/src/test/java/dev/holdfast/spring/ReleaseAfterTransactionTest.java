@@ -273,7 +273,7 @@ class ReleaseAfterTransactionTest {
 
   @Test
   void lockOfAnAsynchronousCall_isNotKept_andItsReleaseIsReported() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.OpenTransactions")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       transaction(() -> service.stage(() -> service.keep("a")).get(1, MINUTES));
       assertThat(commits).containsExactly(false);
       assertThat(warnings.messages()).singleElement().asString().contains("released before");
@@ -291,7 +291,7 @@ class ReleaseAfterTransactionTest {
             heldAfterCall.add(service.keep("a").isHeld());
           }
         };
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.OpenTransactions")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       transaction(() -> TransactionSynchronizationManager.registerSynchronization(listener));
       assertThat(heldAfterCall).containsExactly(false);
       assertThat(warnings.messages()).singleElement().asString().contains("completion callback");
@@ -353,7 +353,7 @@ class ReleaseAfterTransactionTest {
   void globalDefault_appliesWhereItCan_andWarnsForAsynchronousMethods() {
     context.close();
     start(Service.class, KeepByDefault.class);
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.OpenTransactions")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       transaction(() -> service.byDefault(List.of("a"), () -> {}));
       transaction(service::afterMethod);
       transaction(service::requiresNew);

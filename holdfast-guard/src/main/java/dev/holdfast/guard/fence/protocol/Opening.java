@@ -332,7 +332,7 @@ final class Opening {
       session.primaries.admit();
       return true;
     } catch (SQLException refused) {
-      System.getLogger("dev.holdfast.guard.fence.Opening")
+      System.getLogger(Opening.class.getName())
           .log(System.Logger.Level.DEBUG, "Cannot create the guard table", refused);
       return false;
     }

@@ -38,7 +38,7 @@ final class Ownership {
     OLD_SNAPSHOT
   }
 
-  private static final Logger LOGGER = System.getLogger("dev.holdfast.guard.fence.Ownership");
+  private static final Logger LOGGER = System.getLogger(Ownership.class.getName());
 
   private final SqlRunner runner;
   private final Connection connection;

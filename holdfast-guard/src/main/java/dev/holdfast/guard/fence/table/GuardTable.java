@@ -218,7 +218,7 @@ public final class GuardTable {
             .row(sql.formatted(name, MAX_SCANNED_ROWS), Rejections.RAISABLE_MAX)[0];
       }
     } catch (SQLException error) {
-      System.getLogger("dev.holdfast.guard.fence.GuardTable")
+      System.getLogger(GuardTable.class.getName())
           .log(System.Logger.Level.DEBUG, "Cannot read the guard table's highest token", error);
     }
     return NO_TOKEN;

@@ -84,8 +84,7 @@ final class Attempts implements MethodInterceptor {
         throw earlier;
       }
       String message = locked.methodName() + " failed, and its retry found the lock busy";
-      System.getLogger("dev.holdfast.spring.intercept.RetryOrder")
-          .log(Level.WARNING, message, earlier);
+      System.getLogger(Attempts.class.getName()).log(Level.WARNING, message, earlier);
     }
     return result;
   }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>As a scope, it keeps each lock until its fence has ended. Confined to the thread.
  */
 public final class FencedHolds implements HeldLocks.Scope {
-  private static final Logger LOGGER = System.getLogger(ExplicitHolds.class.getName());
+  private static final Logger LOGGER = System.getLogger(FencedHolds.class.getName());
 
   /** Bounds the memory of a thread that reenters without ever unlocking. */
   private static final int MAX_SITES = 64;

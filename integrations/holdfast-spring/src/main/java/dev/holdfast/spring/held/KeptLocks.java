@@ -34,8 +34,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class KeptLocks implements HeldLocks.Scope {
 
-  // Applications configure this name, so it does not follow the package.
-  private static final Logger LOGGER = System.getLogger("dev.holdfast.spring.intercept.KeptLocks");
+  private static final Logger LOGGER = System.getLogger(KeptLocks.class.getName());
 
   private static final String LEASE_TIME_ADVICE =
       ". A lease time must last until the unlock, and atMost until the commit. After the unlock,"

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallRelease {
 
-  private static final Logger LOGGER = System.getLogger(LifeCycle.class.getName());
+  private static final Logger LOGGER = System.getLogger(CallRelease.class.getName());
 
   private final GuardedCalls calls;
   private final LockedCall call;

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * ExplicitHolds} and {@link FencedHolds} in step. Confined to that thread.
  */
 record OwnHolds(TemplateLock lock, LockNames names) {
-  private static final Logger LOGGER = System.getLogger(LifeCycle.class.getName());
+  private static final Logger LOGGER = System.getLogger(OwnHolds.class.getName());
 
   void unlock() {
     LockLostException failedReentry = FencedHolds.failureOfCallersReentry(names, lock);

@@ -77,7 +77,7 @@ public final class Reporter {
     boolean exemptible = warning.rule.severity() != Severity.LOGS && strict.offersExemptions();
     if (!(exemptible && strict.isExempt(name)) && isDue(warning, name, details)) {
       String text = warning.format(place, details);
-      log(warning.rule.logger(), exemptible ? join(text, StrictMode.exemptionAdvice(name)) : text);
+      log(exemptible ? join(text, StrictMode.exemptionAdvice(name)) : text);
     }
   }
 
@@ -112,7 +112,7 @@ public final class Reporter {
       String text = describe(finding, transaction);
       String advice = exemptionAdvice(warning, place, method);
       if (due) {
-        log(warning.rule.logger(), strict.offersExemptions() ? join(text, advice) : text);
+        log(strict.offersExemptions() ? join(text, advice) : text);
       }
       if (fails) {
         fail(warning, text, advice);
@@ -155,7 +155,7 @@ public final class Reporter {
     for (Finding it : findings) {
       boolean exempt = strict.isExempt(it.place) || (silences && strict.isExempt(transaction));
       if (!exempt && isDue(it.warning, it.place + transaction)) {
-        log(it.warning.rule.logger(), join(text.apply(it), advice.apply(it)));
+        log(join(text.apply(it), advice.apply(it)));
       }
     }
     for (Finding it : findings) {
@@ -186,7 +186,7 @@ public final class Reporter {
   /** Logs a {@link CallWarning} of the fence once per key, or every time if that is null. */
   public static void relay(@Nullable String key, String message) {
     if (key == null || isFirst(CallWarning.class, key)) {
-      log("fence.FencedTransaction", message);
+      log(message);
     }
   }
 
@@ -236,8 +236,8 @@ public final class Reporter {
     return text.replaceFirst("\\.$", "") + ". " + lastSentence;
   }
 
-  private static void log(String logger, String message) {
-    System.getLogger("dev.holdfast.spring." + logger).log(Level.WARNING, message);
+  private static void log(String message) {
+    System.getLogger(Reporter.class.getName()).log(Level.WARNING, message);
   }
 
   private record CommitFailure(RuntimeException failure) implements TransactionSynchronization {

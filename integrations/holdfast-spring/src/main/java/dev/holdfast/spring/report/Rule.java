@@ -1,11 +1,7 @@
 package dev.holdfast.spring.report;
 
-/**
- * How a warning is reported. Applications' log filters and strict tests depend on it.
- *
- * @param logger the name within {@code dev.holdfast.spring}; it does not follow a class that moves
- */
-record Rule(String logger, Frequency frequency, Severity severity) {
+/** How a warning is reported. */
+record Rule(Frequency frequency, Severity severity) {
 
   /** How often it is logged. A failure in strict mode occurs every time. */
   enum Frequency {

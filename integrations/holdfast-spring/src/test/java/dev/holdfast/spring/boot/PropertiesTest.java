@@ -244,7 +244,7 @@ class PropertiesTest {
 
   @Test
   void durationWithoutAUnit_meansMilliseconds_withAWarning() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.boot.SuspectValues")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       RUNNER
           .withPropertyValues(
               "holdfast.shutdownTimeout=20", "holdfast.default-wait=0", "holdfast.session.ttl=5s")

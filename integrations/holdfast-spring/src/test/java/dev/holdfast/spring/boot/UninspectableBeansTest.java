@@ -79,7 +79,7 @@ class UninspectableBeansTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void unreadableClassFile_causesAWarning(boolean corrupt) throws Exception {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       withLazyBean(copy(Unfenced.class, corrupt)).run(it -> assertThat(it).hasNotFailed());
       assertThat(warnings.messages())
           .singleElement()
@@ -103,7 +103,7 @@ class UninspectableBeansTest {
 
   @Test
   void lambda_hasNoClassFile_andCausesNoWarning() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       TestContexts.runner()
           .withBean(Job.class, () -> () -> {})
           .run(context -> assertThat(context).hasNotFailed());

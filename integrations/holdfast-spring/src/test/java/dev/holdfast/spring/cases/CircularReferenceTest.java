@@ -46,7 +46,7 @@ class CircularReferenceTest {
 
   private static final String STORE = "memory://CircularReferenceTest";
 
-  private final LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
+  private final LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
 
   @AfterEach
   void close() {

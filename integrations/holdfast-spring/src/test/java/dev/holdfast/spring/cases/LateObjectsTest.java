@@ -64,7 +64,7 @@ class LateObjectsTest {
 
   @Test
   void methodsThatBypassTheProxy_areReportedOncePerClass() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context = TestApplication.start(STORE, HidingPrototype.class)) {
       for (int i = 0; i < 2; i++) {
         context.getBean("hidden");
@@ -81,7 +81,7 @@ class LateObjectsTest {
 
   @Test
   void objectCreatedDuringStartup_isReported() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       TestApplication.start(STORE, CreatingAtStartup.class).close();
 
       assertThat(warnings.messages()).singleElement().asString().contains("caller calls callee");
@@ -90,7 +90,7 @@ class LateObjectsTest {
 
   @Test
   void classOfABean_isNotReportedAgain() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context = TestApplication.start(STORE, SelfCalling.class)) {
       context.getBeanFactory().createBean(SelfCalling.class);
 
@@ -100,7 +100,7 @@ class LateObjectsTest {
 
   @Test
   void strictMode_onlyWarns() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context = TestApplication.start(STORE, STRICT, HidingPrototype.class)) {
       assertThat(context.getBean("hidden")).isInstanceOf(SelfCalling.class);
       assertThat(warnings.messages()).hasSize(1);
@@ -109,7 +109,7 @@ class LateObjectsTest {
 
   @Test
   void callFromAFinalMethod_takesTheLock_andIsNotReported() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context = TestApplication.start(STORE, STRICT, HidingPrototype.class)) {
       assertThat(context.getBeanFactory().createBean(TemplateMethod.class).execute(context))
           .isTrue();

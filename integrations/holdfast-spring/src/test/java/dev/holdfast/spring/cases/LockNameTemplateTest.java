@@ -191,7 +191,7 @@ class LockNameTemplateTest {
         List.of(
             Optional.of(7), new Key(null), Arrays.asList(1, null), new HashSet<>(Set.of(1, 2)))) {
       try (var context = TestApplication.start(STORE, Named.class);
-          LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockName")) {
+          LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
         Named named = context.getBean(Named.class);
         assertThat(List.of(named.object(part), named.object(part))).containsOnly("order:" + part);
         // A collection also gets the warning that it forms one name.
@@ -206,7 +206,7 @@ class LockNameTemplateTest {
   @Test
   void collectionInASingleName_isUsedUnchanged_andLoggedOnce() {
     try (var context = TestApplication.start(STORE, Named.class);
-        LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockName")) {
+        LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       Named named = context.getBean(Named.class);
       assertThat(named.object(List.of(1))).isEqualTo("order:[1]");
       assertThat(named.object(List.of(1, 2))).isEqualTo("order:[1, 2]");
@@ -220,7 +220,7 @@ class LockNameTemplateTest {
   @Test
   void emptyOperandNextToNonEmptyOperand_isUsedUnchanged_andLogged() {
     try (var context = TestApplication.start(STORE, Named.class);
-        LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockName")) {
+        LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       Named named = context.getBean(Named.class);
       assertThat(named.qualified("", 7)).isEqualTo(":7");
       assertThat(named.qualified(null, 7)).isEqualTo("null:7");

@@ -130,7 +130,7 @@ class MissingProxyAdviceTest {
   private final JdbcTemplate outside = new JdbcTemplate(pool);
   private final AnnotationConfigApplicationContext context =
       new AnnotationConfigApplicationContext();
-  private final LogCapture warnings = LogCapture.of("dev.holdfast.spring.fence.Fencing");
+  private final LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
 
   @AfterEach
   void close() {

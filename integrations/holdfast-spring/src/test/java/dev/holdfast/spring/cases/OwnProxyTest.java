@@ -252,12 +252,12 @@ class OwnProxyTest {
 
   @Test
   void finalMethod_runsOnTheProxy_unlessTheBeanCallsIt() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context = TestApplication.start(STORE, FinalCaller.class)) {
       assertThat(context.getBean(FinalCaller.class).execute("")).isEqualTo("pay");
       assertThat(warnings.messages()).isEmpty();
     }
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context = TestApplication.start(STORE, FinalCallerOnThis.class)) {
       assertThat(context.getBean(FinalCallerOnThis.class).other()).isEqualTo(NO_LOCK);
       assertThat(warnings.messages()).singleElement().asString().contains("execute calls pay");
@@ -267,7 +267,7 @@ class OwnProxyTest {
   @Test
   void callsThroughTheProxy_startInStrictMode_andTakeTheLock() {
     Map<String, Object> strict = Map.of("holdfast.spring.strict", true);
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context =
             TestApplication.start(STORE, strict, ThroughProxy.class, Beans.class, Unbound.class)) {
       assertThat(context.getBean(ThroughProxy.class).calls()).hasSize(18).containsOnly("pay");
@@ -278,7 +278,7 @@ class OwnProxyTest {
 
   @Test
   void callsOnThis_takeNoLock_andEachIsReportedOnce() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context = TestApplication.start(STORE, OnThis.class)) {
       assertThat(context.getBean(OnThis.class).calls()).hasSize(10).containsOnly(NO_LOCK);
       List<String> callers = new ArrayList<>();

@@ -106,7 +106,7 @@ class UnproxiedMethodsTest {
 
   @Test
   void methodsThatBypassTheProxy_causeWarnings() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context =
             TestApplication.start(
                 STORE, BypassesProxy.class, Typed.class, Early.class, Processor.class)) {
@@ -135,7 +135,7 @@ class UnproxiedMethodsTest {
   void exemptPlace_isSilent_evenInStrictMode() {
     Map<String, Object> exempt =
         Map.of("holdfast.spring.strict", true, "holdfast.spring.strict-exempt", "Base.baseCaller");
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockedChecks")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       TestApplication.start(STORE, exempt, Base.class).close();
       assertThat(warnings.messages()).isEmpty();
     }

@@ -223,7 +223,7 @@ class NameValuesTest {
 
   private static String assertWarns(String expression, Object value) {
     Reporter.forgetAll();
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.intercept.LockName")) {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report")) {
       for (Use use : Use.values()) {
         assertThat(evaluate(expression, value, use, false))
             .containsExactly(plain(expression, value));

@@ -41,7 +41,7 @@ abstract class CommitOutcomeContract extends GetLockFixture {
   }
 
   private static Report report(Runnable work) {
-    try (LogCapture log = LogCapture.of("dev.holdfast.spring.intercept.KeptLocks")) {
+    try (LogCapture log = LogCapture.of("dev.holdfast.spring.held.KeptLocks")) {
       LockLostException lost = catchThrowableOfType(LockLostException.class, work::run);
       assertThat(lost).isNotNull();
       return new Report(lost.getMessage(), log.messages());

@@ -44,8 +44,7 @@ class RedissonBeanTest {
   private static RedisServer redis;
   private static RedissonClient redisson;
 
-  @RegisterExtension
-  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot.RedissonCheck");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring");
 
   @BeforeAll
   static void start() throws IOException {

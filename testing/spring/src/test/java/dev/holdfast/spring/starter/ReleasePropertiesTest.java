@@ -23,8 +23,7 @@ class ReleasePropertiesTest {
       new ApplicationContextRunner()
           .withConfiguration(AutoConfigurations.of(HoldfastAutoConfiguration.class));
 
-  @RegisterExtension
-  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot.StoreReport");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring");
 
   @ParameterizedTest
   @CsvSource({

@@ -43,8 +43,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Spring Retry's {@code @Retryable} on {@code @Locked} methods. */
 class SpringRetryTest {
 
-  @RegisterExtension
-  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.intercept.RetryOrder");
+  @RegisterExtension final LogCapture log = LogCapture.warningsInEachTest("dev.holdfast.spring");
 
   private Runnable betweenAttempts = () -> {};
 

@@ -35,8 +35,7 @@ class StoreReportTest {
 
   private static RedisServer redis;
 
-  @RegisterExtension
-  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot.StoreReport");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring");
 
   @BeforeAll
   static void start() {

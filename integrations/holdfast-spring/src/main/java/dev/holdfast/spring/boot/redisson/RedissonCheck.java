@@ -26,8 +26,7 @@ import org.springframework.util.ClassUtils;
  */
 public final class RedissonCheck implements SmartInitializingSingleton {
 
-  // Applications configure this name, so it does not follow the package.
-  private static final Logger LOGGER = System.getLogger("dev.holdfast.spring.boot.RedissonCheck");
+  private static final Logger LOGGER = System.getLogger(RedissonCheck.class.getName());
   private static final String REDISSON_CLIENT = "org.redisson.api.RedissonClient";
 
   /**

@@ -19,9 +19,7 @@ import org.springframework.util.ReflectionUtils;
  */
 record RedissonNameMapper(String sampleKey) {
 
-  // Applications configure this name, so it does not follow the package.
-  private static final Logger LOGGER =
-      System.getLogger("dev.holdfast.spring.boot.RedissonNameMapper");
+  private static final Logger LOGGER = System.getLogger(RedissonNameMapper.class.getName());
   private static final String SAMPLE = "order:42";
 
   /** Empty if the client has the default mapper, or its configuration cannot be read. */

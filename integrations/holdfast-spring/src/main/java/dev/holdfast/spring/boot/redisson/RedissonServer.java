@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 record RedissonServer(List<Endpoint> nodes, String master, int database) {
 
-  // Applications configure this name, so it does not follow the package.
-  private static final Logger LOGGER = System.getLogger("dev.holdfast.spring.boot.RedissonServer");
+  private static final Logger LOGGER = System.getLogger(RedissonServer.class.getName());
 
   /**
    * One pair of getter names per topology: the first returns its settings from Redisson's Config,

@@ -35,8 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LockTables {
 
-  // Applications configure this name, so it does not follow the package.
-  private static final Logger LOGGER = System.getLogger("dev.holdfast.spring.boot.LockTables");
+  private static final Logger LOGGER = System.getLogger(LockTables.class.getName());
   private static final String ADVICE =
       "To move locks safely, stop all instances. To keep them in one place, set holdfast.url instead"
           + " of holdfast.store";

@@ -48,7 +48,7 @@ final class Presence {
                   .formatted(NAMESPACE, key(schema), announcedPid(connection));
       firstColumn(connection, query).forEach(this::remember);
     } catch (SQLException refused) {
-      System.getLogger("dev.holdfast.spring.boot.Presence")
+      System.getLogger(Presence.class.getName())
           .log(Level.DEBUG, "Cannot take an advisory lock: SQLState {0}", refused.getSQLState());
     }
   }

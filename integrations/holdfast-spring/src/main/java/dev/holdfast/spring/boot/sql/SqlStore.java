@@ -32,8 +32,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 /** Connects the auto-configured client to the application's database, or to a SQL address. */
 public final class SqlStore {
 
-  // Applications configure this name, so it does not follow the package.
-  private static final Logger LOGGER = System.getLogger("dev.holdfast.spring.boot.SqlStore");
+  private static final Logger LOGGER = System.getLogger(SqlStore.class.getName());
   private static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final String INITIALIZE_SCHEMA = "holdfast.jdbc.initialize-schema";
   private static final String CREATION_ADVICE = "set " + INITIALIZE_SCHEMA + "=always";

@@ -30,8 +30,7 @@ public final class ReloadingTls {
     }
   }
 
-  // Applications configure this name, so it does not follow the package.
-  private static final Logger LOGGER = System.getLogger("dev.holdfast.spring.boot.ReloadingTls");
+  private static final Logger LOGGER = System.getLogger(ReloadingTls.class.getName());
 
   // Loaded and written by Spring's file watcher thread, so that network threads never read files.
   private volatile Factories current;

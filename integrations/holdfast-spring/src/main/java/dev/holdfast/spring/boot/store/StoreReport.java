@@ -15,8 +15,7 @@ import java.util.Objects;
 /** Logs where the auto-configured client keeps its locks. */
 public final class StoreReport {
 
-  // Applications configure this name, so it does not follow the package.
-  private static final Logger LOGGER = System.getLogger("dev.holdfast.spring.boot.StoreReport");
+  private static final Logger LOGGER = System.getLogger(StoreReport.class.getName());
 
   private StoreReport() {}
 

@@ -25,8 +25,8 @@ import org.springframework.core.io.ByteArrayResource;
 /** Names and values that would otherwise be ignored or misread in silence. */
 class MistakenPropertiesTest {
 
-  private final LogCapture unknown = LogCapture.of("dev.holdfast.spring.boot.UnknownProperties");
-  private final LogCapture suspect = LogCapture.of("dev.holdfast.spring.boot.SuspectValues");
+  private final LogCapture unknown = LogCapture.of("dev.holdfast.spring.report");
+  private final LogCapture suspect = LogCapture.of("dev.holdfast.spring.report");
 
   @AfterEach
   void stopCapturing() {

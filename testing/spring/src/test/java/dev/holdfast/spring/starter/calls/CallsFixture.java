@@ -32,7 +32,7 @@ abstract class CallsFixture {
   static final String STRICT = "holdfast.spring.strict=true";
   static final String FENCING = "holdfast.fencing.template=true";
 
-  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.intercept");
+  @RegisterExtension final LogCapture log = LogCapture.warningsInEachTest("dev.holdfast.spring");
 
   final String store = "memory://" + UUID.randomUUID();
   final LockClient other = LockClient.connect(store);

@@ -6,7 +6,6 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
-import dev.holdfast.testing.LogCapture;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 import java.math.BigDecimal;
@@ -14,9 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,11 +31,6 @@ class ExemptionsTest extends CallsFixture {
           StrictModeTest.FinalMethod.class,
           Finding.LAZY_RESULT,
           StrictModeTest.LazyResult.class);
-
-  @RegisterExtension final LogCapture jpaLog = LogCapture.inEachTest("dev.holdfast.spring.jpa");
-
-  @RegisterExtension
-  final LogCapture reactiveLog = LogCapture.inEachTest("dev.holdfast.spring.reactive");
 
   enum Finding {
     UNLOCK,
@@ -117,17 +109,13 @@ class ExemptionsTest extends CallsFixture {
     }
   }
 
-  private List<String> warnings() {
-    return Stream.of(log, jpaLog, reactiveLog).flatMap(it -> it.lines().stream()).toList();
-  }
-
   @ParameterizedTest
   @EnumSource
   void exemptionInTheWarning_silencesIt_inEitherMode(Finding finding) {
     provoke(finding, EXEMPT + "Other.place");
-    assertThat(warnings()).hasSize(1);
-    var advice = Pattern.compile("add (\\S+) to (holdfast\\S+\\w)").matcher(warnings().get(0));
-    assertThat(advice.find()).as(warnings().get(0)).isTrue();
+    assertThat(log.lines()).hasSize(1);
+    var advice = Pattern.compile("add (\\S+) to (holdfast\\S+\\w)").matcher(log.lines().get(0));
+    assertThat(advice.find()).as(log.lines().get(0)).isTrue();
     for (boolean strict : List.of(false, true)) {
       ExemptionsTest restarted = new ExemptionsTest();
       try {
@@ -137,7 +125,7 @@ class ExemptionsTest extends CallsFixture {
         restarted.close();
       }
     }
-    assertThat(warnings()).hasSize(1);
+    assertThat(log.lines()).hasSize(1);
   }
 
   @Test
@@ -151,7 +139,7 @@ class ExemptionsTest extends CallsFixture {
       });
     }
     assertThat(sales()).isEqualTo(12);
-    assertThat(warnings()).isEmpty();
+    assertThat(log.lines()).isEmpty();
   }
 
   @ParameterizedTest
@@ -163,7 +151,7 @@ class ExemptionsTest extends CallsFixture {
       refreshToken();
       sellAndCloseEarly();
     });
-    assertThat(warnings())
+    assertThat(log.lines())
         .singleElement()
         .asString()
         .contains("add ExemptionsTest.sellAndCloseEarly to");
@@ -179,15 +167,15 @@ class ExemptionsTest extends CallsFixture {
     } finally {
       exempt.close();
     }
-    assertThat(warnings()).isEmpty();
+    assertThat(log.lines()).isEmpty();
     context.getBean(Orders.class).pay(BigDecimal.TEN);
-    assertThat(warnings()).hasSize(1);
+    assertThat(log.lines()).hasSize(1);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"${only.in.tests}", "${holdfast.spring.strict-exempt}", ",", "(*["})
   void unusableList_doesNotStopAnApplicationWithoutStrictMode(String list) {
     provoke(Finding.DECIMAL, EXEMPT + list);
-    assertThat(warnings()).hasSize(1);
+    assertThat(log.lines()).hasSize(1);
   }
 }

@@ -26,11 +26,9 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 /** Exceptions and warnings say only what Holdfast has seen. */
 class ReportedOutcomeTest {
 
-  @RegisterExtension
-  final LogCapture calls = LogCapture.inEachTest("dev.holdfast.spring.fence.FencedTransaction");
+  @RegisterExtension final LogCapture calls = LogCapture.inEachTest("dev.holdfast.spring.report");
 
-  @RegisterExtension
-  final LogCapture startup = LogCapture.inEachTest("dev.holdfast.spring.fence.Fencing");
+  @RegisterExtension final LogCapture startup = LogCapture.inEachTest("dev.holdfast.spring.report");
 
   @Test
   void rollback_namesItsDatabase_andSaysThatOtherEffectsRemain() {

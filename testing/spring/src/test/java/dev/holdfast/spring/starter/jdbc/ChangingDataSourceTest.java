@@ -53,7 +53,7 @@ class ChangingDataSourceTest {
   private static final String LEGACY =
       "com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride=true";
 
-  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring");
 
   private final AtomicReference<String> password = new AtomicReference<>(PASSWORD);
 

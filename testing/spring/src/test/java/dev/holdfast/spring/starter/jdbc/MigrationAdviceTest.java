@@ -46,8 +46,7 @@ class MigrationAdviceTest {
   private static final ManualPage GUIDE = ManualPage.read("docs/migrating.md");
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  @RegisterExtension
-  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.intercept.LockName");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.report");
 
   private final RedisServer redis = RedisServer.start();
   private final List<AnnotationConfigApplicationContext> instances = new ArrayList<>();

@@ -46,8 +46,7 @@ abstract class SqlStoreContract {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  @RegisterExtension
-  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.boot.StoreReport");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring");
 
   private final DatabaseProgram program;
   private UserSchema database;

@@ -172,13 +172,7 @@ class TransactionAdviceTest {
               Loss.NOT_SHOWN,
               new Remedy("Give the lock advice a lower order", "LOWER_LOCK_ORDER")));
 
-  @RegisterExtension
-  final LogCapture interceptLog = LogCapture.inEachTest("dev.holdfast.spring.intercept");
-
-  @RegisterExtension final LogCapture fenceLog = LogCapture.inEachTest("dev.holdfast.spring.fence");
-  @RegisterExtension final LogCapture jpaLog = LogCapture.inEachTest("dev.holdfast.spring.jpa");
-
-  private final List<LogCapture> logs = List.of(interceptLog, fenceLog, jpaLog);
+  @RegisterExtension final LogCapture log = LogCapture.warningsInEachTest("dev.holdfast.spring");
   private final List<String> failures = new CopyOnWriteArrayList<>();
   private final Map<Set<Trait>, AdvisedApplication> applications = new HashMap<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -272,7 +266,7 @@ class TransactionAdviceTest {
   private void interleave(Set<Trait> traits) throws Exception {
     jdbc.update("UPDATE counter SET amount = 0");
     jdbc.update("DELETE FROM receipt");
-    logs.forEach(it -> it.clear());
+    log.clear();
     failures.clear();
     Reporter.forgetAll();
     DistributedLock lock = application(traits).lock();
@@ -340,11 +334,7 @@ class TransactionAdviceTest {
   }
 
   private List<String> messages() {
-    return Stream.concat(
-            logs.stream().flatMap(it -> it.lines().stream()).filter(it -> !it.startsWith("INFO")),
-            failures.stream())
-        .distinct()
-        .toList();
+    return Stream.concat(log.lines().stream(), failures.stream()).distinct().toList();
   }
 
   private int amount() {

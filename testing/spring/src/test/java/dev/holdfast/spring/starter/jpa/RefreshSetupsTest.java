@@ -145,7 +145,7 @@ class RefreshSetupsTest {
   @Test
   void callFromAnEntityListener_runsAndLogsAWarning() {
     List<String> events = new ArrayList<>();
-    Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");
+    Logger logger = Logger.getLogger("dev.holdfast.spring.report");
     logger.setLevel(Level.WARNING);
     try (Shop shop = new Shop(Shop.inMemoryUrl(), true, Map.of(), List.of(Audited.class))) {
       logger.setFilter(record -> !events.add(record.getMessage()));
@@ -229,7 +229,7 @@ class RefreshSetupsTest {
             new Class<?>[] {EntityManager.class},
             (proxy, method, args) -> method.getName().equals("isOpen") ? true : proxy);
     List<String> events = new ArrayList<>();
-    Logger logger = Logger.getLogger("dev.holdfast.spring.jpa.PersistenceContexts");
+    Logger logger = Logger.getLogger("dev.holdfast.spring.report");
     // An earlier Boot application in this JVM may have turned the root logger off.
     logger.setLevel(Level.WARNING);
     try (Shop shop = Shop.inMemory()) {

@@ -44,8 +44,7 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 /** An application with a database, and with Resilience4j's aspects on request. */
 abstract class AdviceFixture {
 
-  @RegisterExtension
-  final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.intercept.RetryOrder");
+  @RegisterExtension final LogCapture log = LogCapture.warningsInEachTest("dev.holdfast.spring");
 
   @EnableAspectJAutoProxy(proxyTargetClass = true)
   @EnableTransactionManagement
