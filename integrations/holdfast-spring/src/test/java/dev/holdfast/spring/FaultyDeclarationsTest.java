@@ -83,7 +83,7 @@ class FaultyDeclarationsTest {
 
   static class LeaseAndAtMost {
     @Locked(name = "a", lease = "5s", atMost = "6s")
-    public void run() {}
+    public void pay() {}
   }
 
   static class TwoLeases {

@@ -31,7 +31,7 @@ class MockedBeansTest {
     public void pay() {}
   }
 
-  private final Logger logger = Logger.getLogger("dev.holdfast.spring.report");
+  private final Logger logger = Logger.getLogger("dev.holdfast.spring.report.Reporter");
   private final List<String> warnings = new ArrayList<>();
 
   @BeforeEach

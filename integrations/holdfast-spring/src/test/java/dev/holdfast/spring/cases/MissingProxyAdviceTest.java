@@ -280,10 +280,10 @@ class MissingProxyAdviceTest {
 
   private void assertFenced() {
     insert();
+    assertThat(warnings.messages()).isEmpty();
     outside.update("UPDATE holdfast_guard SET token = ?", Long.MAX_VALUE);
 
     assertThatThrownBy(this::insert).isInstanceOf(FencedRollbackException.class);
     assertThat(outside.queryForList("SELECT id FROM note")).hasSize(1);
-    assertThat(warnings.messages()).isEmpty();
   }
 }

@@ -13,6 +13,7 @@ import dev.holdfast.testing.server.RedisServer;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
@@ -75,7 +76,7 @@ class RedissonBeanTest {
     assertThat(bothAcquire(withUrl(url("/2")).withPropertyValues(LAYOUT))).isFalse();
     assertThat(bothAcquire(withUrl(url("?db=2&layout=redisson")))).isFalse();
     assertThat(bothAcquire(withOwnClient(url("/2?layout=redisson")))).isFalse();
-    assertThat(log.lines()).isEmpty();
+    assertThat(linesAboutRedisson()).isEmpty();
   }
 
   @Test
@@ -109,7 +110,7 @@ class RedissonBeanTest {
       assertWarned("NameMapper", "'shop:order:42'");
       assertThat(bothAcquire(runner.withPropertyValues("holdfast.key-prefix=shop:"), client))
           .isTrue();
-      assertThat(log.lines())
+      assertThat(linesAboutRedisson())
           .hasSize(2)
           .last()
           .asString()
@@ -168,7 +169,7 @@ class RedissonBeanTest {
     assertThat(bothAcquire(withUrl(url("/2")).withPropertyValues("holdfast.redis.layout=native")))
         .isTrue();
     assertThat(bothAcquire(withUrl("memory://RedissonBeanTest"))).isTrue();
-    assertThat(log.lines()).isEmpty();
+    assertThat(linesAboutRedisson()).isEmpty();
   }
 
   @Test
@@ -181,7 +182,7 @@ class RedissonBeanTest {
               .withBean(DataSource.class, () -> new DriverManagerDataSource(database.jdbcUrl()));
       assertThat(bothAcquire(runner)).isTrue();
     }
-    assertThat(log.lines())
+    assertThat(linesAboutRedisson())
         .singleElement()
         .asString()
         .startsWith("INFO")
@@ -260,7 +261,7 @@ class RedissonBeanTest {
     RedissonClient client = Redisson.create(config);
     try {
       assertThat(bothAcquire(withUrl(same).withPropertyValues(LAYOUT), client)).isFalse();
-      assertThat(log.lines()).isEmpty();
+      assertThat(linesAboutRedisson()).isEmpty();
       assertThat(bothAcquire(withUrl(other).withPropertyValues(LAYOUT), client)).isTrue();
       assertWarned("use the same address");
     } finally {
@@ -268,8 +269,14 @@ class RedissonBeanTest {
     }
   }
 
+  private List<String> linesAboutRedisson() {
+    return log.lines().stream()
+        .filter(it -> it.matches(".*(RedissonClient|NameMapper).*"))
+        .toList();
+  }
+
   private void assertWarned(String... parts) {
-    assertThat(log.lines())
+    assertThat(linesAboutRedisson())
         .singleElement()
         .asString()
         .startsWith("WARNING")

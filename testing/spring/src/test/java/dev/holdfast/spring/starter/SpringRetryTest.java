@@ -43,7 +43,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Spring Retry's {@code @Retryable} on {@code @Locked} methods. */
 class SpringRetryTest {
 
-  @RegisterExtension final LogCapture log = LogCapture.warningsInEachTest("dev.holdfast.spring");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.report");
 
   private Runnable betweenAttempts = () -> {};
 

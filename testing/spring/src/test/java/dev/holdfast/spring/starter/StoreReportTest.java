@@ -211,7 +211,7 @@ class StoreReportTest {
             .toArray(Class<?>[]::new);
     return new ApplicationContextRunner()
         .withConfiguration(AutoConfigurations.of(configurations))
-        .withPropertyValues("holdfast.fail-fast=true")
+        .withPropertyValues("holdfast.fail-fast=true", "spring.data.redis.client-type=lettuce")
         .withPropertyValues(properties.replace("PORT", "" + redis.port()).split(" ", -1));
   }
 }

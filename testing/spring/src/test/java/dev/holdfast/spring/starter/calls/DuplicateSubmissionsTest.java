@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.fail;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
+import dev.holdfast.testing.LogCapture;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.logging.Level;
@@ -128,17 +129,19 @@ class DuplicateSubmissionsTest extends CallsFixture {
   void skippedCall_isLoggedAtDebug() {
     context.register(Submissions.class);
     start(STRICT);
-    Logger.getLogger("dev.holdfast.spring.intercept").setLevel(Level.FINE);
-    context.getBean(Submissions.class).job(this::sell);
-    assertThat(log.lines()).isEmpty();
+    try (LogCapture debug = LogCapture.of("dev.holdfast.spring.intercept")) {
+      Logger.getLogger("dev.holdfast.spring.intercept").setLevel(Level.FINE);
+      context.getBean(Submissions.class).job(this::sell);
+      assertThat(debug.lines()).isEmpty();
 
-    context.getBean(Submissions.class).job(this::sell);
+      context.getBean(Submissions.class).job(this::sell);
 
-    assertThat(sales()).isOne();
-    assertThat(log.lines())
-        .singleElement()
-        .asString()
-        .startsWith("FINE ")
-        .endsWith("Submissions.job(Runnable) is skipped: 'job' is busy");
+      assertThat(sales()).isOne();
+      assertThat(debug.lines())
+          .singleElement()
+          .asString()
+          .startsWith("FINE ")
+          .endsWith("Submissions.job(Runnable) is skipped: 'job' is busy");
+    }
   }
 }

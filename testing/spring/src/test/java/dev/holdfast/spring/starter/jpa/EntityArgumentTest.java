@@ -116,7 +116,7 @@ class EntityArgumentTest extends ShopFixture {
     // Other tests pass detached arguments to the same method.
     Reporter.forgetAll();
     List<String> warnings = new ArrayList<>();
-    Logger logger = Logger.getLogger("dev.holdfast.spring.report");
+    Logger logger = Logger.getLogger("dev.holdfast.spring.report.Reporter");
     // An earlier Boot application in this JVM may have turned the root logger off.
     logger.setLevel(Level.WARNING);
     logger.setFilter(entry -> warnings.add(entry.getMessage()));

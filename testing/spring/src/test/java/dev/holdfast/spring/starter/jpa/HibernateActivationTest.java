@@ -192,7 +192,7 @@ class HibernateActivationTest {
                       default -> throw new NoSuchMethodError(method.getName());
                     });
     List<String> warnings = new ArrayList<>();
-    Logger logger = Logger.getLogger("dev.holdfast.spring.report");
+    Logger logger = Logger.getLogger("dev.holdfast.spring.report.Reporter");
     logger.setLevel(Level.WARNING);
     try (Shop shop = new Shop(Shop.inMemoryUrl(), true, Map.of(), List.of(Item.class))) {
       logger.setFilter(record -> !warnings.add(record.getMessage()));

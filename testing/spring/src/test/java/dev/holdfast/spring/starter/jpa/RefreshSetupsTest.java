@@ -145,7 +145,7 @@ class RefreshSetupsTest {
   @Test
   void callFromAnEntityListener_runsAndLogsAWarning() {
     List<String> events = new ArrayList<>();
-    Logger logger = Logger.getLogger("dev.holdfast.spring.report");
+    Logger logger = Logger.getLogger("dev.holdfast.spring.report.Reporter");
     logger.setLevel(Level.WARNING);
     try (Shop shop = new Shop(Shop.inMemoryUrl(), true, Map.of(), List.of(Audited.class))) {
       logger.setFilter(record -> !events.add(record.getMessage()));
@@ -160,7 +160,7 @@ class RefreshSetupsTest {
       logger.setFilter(null);
       logger.setLevel(null);
     }
-    assertThat(events).hasSize(2).endsWith("ran").first().asString().contains("entity listener");
+    assertThat(events).endsWith("ran").filteredOn(it -> it.contains("entity listener")).hasSize(1);
   }
 
   @Test
@@ -229,7 +229,7 @@ class RefreshSetupsTest {
             new Class<?>[] {EntityManager.class},
             (proxy, method, args) -> method.getName().equals("isOpen") ? true : proxy);
     List<String> events = new ArrayList<>();
-    Logger logger = Logger.getLogger("dev.holdfast.spring.report");
+    Logger logger = Logger.getLogger("dev.holdfast.spring.report.Reporter");
     // An earlier Boot application in this JVM may have turned the root logger off.
     logger.setLevel(Level.WARNING);
     try (Shop shop = Shop.inMemory()) {

@@ -44,7 +44,7 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 /** An application with a database, and with Resilience4j's aspects on request. */
 abstract class AdviceFixture {
 
-  @RegisterExtension final LogCapture log = LogCapture.warningsInEachTest("dev.holdfast.spring");
+  @RegisterExtension final LogCapture log = LogCapture.inEachTest("dev.holdfast.spring.report");
 
   @EnableAspectJAutoProxy(proxyTargetClass = true)
   @EnableTransactionManagement

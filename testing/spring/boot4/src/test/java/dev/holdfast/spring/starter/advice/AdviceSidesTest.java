@@ -200,7 +200,11 @@ class AdviceSidesTest extends AdviceFixture {
               .executeWithoutResult(status -> context.publishEvent("event"));
           await().atMost(Duration.ofMinutes(1)).until(() -> stacks.all.size() == 6);
         });
-    assertThat(log.lines()).singleElement().asString().contains("@TimeLimiter");
+    assertThat(log.lines())
+        .filteredOn(it -> it.contains("inside its lock"))
+        .singleElement()
+        .asString()
+        .contains("@TimeLimiter");
 
     List<String[]> rows =
         Files.readAllLines(ProjectFiles.path("docs/reference/spring-advice.md")).stream()

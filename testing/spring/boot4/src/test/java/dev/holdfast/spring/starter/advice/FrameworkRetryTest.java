@@ -9,11 +9,13 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.PartialCommitException;
+import dev.holdfast.testing.LogCapture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -36,6 +38,9 @@ import reactor.util.retry.Retry;
 
 /** Spring Framework's own {@code @Retryable} on {@code @Locked} methods. */
 class FrameworkRetryTest extends AdviceFixture {
+
+  @RegisterExtension
+  final LogCapture retryLog = LogCapture.inEachTest("dev.holdfast.spring.advice");
 
   private final AtomicInteger attempts = new AtomicInteger();
 
@@ -243,7 +248,7 @@ class FrameworkRetryTest extends AdviceFixture {
           other.join().close();
         });
     assertThat(attempts).hasValue(1);
-    assertThat(log.lines()).singleElement().asString().contains("ExceptLoss.run", "failed");
+    assertThat(retryLog.lines()).singleElement().asString().contains("ExceptLoss.run", "failed");
   }
 
   @ParameterizedTest
