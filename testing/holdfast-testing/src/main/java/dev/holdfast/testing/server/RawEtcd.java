@@ -46,9 +46,11 @@ public final class RawEtcd {
    * @param key the key
    * @param value its value
    * @param createRevision the revision at which it was created
+   * @param modRevision the revision at which it was last written
    * @param lease its lease; 0 if none
    */
-  public record StoredKey(String key, String value, long createRevision, long lease) {}
+  public record StoredKey(
+      String key, String value, long createRevision, long modRevision, long lease) {}
 
   /**
    * Sends a request and returns the response body.
@@ -122,6 +124,7 @@ public final class RawEtcd {
               fromBase64(field(entry, "key")),
               fromBase64(field(entry, "value")),
               number(field(entry, "create_revision")),
+              number(field(entry, "mod_revision")),
               number(field(entry, "lease"))));
     }
     return keys;
