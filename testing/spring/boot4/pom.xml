@@ -140,35 +140,6 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <!-- The generated tests compile an earlier release against this Hibernate. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>compat-libraries</id>
-            <phase>generate-test-resources</phase>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <configuration>
-              <outputDirectory>${project.build.directory}/compat/lib</outputDirectory>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>org.hibernate.orm</groupId>
-                  <artifactId>hibernate-core</artifactId>
-                  <version>6.6.59.Final</version>
-                </artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
-
   <profiles>
     <profile>
       <!-- Deeper runs repeat the tests of holdfast-spring, which has the libraries of Boot 3.5. -->

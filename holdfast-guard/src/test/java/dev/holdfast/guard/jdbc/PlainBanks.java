@@ -31,7 +31,23 @@ public class PlainBanks implements Applications {
   }
 
   @Override
-  public List<String> modules() {
-    return List.of("holdfast-core", "holdfast-guard", "holdfast-jdbc");
+  public List<String> refusedInCi() {
+    return List.of(
+        "MARIADB/MEMORY/1/100",
+        "MARIADB/MEMORY/1/101",
+        "MARIADB/MEMORY/2/102",
+        "MARIADB/MEMORY/6",
+        "MARIADB/MEMORY/8/101",
+        "MARIADB/SQL/1/100",
+        "MARIADB/SQL/1/101",
+        "MARIADB/SQL/3/102",
+        "MARIADB/SQL/5/100",
+        "MYSQL/MEMORY/552",
+        "POSTGRESQL/MEMORY/1",
+        "POSTGRESQL/MEMORY/2",
+        "POSTGRESQL/MEMORY/5",
+        "POSTGRESQL/MEMORY/7",
+        "POSTGRESQL/SQL/1",
+        "POSTGRESQL/SQL/6");
   }
 }

@@ -3,7 +3,7 @@ package dev.holdfast.guard.testing;
 import dev.holdfast.guard.testing.Cluster.Target;
 import java.util.List;
 
-/** What runs a module's generated programs. A child JVM calls the public constructor. */
+/** What runs a module's generated programs. */
 public interface Applications {
 
   /** Starts the application whose data source is the wrapper. */
@@ -15,8 +15,11 @@ public interface Applications {
   /** Whether this module runs the program with that number. */
   boolean runs(Case subject, int program);
 
-  /** The library's modules that these applications use. */
-  List<String> modules();
+  /**
+   * The paths of the programs, or whole cases, that fail in CI although they hold their lock. Each
+   * is refused, or meets one of the {@link Limits}.
+   */
+  List<String> refusedInCi();
 
   default List<Integer> programs(Case subject) {
     return subject.programs().stream().filter(it -> runs(subject, it)).toList();

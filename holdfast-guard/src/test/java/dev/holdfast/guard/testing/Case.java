@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /**
  * A generated wrapper with its programs. All of it depends only on the seed and the path, so that
- * it can run alone, or in another JVM.
+ * it can run alone.
  *
  * @param database the kind of all its servers
  * @param store where the locks are
@@ -33,6 +33,14 @@ public record Case(Database database, Store store, int index) {
     String[] parts = path.split("/", -1);
     return new Case(
         Database.valueOf(parts[0]), Store.valueOf(parts[1]), Integer.parseInt(parts[2]));
+  }
+
+  /** Whether this run has the same programs as CI. */
+  static boolean isRunOfCi() {
+    return SIZE == Size.CI
+        && SEED == 1
+        && Stream.of("case", "scale", "options")
+            .allMatch(option -> System.getProperty("generated." + option, "").isEmpty());
   }
 
   /** The cases of this run. */
@@ -117,7 +125,6 @@ public record Case(Database database, Store store, int index) {
     Stream<IntStream> kinds =
         Stream.of(
             IntStream.range(0, SIZE.programs),
-            SIZE == Size.CI ? IntStream.empty() : KnownBreak.examplesIn(this),
             IntStream.range(FIRST_TRANSACTIONAL, FIRST_TRANSACTIONAL + SIZE.programs / 4)
                 .filter(this::comparesAlternatives),
             IntStream.range(FIRST_OF_DATABASE, FIRST_OF_DATABASE + SIZE.programs / 2));

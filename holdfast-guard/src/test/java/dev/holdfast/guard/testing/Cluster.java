@@ -1,13 +1,9 @@
 package dev.holdfast.guard.testing;
 
-import static java.util.stream.Collectors.joining;
-
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RawDatabase;
 import java.net.URI;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,15 +22,6 @@ public final class Cluster implements AutoCloseable {
   public final DatabaseProgram program;
   private final Map<Target, DatabaseServer> servers = new ConcurrentHashMap<>();
   private final Map<Target, String> urls = new ConcurrentHashMap<>();
-
-  /**
-   * Uses the servers of another JVM's cluster, given its {@link #address}, and never stops them.
-   */
-  Cluster(String address) {
-    Iterator<String> parts = List.of(address.split(" ", -1)).iterator();
-    program = DatabaseProgram.valueOf(parts.next());
-    Stream.of(Target.values()).forEach(it -> urls.put(it, parts.next()));
-  }
 
   public Cluster(DatabaseProgram program) {
     this.program = program;
@@ -77,12 +64,6 @@ public final class Cluster implements AutoCloseable {
                 "--log-slave-updates=OFF"));
     urls.put(target, servers.get(target).jdbcUrl());
     admin(target).execute("CREATE USER app");
-  }
-
-  String address() {
-    return Stream.of(Target.values())
-        .map(urls::get)
-        .collect(joining(" ", program.name() + " ", ""));
   }
 
   /** Affects only later connections, and only MySQL. */

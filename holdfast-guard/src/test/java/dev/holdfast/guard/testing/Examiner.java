@@ -11,7 +11,6 @@ import dev.holdfast.guard.testing.Trial.Loss;
 import dev.holdfast.guard.testing.Trial.Rig;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,32 +27,12 @@ final class Examiner implements AutoCloseable {
    * A fenced run that the oracle has accepted.
    *
    * @param number the last part of its path
-   * @param program its path and its steps
-   * @param limit null unless one explains its failure
    */
-  record Result(
-      int number,
-      String program,
-      Verdict verdict,
-      Limit limit,
-      boolean usedReplica,
-      boolean deposited) {
-
-    String path() {
-      return program.substring(0, program.indexOf(' '));
-    }
+  record Result(int number, String path, Verdict verdict, boolean usedReplica, boolean deposited) {
 
     /** Whether the call failed although it held its lock. */
     boolean failed() {
       return verdict == Verdict.REFUSED || verdict == Verdict.LIMITED;
-    }
-  }
-
-  /** A fenced run has broken a rule. Any other failure may be that of a server or fixture. */
-  static final class Violation extends AssertionError {
-    Violation(AssertionError report) {
-      super(report.getMessage(), report.getCause());
-      List.of(report.getSuppressed()).forEach(this::addSuppressed);
     }
   }
 
@@ -112,19 +91,16 @@ final class Examiner implements AutoCloseable {
             refusable);
   }
 
-  /**
-   * Runs a program with its lock held, and if {@code thorough} also with lost locks and through the
-   * alternative APIs.
-   */
-  List<Result> examine(int number, boolean thorough) throws SQLException {
+  /** Runs a program with its lock held, with lost locks, and through the alternative APIs. */
+  List<Result> examine(int number) throws SQLException {
     String path = subject.path() + "/" + number;
     Api api = api(number);
     if (needsFirstWrite && number < Case.FIRST_OF_DATABASE) {
       needsFirstWrite = false;
-      runFirstWrite(path, thorough);
+      runFirstWrite(path);
     }
     Map<String, Invoker> alternatives =
-        thorough && number < Case.FIRST_OF_DATABASE && subject.comparesAlternatives(number)
+        number < Case.FIRST_OF_DATABASE && subject.comparesAlternatives(number)
             ? rig.bank().alternatives(number >= Case.FIRST_TRANSACTIONAL)
             : Map.of();
     SplittableRandom random = Case.random(path);
@@ -136,10 +112,7 @@ final class Examiner implements AutoCloseable {
       if (!reference.run.swallowed
           && !reference.wroteReadOnly
           && (thrown == null || ProgramRun.isPlanned(thrown))) {
-        List<Loss> losses =
-            thorough
-                ? drawLosses(random, program, reference.history.size() - 1)
-                : Collections.singletonList(null);
+        List<Loss> losses = drawLosses(random, program, reference.history.size() - 1);
         return runFenced(api, alternatives, number, program, path, reference, losses);
       }
       // Sharing breaks some programs, such as one whose inner commit ends an outer savepoint.
@@ -159,7 +132,7 @@ final class Examiner implements AutoCloseable {
    * If MySQL's user lacks REPLICATION CLIENT, only a write makes the primary known. Until then, a
    * call can read from the old snapshot of a wrapper's transaction, but must not write the result.
    */
-  private void runFirstWrite(String path, boolean judged) throws SQLException {
+  private void runFirstWrite(String path) throws SQLException {
     Step deposit = new Step(Op.DEPOSIT, "a", 5, List.of());
     Program program =
         new Program(List.of(Step.of(Op.MANUAL_COMMIT, List.of(deposit))), Program.Caller.PLAIN);
@@ -170,7 +143,7 @@ final class Examiner implements AutoCloseable {
         trial.run.thrown == null
             ? balance == deposit.number()
             : balance == 0 && Limits.explain(traits, trial) == Limit.OLD_SNAPSHOT;
-    if (judged && !correct) {
+    if (!correct) {
       throw failure(new AssertionError("the first write is wrong"), facts(path, program), trial);
     }
   }
@@ -194,14 +167,7 @@ final class Examiner implements AutoCloseable {
       List<String> facts = facts(path, program);
       facts.addAll(List.of(Objects.toString(loss, "lock held"), "unfenced: " + reference));
       Verdict verdict = judge(trial, api.fenced(), loss, oracle, facts);
-      results.add(
-          new Result(
-              number,
-              path + " " + program,
-              verdict,
-              Limits.explain(traits, trial),
-              trial.reachedReplica(),
-              trial.acknowledged));
+      results.add(new Result(number, path, verdict, trial.reachedReplica(), trial.acknowledged));
       if (loss != null && !subject.losesLockInAlternatives(number)) {
         continue;
       }
@@ -228,9 +194,7 @@ final class Examiner implements AutoCloseable {
       }
       // A call can end before the step at which it was to lose the lock.
       return trial.successor == null ? oracle.judgeHeld(trial) : oracle.judgeLost(trial, loss);
-    } catch (AssertionError e) {
-      throw new Violation(failure(e, facts, trial));
-    } catch (RuntimeException e) {
+    } catch (AssertionError | RuntimeException e) {
       throw failure(e, facts, trial);
     }
   }

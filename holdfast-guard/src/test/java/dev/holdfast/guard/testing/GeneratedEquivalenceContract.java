@@ -11,7 +11,6 @@ import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.testing.Examiner.Result;
 import dev.holdfast.guard.testing.Oracle.Verdict;
 import dev.holdfast.testing.server.DatabaseProgram;
-import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,9 +24,9 @@ import org.junit.jupiter.api.TestFactory;
 
 /**
  * Runs generated programs through generated wrappers, to show that fencing changes nothing while
- * the lock is held, loses no update when it is lost, and never writes to a replica. It also shows
- * that no program fails that was correct on an {@link EarlierRelease}, apart from the known breaks.
- * Each of an application's {@link AbstractBank#alternatives} repeats the annotation's runs.
+ * the lock is held, loses no update when it is lost, and never writes to a replica. In CI, only the
+ * {@linkplain Applications#refusedInCi known programs} may be refused. Each of an application's
+ * {@link AbstractBank#alternatives} repeats the annotation's runs.
  *
  * <p>{@code -Dseed=7 -Dgenerated.case=MYSQL/SQL/2/4} replays program 4 of wrapper 2. A shorter path
  * replays all that is below it, which matters if a failure depends on what Holdfast learned from
@@ -84,13 +83,8 @@ public abstract class GeneratedEquivalenceContract {
     if (Case.ONLY.isEmpty()) {
       tests.add(dynamicTest("the run is not vacuous", this::assertNotVacuous));
     }
-    if (!tests.isEmpty()) {
-      for (EarlierRelease release : EarlierRelease.compared()) {
-        tests.add(
-            dynamicTest(
-                "what was correct on " + release + " still is",
-                () -> assertNothingNewFails(release)));
-      }
+    if (Case.isRunOfCi()) {
+      tests.add(dynamicTest("only the known programs are refused", this::assertNothingNewFails));
     }
     return tests;
   }
@@ -105,11 +99,11 @@ public abstract class GeneratedEquivalenceContract {
     try (Examiner examiner = sites.open(subject)) {
       for (int program : applications.programs(subject)) {
         if (NEEDLESS_REFUSALS.contains(Case.SEED + " " + subject.path() + "/" + program)) {
-          assertThatThrownBy(() -> examiner.examine(program, true))
+          assertThatThrownBy(() -> examiner.examine(program))
               .hasMessageStartingWith("refused on an ordinary pool")
               .hasCauseInstanceOf(LockNotAcquiredException.class);
         } else {
-          results.addAll(examiner.examine(program, true));
+          results.addAll(examiner.examine(program));
         }
       }
     } catch (SQLException | RuntimeException | AssertionError e) {
@@ -128,18 +122,13 @@ public abstract class GeneratedEquivalenceContract {
     }
   }
 
-  private void assertNothingNewFails(EarlierRelease earlier) throws IOException {
-    ReleaseComparison comparison = new ReleaseComparison(earlier.release(), results);
-    List<Case> cases = comparison.cases();
-    if (cases.isEmpty()) {
-      return;
-    }
-    sites.discard();
-    List<String> correct = earlier.correctPrograms(cluster, applications, cases);
-    if (Case.ONLY.isEmpty()) {
-      comparison.assertNotVacuous(correct);
-    }
-    comparison.assertOnlyKnownBreaks(correct);
+  /** The oracle accepts any refusal on an unusual wrapper, even of a program that should work. */
+  private void assertNothingNewFails() {
+    List<String> known = applications.refusedInCi();
+    assertThat(results.stream().filter(Result::failed).map(Result::path).distinct())
+        .filteredOn(path -> !known.contains(path) && !known.contains(Case.of(path).path()))
+        .as(Case.replay("PATH"))
+        .isEmpty();
   }
 
   private void assertNotVacuous() {

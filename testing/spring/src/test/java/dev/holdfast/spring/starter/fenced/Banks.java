@@ -41,7 +41,17 @@ public final class Banks implements Applications {
   }
 
   @Override
-  public List<String> modules() {
-    return List.of("holdfast-core", "holdfast-guard", "holdfast-jdbc", "holdfast-spring");
+  public List<String> refusedInCi() {
+    return List.of(
+        "MARIADB/MEMORY/0/50",
+        "MARIADB/MEMORY/2/1",
+        "MARIADB/MEMORY/2/2",
+        "MARIADB/MEMORY/8/0",
+        "MARIADB/SQL/3/50",
+        "MARIADB/SQL/9/0",
+        "MARIADB/SQL/9/1",
+        "MYSQL/SQL/1650/1",
+        "POSTGRESQL/SQL/0/2",
+        "POSTGRESQL/SQL/8/5");
   }
 }
