@@ -1,18 +1,16 @@
-package dev.holdfast.verification.compat;
+package dev.holdfast.verification.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.Depth;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
-import java.lang.reflect.InvocationTargetException;
+import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -22,9 +20,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Runs Spring applications on a release and on the candidate, and compares their database rows. */
+/**
+ * Runs Spring applications with services, jobs and listeners, and checks the rows that they store.
+ */
 @Tag("slow")
-class SpringComparisonTest implements UsesReleases {
+class SpringApplicationsTest {
 
   /** An application, and the invoices that it should store. */
   enum Program {
@@ -52,22 +52,6 @@ class SpringComparisonTest implements UsesReleases {
       this.ids = ids;
     }
 
-    boolean runsOn(Version version) {
-      return this != TEMPLATE_SERVICE || version.isAtLeast(Release.V0_7);
-    }
-
-    /** The known faults of releases. */
-    boolean failsOn(Version version) {
-      boolean is05 = version.equals(Version.of(Release.V0_5));
-      boolean is06 = version.equals(Version.of(Release.V0_6));
-      return switch (this) {
-        case HANDLER_BY_CLASS, LOCKED_AND_UNLOCKED_JOBS -> is05 || is06;
-        case HANDLER_BY_TARGET_CLASS, LOCKED_JOB, UNLOCKED_JOB_BESIDE_ASYNC -> is05;
-        case JOB_WITH_FAILING_ITEM, NULL_BEAN_NAME, READ_ONLY_JOB -> is06;
-        default -> false;
-      };
-    }
-
     List<Row> correctRows() {
       boolean locked = this != UNLOCKED_JOB_BESIDE_ASYNC && this != UNLOCKED_EVENT_LISTENER;
       return Arrays.stream(ids).mapToObj(id -> new Row(id, locked, true)).toList();
@@ -76,19 +60,7 @@ class SpringComparisonTest implements UsesReleases {
 
   record Row(int id, boolean locked, boolean transactional) {}
 
-  record Outcome(Version version, List<Row> rows, @Nullable Throwable failure) {
-    @Override
-    public String toString() {
-      return "%s: %d rows, %d locked%s"
-          .formatted(
-              version,
-              rows.size(),
-              rows.stream().filter(Row::locked).count(),
-              failure == null ? "" : ", " + failure.getClass().getSimpleName());
-    }
-  }
-
-  /** The programs are correct, so strict mode must accept them. Releases before 0.7 ignore it. */
+  /** The programs are correct, so strict mode must accept them. */
   private static final Map<String, Object> STRICT =
       Map.of(
           "holdfast.spring.strict",
@@ -113,42 +85,14 @@ class SpringComparisonTest implements UsesReleases {
     return (Depth.isFull() ? Stream.of(true, false) : Stream.of(true))
         .flatMap(classes ->
             Stream.of(Program.values())
-                .filter(it -> it.runsOn(Version.candidate()))
                 .flatMap(it ->
                     Stream.of(Arguments.of(it, classes, false), Arguments.of(it, classes, true))));
   }
 
   @ParameterizedTest(name = "{0}, class proxies: {1}, strict: {2}")
   @MethodSource("programs")
-  void application_storesNoWorseRowsThanOnARelease(
-      Program program, boolean proxyClasses, boolean strict) throws Exception {
-    Outcome candidate = run(Version.candidate(), program, proxyClasses, strict);
-    for (Version release : Version.baselines().filter(program::runsOn).toList()) {
-      Outcome baseline = run(release, program, proxyClasses, strict);
-      System.out.printf("%s | %s | %s%n", program, baseline, candidate);
-      if (baseline.failure == null) {
-        assertThat(candidate.failure).as("%s", baseline).doesNotThrowAnyException();
-      }
-      assertThat(candidate.rows)
-          .as("%s; %s", baseline, candidate)
-          .isIn(baseline.rows, program.correctRows());
-      checkOutcome(program, baseline);
-    }
-    checkOutcome(program, candidate);
-  }
-
-  /**
-   * The comparison alone would pass if both versions fail, or if the fixture fails on a release.
-   */
-  private static void checkOutcome(Program program, Outcome outcome) {
-    if (!program.failsOn(outcome.version)) {
-      assertThat(outcome.failure).as("%s", outcome).doesNotThrowAnyException();
-      assertThat(outcome.rows).as("%s", outcome).isEqualTo(program.correctRows());
-    }
-  }
-
-  private static Outcome run(Version version, Program program, boolean proxyClasses, boolean strict)
-      throws Exception {
+  void application_storesItsRowsUnderTheLock(Program program, boolean proxyClasses, boolean strict)
+      throws SQLException {
     String schema = "s" + UUID.randomUUID().toString().replace("-", "");
     String url = server.jdbcUrl() + "&currentSchema=" + schema;
     String store =
@@ -159,31 +103,14 @@ class SpringComparisonTest implements UsesReleases {
       JdbcTemplate jdbc = new JdbcTemplate(database);
       jdbc.execute("CREATE SCHEMA " + schema);
       jdbc.execute("CREATE TABLE invoice (id INT, locked BOOLEAN, transactional BOOLEAN)");
-      Throwable failure = null;
-      Class<?> applications = version.load(SpringApplications.class);
-      Thread thread = Thread.currentThread();
-      ClassLoader originalLoader = thread.getContextClassLoader();
-      thread.setContextClassLoader(applications.getClassLoader());
-      try {
-        applications
-            .getMethod("run", Class.class, boolean.class, String.class, String.class, Map.class)
-            .invoke(
-                null,
-                version.load(program.bean),
-                proxyClasses,
-                url,
-                store,
-                strict ? STRICT : Map.of());
-      } catch (InvocationTargetException thrown) {
-        failure = thrown.getCause();
-      } finally {
-        thread.setContextClassLoader(originalLoader);
-      }
+
+      SpringApplications.run(program.bean, proxyClasses, url, store, strict ? STRICT : Map.of());
+
       List<Row> rows =
           jdbc.query(
               "SELECT * FROM invoice ORDER BY id",
               (row, index) -> new Row(row.getInt(1), row.getBoolean(2), row.getBoolean(3)));
-      return new Outcome(version, rows, failure);
+      assertThat(rows).isEqualTo(program.correctRows());
     }
   }
 }

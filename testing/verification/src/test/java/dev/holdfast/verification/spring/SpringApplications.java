@@ -1,4 +1,4 @@
-package dev.holdfast.verification.compat;
+package dev.holdfast.verification.spring;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.EnableLocked;
@@ -40,7 +40,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Small applications that store invoices. Each version links its own copy of these classes. */
+/** Small applications that store invoices. */
 @SuppressWarnings("NullAway.Init") // Spring sets the fields.
 public final class SpringApplications {
 

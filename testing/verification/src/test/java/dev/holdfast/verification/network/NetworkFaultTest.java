@@ -1,14 +1,13 @@
-package dev.holdfast.verification.compat;
+package dev.holdfast.verification.network;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import dev.holdfast.testing.Depth;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
-import dev.holdfast.verification.compat.ProxiedClient.Outcome;
 import dev.holdfast.verification.lifecycle.Store;
+import dev.holdfast.verification.network.ProxiedClient.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,13 +25,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Runs each {@link NetworkProgram} on a release and on the candidate at the same time, and fails if
- * the candidate {@linkplain NetworkComparison does worse} or lacks the {@linkplain
- * NetworkProgram#isExpected expected outcome}. The system property {@code compare.rows} selects
- * rows by a regular expression, such as {@code ETCD.*STALL}.
+ * Runs each {@link NetworkProgram} with several clients, and checks their outcomes and connections.
+ * The system property {@code network.rows} selects rows by a regular expression, such as {@code
+ * ETCD.*STALL}.
  */
 @Tag("slow")
-class NetworkComparisonTest implements UsesReleases {
+class NetworkFaultTest {
 
   /** One row for each store. These programs have seconds to spare on a busy machine. */
   private static final List<Row> CI_ROWS =
@@ -46,18 +44,44 @@ class NetworkComparisonTest implements UsesReleases {
           new Row(Store.ETCD, NetworkProgram.DROP_BEFORE_CALL),
           new Row(Store.ZOOKEEPER, NetworkProgram.STALL_AT_CALL));
 
-  /** The number of clients of each version in a row. */
-  private static final int CLIENTS = Integer.getInteger("compare.clients", Depth.isFull() ? 8 : 4);
+  /** The number of clients in a row. */
+  private static final int CLIENTS = Integer.getInteger("network.clients", Depth.isFull() ? 8 : 4);
 
   /** If more clients reconnect at once, two cores are too slow for the programs' deadlines. */
   private static final int FULL_GROUP_ROWS = 3;
 
-  private static final Pattern SELECTED = Pattern.compile(System.getProperty("compare.rows", ""));
+  private static final Pattern SELECTED = Pattern.compile(System.getProperty("network.rows", ""));
 
   private record Row(Store store, NetworkProgram program) {
 
     String name() {
       return store + " " + program;
+    }
+
+    /** A client cannot tell a stall from a drop, so it may open a spare connection per server. */
+    int openedMax() {
+      return switch (store) {
+        case REDLOCK -> 6;
+        // A connection takes one socket for the server's status, and one for the session.
+        case ZOOKEEPER -> 5;
+        // Renewals have their own connection.
+        case POSTGRESQL, MARIADB, MYSQL -> 3;
+        default -> 2;
+      };
+    }
+
+    /** Clients of etcd and ZooKeeper keep a late connection until a new one has answered. */
+    int abandonedMax() {
+      if (program == NetworkProgram.SLOW_LINK) {
+        return 0;
+      }
+      return switch (store) {
+        case REDLOCK -> 3;
+        case ETCD -> 0;
+        // The Apache client gives up after two thirds of the session timeout.
+        case ZOOKEEPER -> program == NetworkProgram.LONGEST_STALL_AT_RENEWAL ? 1 : 0;
+        default -> 1;
+      };
     }
 
     boolean isSelected() {
@@ -77,19 +101,9 @@ class NetworkComparisonTest implements UsesReleases {
   }
 
   @TestFactory
-  Stream<DynamicTest> networkFault_candidateIsNoWorseThanTheRelease() {
+  Stream<DynamicTest> networkFault_isSurvivedWithFewConnections() {
     // The stream is lazy: a group starts when the tests of the previous one have ended.
-    return baselines()
-        .flatMap(baseline -> groups().map(rows -> Map.entry(baseline, rows)))
-        .toList()
-        .stream()
-        .flatMap(group -> start(group.getKey(), group.getValue()).stream());
-  }
-
-  /** No release has better outcomes than the expected ones, so only a search runs older ones. */
-  private static Stream<Version> baselines() {
-    List<Version> all = Version.baselines().toList();
-    return all.stream().skip(Depth.isSearch() ? 0 : all.size() - 1);
+    return groups().toList().stream().flatMap(rows -> start(rows).stream());
   }
 
   /** The rows that run at the same time, each on a different store. */
@@ -111,62 +125,50 @@ class NetworkComparisonTest implements UsesReleases {
     return groups.stream();
   }
 
-  private List<DynamicTest> start(Version baseline, List<Row> rows) {
+  private List<DynamicTest> start(List<Row> rows) {
     Phaser phases = new Phaser(rows.size());
     List<DynamicTest> tests = new ArrayList<>();
     for (Row row : rows) {
-      Future<NetworkComparison> result = threads.submit(() -> compare(baseline, row, phases));
-      String name = baseline + ">" + Version.candidate() + " " + row.name();
-      tests.add(dynamicTest(name, () -> check(name, baseline, row, result.get(5, MINUTES))));
+      Future<List<Outcome>> result = threads.submit(() -> run(row, phases));
+      tests.add(dynamicTest(row.name(), () -> check(row, result.get(5, MINUTES))));
     }
     return tests;
   }
 
-  private static void check(String name, Version baseline, Row row, NetworkComparison comparison) {
-    System.out.printf("%-50s %s%n", name, comparison.summary());
-    assertThat(comparison.regressions()).as("%s: %s", name, comparison).isEmpty();
-    checkOutcome(Version.candidate(), row, comparison.candidate());
-    // A release that fails only because of the fixture would excuse the candidate's connections.
-    // Those before 0.7 have real faults in these programs.
-    if (baseline.isAtLeast(Release.V0_7)) {
-      checkOutcome(baseline, row, comparison.baseline());
-    }
-  }
-
-  private static void checkOutcome(Version version, Row row, List<Outcome> clients) {
+  private static void check(Row row, List<Outcome> clients) {
     assertThat(row.program().isExpected(clients))
-        .withFailMessage("%s: too few clients of %s succeeded: %s", row.name(), version, clients)
+        .withFailMessage("%s: too few clients succeeded: %s", row.name(), clients)
         .isTrue();
+    assertThat(clients)
+        .filteredOn(it -> it.opened() <= row.openedMax() && it.abandoned() <= row.abandonedMax())
+        .as("%s: the clients with few connections, of %s", row.name(), clients)
+        .hasSizeGreaterThanOrEqualTo((clients.size() + 1) / 2);
   }
 
   /** The rows of a group set up, run and close together, so that nothing delays a program. */
-  private NetworkComparison compare(Version baseline, Row row, Phaser phases) throws Exception {
+  private List<Outcome> run(Row row, Phaser phases) throws Exception {
     List<ProxiedClient> clients = new ArrayList<>();
     try {
       Store.Servers servers = serversOf(row.store());
       phases.awaitAdvanceInterruptibly(phases.arrive());
-      for (int i = 0; i < 2 * CLIENTS; i++) {
-        Version version = i % 2 == 0 ? baseline : Version.candidate();
-        clients.add(new ProxiedClient(version, row.program(), row.store(), servers));
+      for (int i = 0; i < CLIENTS; i++) {
+        clients.add(new ProxiedClient(row.program(), row.store(), servers));
         clients.get(i).warmUp();
       }
       phases.awaitAdvanceInterruptibly(phases.arrive());
       List<Callable<Outcome>> programs = new ArrayList<>();
       for (ProxiedClient client : clients) {
-        // The clients start in pairs, so that a pause of the machine affects both versions alike.
-        long delayMillis = programs.size() / 2 * 500L;
+        // The clients start one by one, so that a pause of the machine affects few of them.
+        long delayMillis = programs.size() * 500L;
         programs.add(() -> client.runAfter(delayMillis));
       }
       List<Future<Outcome>> outcomes = threads.invokeAll(programs);
       phases.awaitAdvanceInterruptibly(phases.arrive());
-      List<Outcome> ofBaseline = new ArrayList<>();
-      List<Outcome> ofCandidate = new ArrayList<>();
-      for (int i = 0; i < outcomes.size(); i++) {
-        (i % 2 == 0 ? ofBaseline : ofCandidate).add(outcomes.get(i).get());
+      List<Outcome> results = new ArrayList<>();
+      for (Future<Outcome> outcome : outcomes) {
+        results.add(outcome.get());
       }
-      // Connecting to ZooKeeper takes one socket for the server's status, and one for the session.
-      int spareSockets = row.store() == Store.ZOOKEEPER ? 2 : servers.proxies().size();
-      return new NetworkComparison(ofBaseline, ofCandidate, spareSockets);
+      return results;
     } finally {
       phases.arriveAndDeregister();
       var _ = threads.invokeAll(clients.stream().map(c -> Executors.callable(c::close)).toList());

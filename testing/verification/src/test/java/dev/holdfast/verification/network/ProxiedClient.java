@@ -1,4 +1,4 @@
-package dev.holdfast.verification.compat;
+package dev.holdfast.verification.network;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -27,8 +27,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * A client of one version behind its own proxies, and the steps of a {@link NetworkProgram}. A call
- * that fails is recorded in the outcome. A failure to set up the client or a fault is thrown.
+ * A client behind its own proxies, and the steps of a {@link NetworkProgram}. A call that fails is
+ * recorded in the outcome. A failure to set up the client or a fault is thrown.
  */
 final class ProxiedClient implements AutoCloseable {
 
@@ -52,7 +52,6 @@ final class ProxiedClient implements AutoCloseable {
   private static final AtomicInteger NAMES = new AtomicInteger();
 
   private final String prefix = "client" + NAMES.incrementAndGet();
-  private final Version version;
   private final NetworkProgram program;
   private final Store.Servers servers;
   private final List<TcpProxy> proxies;
@@ -63,16 +62,14 @@ final class ProxiedClient implements AutoCloseable {
   private LongSupplier abandoned = this::closed;
   private long timeouts;
 
-  ProxiedClient(Version version, NetworkProgram program, Store store, Store.Servers servers)
-      throws Exception {
-    this.version = version;
+  ProxiedClient(NetworkProgram program, Store store, Store.Servers servers) {
     this.program = program;
     this.servers = servers;
     Store.Servers link = servers.withOwnProxies();
     proxies = link.proxies();
     try {
-      client = version.connect(link.uri(program.options(store) + "&prefix=" + prefix));
-    } catch (Exception failure) {
+      client = LockClient.connect(link.uri(program.options(store) + "&prefix=" + prefix));
+    } catch (RuntimeException failure) {
       link.close();
       throw failure;
     }
@@ -136,11 +133,7 @@ final class ProxiedClient implements AutoCloseable {
       if (!call.call()) {
         failures.add(name + ": false");
       }
-    } catch (RuntimeException failure) {
-      if (!version.load(HoldfastException.class).isInstance(failure)
-          && !(failure instanceof IllegalMonitorStateException)) {
-        throw failure;
-      }
+    } catch (HoldfastException | IllegalMonitorStateException failure) {
       failures.add(name + ": " + failure.getClass().getSimpleName());
     }
     return this;

@@ -1,16 +1,16 @@
-package dev.holdfast.verification.compat;
+package dev.holdfast.verification.network;
 
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 
-import dev.holdfast.verification.compat.ProxiedClient.Outcome;
 import dev.holdfast.verification.lifecycle.Store;
+import dev.holdfast.verification.network.ProxiedClient.Outcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** The programs of {@link NetworkComparisonTest}. Each starts with a client that holds a lease. */
+/** The programs of {@link NetworkFaultTest}. Each starts with a client that holds a lease. */
 enum NetworkProgram {
   SLOW_LINK(ofSeconds(12), ofSeconds(4)),
   STALL_AT_RENEWAL(ofSeconds(15), ofSeconds(5)),
@@ -60,9 +60,9 @@ enum NetworkProgram {
   }
 
   /**
-   * Whether the clients of one version have the expected outcome: every call has its correct
-   * result, the lease stays held, and a refused port is reported before the timeout. A pause of the
-   * machine can fail some clients, so half of them suffice.
+   * Whether the clients have the expected outcome: every call has its correct result, the lease
+   * stays held, and a refused port is reported before the timeout. A pause of the machine can fail
+   * some clients, so half of them suffice.
    */
   boolean isExpected(List<Outcome> clients) {
     long successes = clients.stream().filter(Outcome::isSuccess).count();
@@ -73,7 +73,7 @@ enum NetworkProgram {
     };
   }
 
-  /** Leaves out the stores on which a program gives no version enough time to succeed. */
+  /** Leaves out the stores on which a program gives no client enough time to succeed. */
   boolean appliesTo(Store store) {
     return switch (this) {
       case LONGEST_STALL_AT_RENEWAL ->
