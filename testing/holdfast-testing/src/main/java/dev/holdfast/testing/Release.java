@@ -1,10 +1,8 @@
 package dev.holdfast.testing;
 
-import java.util.List;
-
 /**
- * The releases, oldest first, as in the table of docs/compatibility.md. Every test that compares
- * with a release takes it from here.
+ * The releases, oldest first, as in the table of docs/compatibility.md. Tests open the stored data
+ * of each, and run the code of only the {@linkplain #last last}.
  */
 public enum Release {
   V0_1("dfd9a7705b277ab1ec478b0661cb453a5c96c7d5"),
@@ -24,10 +22,9 @@ public enum Release {
     this.commit = commit;
   }
 
-  /** Returns the releases that this run compares with: all if it is full, otherwise the last. */
-  public static List<Release> tested() {
-    List<Release> all = List.of(values());
-    return Depth.isFull() ? all : all.subList(all.size() - 1, all.size());
+  /** Returns the release whose clients must work beside today's. */
+  public static Release last() {
+    return values()[values().length - 1];
   }
 
   /** Returns the full hash of the released commit. */

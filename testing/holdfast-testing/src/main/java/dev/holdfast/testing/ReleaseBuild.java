@@ -6,7 +6,6 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.process.LineProcess;
-import java.io.File;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.channels.FileChannel;
@@ -57,15 +56,6 @@ public final class ReleaseBuild {
     try (Stream<Path> jars = Files.exists(folder) ? Files.list(folder) : Stream.empty()) {
       return jars.toList();
     }
-  }
-
-  /** Builds the release if necessary, and returns this JVM's class path with the release first. */
-  public String classPath() throws IOException {
-    String today = System.getProperty("java.class.path");
-    List<Path> libraries = new ArrayList<>(copiedLibraries());
-    Stream.of(today.split(File.pathSeparator, -1)).map(Path::of).forEach(libraries::add);
-    build(libraries);
-    return classes() + File.pathSeparator + today;
   }
 
   /** Returns the folder of the classes and resources, which must have been built. */

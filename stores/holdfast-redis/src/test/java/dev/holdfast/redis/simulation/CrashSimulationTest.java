@@ -22,8 +22,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests clients while Redis loses its data in restarts and failovers, in virtual time, once for
@@ -111,22 +109,21 @@ class CrashSimulationTest {
     assertKept(new Scenario(WITH_OPTION, Network.FAULTY, YOUNG_SERVERS), SAFETY);
   }
 
-  @ParameterizedTest
-  @EnumSource(from = "V0_6")
+  @Test
   @Tag("full")
-  void longestTtl_withClientsOfARelease_allowsNoOverlap(Release release) {
-    assertKept(new Scenario(WITH_OPTION, Network.FAULTY, MIXED).withClientsOf(release), SAFETY);
+  void longestTtl_withClientsOfTheRelease_allowsNoOverlap() {
     assertKept(
-        new Scenario(WITH_OPTION, Network.FAULTY, YOUNG_SERVERS).withClientsOf(release), SAFETY);
+        new Scenario(WITH_OPTION, Network.FAULTY, MIXED).withClientsOf(Release.last()), SAFETY);
+    assertKept(
+        new Scenario(WITH_OPTION, Network.FAULTY, YOUNG_SERVERS).withClientsOf(Release.last()),
+        SAFETY);
   }
 
-  @ParameterizedTest
-  @EnumSource(from = "V0_6")
+  @Test
   @Tag("full")
-  void withoutTheOption_withClientsOfARelease_neverReclaimsALockThatWasGrantedAgain(
-      Release release) {
+  void withoutTheOption_withClientsOfTheRelease_neverReclaimsALockThatWasGrantedAgain() {
     assertKept(
-        new Scenario("", Network.FAULTY, RESTARTS).withClientsOf(release),
+        new Scenario("", Network.FAULTY, RESTARTS).withClientsOf(Release.last()),
         Set.of(Rule.NO_RECLAIM_AFTER_RIVAL));
   }
 

@@ -9,7 +9,6 @@ import dev.holdfast.LossReason;
 import dev.holdfast.engine.queue.LeaseExtension;
 import dev.holdfast.redis.simulation.RedisProcess.Lineage;
 import dev.holdfast.redis.simulation.RedisSimulation.Client;
-import dev.holdfast.testing.Release;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,24 +18,18 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How long grants pause, in virtual time, for a holder and a rival that may be of release 0.6. */
+/** How long grants pause, in virtual time, for a holder and a rival. */
 @Tag("slow")
-@ParameterizedClass(name = "rival of 0.6: {0}")
-@ValueSource(booleans = {false, true})
 class PauseSimulationTest {
 
   private static final Duration LIMIT = ofMinutes(2);
   private static final Duration OLD = Duration.ofHours(1);
 
   @AutoClose private static VirtualRedis redis;
-
-  @Parameter boolean rivalOf06;
 
   @AutoClose private RedisSimulation sim;
   private RedisProcess server;
@@ -49,7 +42,6 @@ class PauseSimulationTest {
   }
 
   private void start(String options, Duration ttl) {
-    ReleasedScripts rivalScripts = rivalOf06 ? ReleasedScripts.of(Release.V0_6) : null;
     sim =
         new RedisSimulation(
             1,
@@ -58,7 +50,6 @@ class PauseSimulationTest {
     server = (RedisProcess) sim.servers.get(0);
     holder = sim.connect("redis", options, ttl);
     rival = sim.connect("redis", options, ttl);
-    route(rival).releasedScripts = rivalScripts;
   }
 
   private List<Lease> startAndHold(String options, Duration ttl, int count) {
@@ -149,7 +140,7 @@ class PauseSimulationTest {
             redis, sim.time, 2, server.copyData(), OLD, new Lineage(server.replicationId(), true));
     route(rival).cut(Duration.ZERO);
 
-    assertThat(untilRivalAcquires().toSeconds()).isEqualTo(rivalOf06 ? 33 : pauseSeconds);
+    assertThat(untilRivalAcquires().toSeconds()).isEqualTo(pauseSeconds);
   }
 
   @Test

@@ -18,9 +18,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The scripts of a release since 0.6, read from git history and linked like today's. They ignore
- * the arguments that were added since, so today's client can run them to follow that release's
- * rules.
+ * The scripts of a release, read from git history and linked like today's. They ignore the
+ * arguments that were added since, so today's client can run them to follow that release's rules.
  */
 final class ReleasedScripts extends URLClassLoader {
 

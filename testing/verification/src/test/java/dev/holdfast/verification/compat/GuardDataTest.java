@@ -4,15 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.guard.StaleTokenException;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
-import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("slow")
 @ParameterizedClass(name = "created by {0}, shared with {1}")
-@MethodSource("pairs")
+@MethodSource("dev.holdfast.verification.compat.Version#pairs")
 class GuardDataTest implements UsesReleases {
 
   /** Too large for a double to represent exactly, like real tokens. */
@@ -42,10 +39,6 @@ class GuardDataTest implements UsesReleases {
 
   @Parameter(1)
   Version other;
-
-  static Stream<Object[]> pairs() {
-    return Version.pairsSince(Release.V0_1).map(List::toArray);
-  }
 
   @Test
   void fileGuard_isCompatible(@TempDir Path folder) throws Exception {

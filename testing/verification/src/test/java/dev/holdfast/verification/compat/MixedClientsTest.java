@@ -43,34 +43,27 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * A client of an older Holdfast version and a current client share a store, as in a rolling
- * upgrade.
- */
+/** A client of the last release and a current client share a store, as in a rolling upgrade. */
 @Tag("slow")
 class MixedClientsTest implements UsesReleases {
 
   enum Store {
-    REDIS(Release.V0_1),
-    PLAIN(Release.V0_1),
-    REDLOCK(Release.V0_1),
-    REDISSON_LAYOUT(Release.V0_2),
-    ETCD(Release.V0_1),
-    CONCURRENCY_LAYOUT(Release.V0_1),
-    ZOOKEEPER(Release.V0_2),
-    CURATOR_LAYOUT(Release.V0_2),
-    POSTGRESQL(Release.V0_3),
-    MARIADB(Release.V0_3);
-
-    private final Release firstSupportedIn;
-
-    Store(Release firstSupportedIn) {
-      this.firstSupportedIn = firstSupportedIn;
-    }
+    REDIS,
+    PLAIN,
+    REDLOCK,
+    REDISSON_LAYOUT,
+    ETCD,
+    CONCURRENCY_LAYOUT,
+    ZOOKEEPER,
+    CURATOR_LAYOUT,
+    POSTGRESQL,
+    MARIADB
   }
 
   private static final Duration WAIT = Duration.ofSeconds(30);
@@ -141,22 +134,9 @@ class MixedClientsTest implements UsesReleases {
     return storesWithEveryPrimitive().filter(MixedClientsTest::checksMinimumHolds);
   }
 
-  /**
-   * Version 0.1 cannot set a minimum hold ({@code atLeast}). As a waiter, it must still respect
-   * one. Only a full run has the current version as the holder.
-   */
+  /** Only a full run has the current version as the holder. */
   private static boolean checksMinimumHolds(Arguments pair) {
-    return pair.get()[1].equals(Version.CURRENT)
-        ? Depth.isFull() && hasOldestOrNewest(pair, Release.V0_1)
-        : hasOldestOrNewest(pair, Release.V0_2);
-  }
-
-  /** Limits a slow test to two of the releases that have both its store and its feature. */
-  private static boolean hasOldestOrNewest(Arguments arguments, Release featureSince) {
-    List<Object> values = List.of(arguments.get());
-    Release storeSince = ((Store) values.get(0)).firstSupportedIn;
-    return Version.oldestAndNewest(old -> old.isAtLeast(storeSince) && old.isAtLeast(featureSince))
-        .anyMatch(values::contains);
+    return pair.get()[1] == Version.RELEASED || Depth.isFull();
   }
 
   /** Both clients of a contended lock do the same, so their order does not matter. */
@@ -164,28 +144,17 @@ class MixedClientsTest implements UsesReleases {
     return allStores().filter(pair -> Depth.isSearch() || pair.get()[2].equals(Version.CURRENT));
   }
 
-  /** Each store that can cache locks, with older versions that support the store. */
-  static Stream<Arguments> cachingStores() {
-    return storesWithEveryPrimitive()
-        .filter(pair -> hasOldestOrNewest(pair, Release.V0_1))
-        .map(Arguments::get)
-        .filter(pair -> pair[0] != Store.MARIADB && !pair[1].equals(Version.CURRENT))
-        .map(pair -> Arguments.of(pair[0], pair[1]));
-  }
-
   private static Stream<Arguments> pairs(Store... stores) {
-    return Stream.of(stores)
-        .flatMap(store -> Version.pairsOn(List.of(store), store.firstSupportedIn));
+    return Version.pairsOn(List.of(stores));
   }
 
-  @ParameterizedTest
-  @MethodSource("dev.holdfast.verification.compat.Version#testedReleases")
-  void clientOfAnOlderVersion_seesOnlyItsOwnClassesAndScripts(Version version) throws Exception {
-    ClassLoader loader = version.load(LockClient.class).getClassLoader();
+  @Test
+  void clientOfTheRelease_seesOnlyItsOwnClassesAndScripts() throws Exception {
+    ClassLoader loader = Version.RELEASED.load(LockClient.class).getClassLoader();
     for (String file :
         List.of("dev/holdfast/LockClient.class", "dev/holdfast/redis/script/take-plain-2.lua")) {
       assertThat(loader.resources(file))
-          .containsExactly(Releases.classes(version.release()).resolve(file).toUri().toURL());
+          .containsExactly(Releases.classes(Release.last()).resolve(file).toUri().toURL());
     }
   }
 
@@ -251,10 +220,10 @@ class MixedClientsTest implements UsesReleases {
   }
 
   @ParameterizedTest
-  @MethodSource("cachingStores")
+  @EnumSource(names = {"REDIS", "ETCD", "ZOOKEEPER", "POSTGRESQL"})
   @CiCases({"REDIS", "POSTGRESQL"})
-  void cachedLock_isHandedOffToAnOlderClient_andBack(Store store, Version older) throws Exception {
-    connect(store, older, Version.CURRENT);
+  void cachedLock_isHandedOffToAnOlderClient_andBack(Store store) throws Exception {
+    connect(store, Version.RELEASED, Version.CURRENT);
     DistributedLock olderLock = a.lock(name);
     DistributedLock caching = connectCachingClient(store).lock(name);
     for (DistributedLock waiter : List.of(olderLock, olderLock.fair())) {
@@ -267,10 +236,10 @@ class MixedClientsTest implements UsesReleases {
   }
 
   @ParameterizedTest
-  @MethodSource("cachingStores")
-  void cachedReadLocks_admitAnOlderClientsReader_andAreReleasedForItsWriter(
-      Store store, Version older) throws Exception {
-    connect(store, older, Version.CURRENT);
+  @EnumSource(names = {"REDIS", "ETCD", "ZOOKEEPER", "POSTGRESQL"})
+  void cachedReadLocks_admitAnOlderClientsReader_andAreReleasedForItsWriter(Store store)
+      throws Exception {
+    connect(store, Version.RELEASED, Version.CURRENT);
     DistributedReadWriteLock olderLock = a.readWriteLock(name);
     DistributedLock caching = connectCachingClient(store).readWriteLock(name).readLock();
     awaitCacheHit(caching);
@@ -427,23 +396,17 @@ class MixedClientsTest implements UsesReleases {
     }
   }
 
-  private static Stream<Arguments> storesWithQueues() {
-    return (Depth.isFull() ? allStores() : storesWithEveryPrimitive())
-        .map(Arguments::get)
-        .filter(pair ->
-            pair[0] != Store.PLAIN && pair[0] != Store.REDLOCK && !pair[1].equals(Version.CURRENT))
-        .map(pair -> Arguments.of(pair[0], pair[1]));
-  }
-
-  static Stream<Arguments> releasesThatMeetReports() {
-    return storesWithQueues().filter(pair -> hasOldestOrNewest(pair, Release.V0_1));
+  /** Only a full run has the layouts of other libraries. */
+  static Stream<Store> storesWithQueues() {
+    return Depth.isFull()
+        ? Stream.of(Store.values()).filter(it -> it != Store.PLAIN && it != Store.REDLOCK)
+        : Stream.of(Store.REDIS, Store.ETCD, Store.ZOOKEEPER, Store.POSTGRESQL, Store.MARIADB);
   }
 
   @ParameterizedTest
-  @MethodSource("releasesThatMeetReports")
-  void reportOfLongHoldsAndWaits_correctsTheView_ofEachVersionThatReadsIt(
-      Store store, Version older) throws Exception {
-    connect(store, older, Version.CURRENT);
+  @MethodSource("storesWithQueues")
+  void reportOfLongHoldsAndWaits_correctsTheView_ofBothVersions(Store store) throws Exception {
+    connect(store, Version.RELEASED, Version.CURRENT);
     String passed = name + "-passed";
     Lease first = current.lock(passed).acquire(WAIT);
     Future<Lease> second = current.lock(passed).note("second").acquireAsync();
@@ -462,24 +425,18 @@ class MixedClientsTest implements UsesReleases {
     assertThat(holder.fencingToken()).isEqualTo(token);
     assertThat(a.list(name + "*").count()).isEqualTo(2);
     assertThat(a.inspect(passed).size()).isOne();
-    if (older.isAtLeast(Release.V0_5)) {
-      // Its views have other classes than ours.
-      List<?> summaries = a.list(name).toList();
-      assertThat(summaries).singleElement().hasFieldOrPropertyWithValue("waiting", 30);
-    }
+    // Its views have other classes than ours.
+    List<?> summaries = a.list(name).toList();
+    assertThat(summaries).singleElement().hasFieldOrPropertyWithValue("waiting", 30);
     held.close();
     assertThat(get(waiting.get(0)).isHeld()).isTrue();
   }
 
-  static Stream<Arguments> reportingReleases() {
-    return storesWithQueues().filter(pair -> hasOldestOrNewest(pair, Release.V0_5));
-  }
-
   @ParameterizedTest
-  @MethodSource("reportingReleases")
+  @MethodSource("storesWithQueues")
   @CiCases({"REDIS", "ETCD"})
-  void reportOfAnOlderClient_correctsTheView(Store store, Version older) throws Exception {
-    connect(store, older, Version.CURRENT);
+  void reportOfAnOlderClient_correctsTheView(Store store) throws Exception {
+    connect(store, Version.RELEASED, Version.CURRENT);
     Lease held = current.lock(name).acquire(WAIT);
     List<? extends Future<Lease>> waiting =
         Stream.generate(() -> a.lock(name).acquireAsync()).limit(30).toList();

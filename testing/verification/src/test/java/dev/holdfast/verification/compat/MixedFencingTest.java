@@ -11,7 +11,6 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.guard.StaleTokenException;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.testing.Depth;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.RawRedis;
@@ -72,7 +71,7 @@ class MixedFencingTest implements UsesReleases {
 
     /** Whether it locks the guard row from the start of its transaction, not only to commit. */
     boolean locksEarly() {
-      return api == Api.GUARD || version.equals(Version.of(Release.V0_2));
+      return api == Api.GUARD;
     }
 
     @Override
@@ -129,58 +128,26 @@ class MixedFencingTest implements UsesReleases {
     return pairs(POSTGRESQL);
   }
 
+  /** The template shares the annotation's fence, so CI has it on one database and setup. */
   private static Stream<Arguments> pairs(DatabaseProgram program) {
-    Writer spring = new Writer(Api.SPRING, Version.CURRENT);
-    Writer guard = new Writer(Api.GUARD, Version.CURRENT);
-    Writer fence = new Writer(Api.FENCE, Version.CURRENT);
-    Writer guard1 = new Writer(Api.GUARD, Version.of(Release.V0_1));
-    Writer spring2 = new Writer(Api.SPRING, Version.of(Release.V0_2));
-    Writer spring3 = new Writer(Api.SPRING, Version.of(Release.V0_3));
-    Writer fence3 = new Writer(Api.FENCE, Version.of(Release.V0_3));
     return Stream.of(
-            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, spring, guard1, spring2, spring3),
-            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, guard, guard1, spring2, spring3),
-            bothWays(program, Setup.LOCK_ROW, spring, spring3, fence3),
-            bothWays(program, Setup.LOCK_ROW, fence, spring3),
-            bothWays(program, Setup.LOCK_ROW_AND_GUARD_TABLE, spring, guard1, spring3),
-            Version.testedReleases()
-                .filter(release -> release.isAtLeast(Release.V0_4))
-                .flatMap(release -> pairsWithRelease(program, release)),
-            Version.testedReleases()
-                .filter(release -> release.isAtLeast(Release.V0_7))
-                .flatMap(release -> pairsOfTemplates(program, release)))
+            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, Api.SPRING, Api.GUARD, Api.SPRING),
+            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, Api.GUARD, Api.GUARD, Api.SPRING),
+            bothWays(program, Setup.LOCK_ROW, Api.SPRING, Api.SPRING, Api.FENCE),
+            bothWays(program, Setup.LOCK_ROW, Api.FENCE, Api.SPRING),
+            bothWays(program, Setup.LOCK_ROW_AND_GUARD_TABLE, Api.SPRING, Api.GUARD, Api.SPRING),
+            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, Api.TEMPLATE, Api.TEMPLATE)
+                .filter(pair -> Depth.isFull()),
+            bothWays(program, Setup.LOCK_ROW, Api.TEMPLATE, Api.TEMPLATE)
+                .filter(pair -> Depth.isFull() || program == POSTGRESQL))
         .flatMap(pairs -> pairs);
-  }
-
-  /** The pairs for a release that has every API but the template. */
-  private static Stream<Arguments> pairsWithRelease(DatabaseProgram program, Version release) {
-    Writer spring = new Writer(Api.SPRING, Version.CURRENT);
-    Writer guard = new Writer(Api.GUARD, Version.CURRENT);
-    Writer fence = new Writer(Api.FENCE, Version.CURRENT);
-    Writer oldSpring = new Writer(Api.SPRING, release);
-    Writer oldGuard = new Writer(Api.GUARD, release);
-    Writer oldFence = new Writer(Api.FENCE, release);
-    return Stream.of(
-            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, spring, oldGuard, oldSpring),
-            bothWays(program, Setup.REDIS_AND_GUARD_TABLE, guard, oldGuard, oldSpring),
-            bothWays(program, Setup.LOCK_ROW, spring, oldSpring, oldFence),
-            bothWays(program, Setup.LOCK_ROW, fence, oldSpring),
-            bothWays(program, Setup.LOCK_ROW_AND_GUARD_TABLE, spring, oldGuard, oldSpring))
-        .flatMap(pairs -> pairs);
-  }
-
-  /** The template shares the annotation's fence, so CI has one database and setup. */
-  private static Stream<Arguments> pairsOfTemplates(DatabaseProgram program, Version release) {
-    Writer template = new Writer(Api.TEMPLATE, Version.CURRENT);
-    return Stream.of(Setup.REDIS_AND_GUARD_TABLE, Setup.LOCK_ROW)
-        .filter(setup -> Depth.isFull() || (program == POSTGRESQL && setup == Setup.LOCK_ROW))
-        .flatMap(setup -> bothWays(program, setup, template, new Writer(Api.TEMPLATE, release)));
   }
 
   private static Stream<Arguments> bothWays(
-      DatabaseProgram program, Setup setup, Writer current, Writer... released) {
+      DatabaseProgram program, Setup setup, Api currentApi, Api... released) {
+    Writer current = new Writer(currentApi, Version.CURRENT);
     return Stream.of(released)
-        .filter(old -> Version.testedReleases().anyMatch(old.version::equals))
+        .map(api -> new Writer(api, Version.RELEASED))
         .flatMap(old ->
             Stream.of(
                 Arguments.of(program, setup, old, current),

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
@@ -17,12 +16,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Two clients of a move ask for one lock at the same moment, with equal or swapped addresses. */
 @Tag("slow")
@@ -40,18 +37,8 @@ class MixedMoveTest implements UsesReleases {
   private final CyclicBarrier tick = new CyclicBarrier(2);
   private final List<Long> tokens = new CopyOnWriteArrayList<>();
 
-  static Stream<Arguments> otherClients() {
-    return Stream.concat(
-        Version.testedReleases()
-            .filter(release -> release.isAtLeast(Release.V0_4))
-            .flatMap(release ->
-                Stream.of(
-                    Arguments.of(release, "b", "a", 30), Arguments.of(release, "a", "b", 30))),
-        Stream.of(Arguments.of(Version.CURRENT, "a", "b", 0)));
-  }
-
   @ParameterizedTest
-  @MethodSource("otherClients")
+  @CsvSource({"RELEASED, b, a, 30", "RELEASED, a, b, 30", "CURRENT, a, b, 0"})
   void everyTick_hasAHolder(Version version, String next, String previous, int waitSeconds)
       throws Exception {
     Duration wait = Duration.ofSeconds(waitSeconds);

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.Depth;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseReplica;
 import dev.holdfast.testing.server.DatabaseServer;
@@ -39,7 +38,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
  * Like {@link MixedFencingTest}, on MySQL with a writable replica. The applications have pools and
- * have written before, so versions since 0.7 take the short path.
+ * have written before, so they take the short path.
  */
 @Tag("slow")
 class MixedMysqlFencingTest implements UsesReleases {
@@ -85,14 +84,12 @@ class MixedMysqlFencingTest implements UsesReleases {
   }
 
   static Stream<Arguments> readsAndVersions() {
-    return Version.pairsOn(List.of(false, true), Release.V0_6);
+    return Version.pairsOn(List.of(false, true));
   }
 
-  /** Only a full run has a release as the successor. */
-  static Stream<Object[]> versions() {
-    return Version.pairsSince(Release.V0_6)
-        .filter(pair -> Depth.isFull() || pair.get(1).equals(Version.CURRENT))
-        .map(List::toArray);
+  /** Only a full run has the release as the successor. */
+  static Stream<Arguments> versions() {
+    return Version.pairs().filter(pair -> Depth.isFull() || pair.get()[1] == Version.CURRENT);
   }
 
   @ParameterizedTest
@@ -166,7 +163,7 @@ class MixedMysqlFencingTest implements UsesReleases {
     }
   }
 
-  /** Starts a deposit that must succeed, and take the short path only since 0.7. */
+  /** Starts a deposit that must succeed, and take the short path. */
   private CompletableFuture<Void> deposit(Version version, Consumer<String> onStep) {
     return CompletableFuture.runAsync(
             () -> {
@@ -174,13 +171,10 @@ class MixedMysqlFencingTest implements UsesReleases {
               long marks = marksRead();
               assertThatCode(() -> depositors.get(version).deposit(ACCOUNT, onStep))
                   .doesNotThrowAnyException();
-              boolean hasShortPath = version.isAtLeast(Release.V0_7);
-              assertThat(shortClaims() > claims)
+              assertThat(shortClaims())
                   .as("%s claims in one statement", version)
-                  .isEqualTo(hasShortPath);
-              assertThat(marksRead() == marks)
-                  .as("%s releases no savepoint", version)
-                  .isEqualTo(hasShortPath);
+                  .isGreaterThan(claims);
+              assertThat(marksRead()).as("%s releases no savepoint", version).isEqualTo(marks);
             },
             task -> new Thread(task).start())
         .orTimeout(60, SECONDS);

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.testing.CiCases;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.EtcdServer;
@@ -58,7 +57,7 @@ class MixedPartitionsTest implements UsesReleases {
   private volatile CompletableFuture<Void> lastStep = CompletableFuture.completedFuture(null);
 
   static Stream<Arguments> pairs() {
-    return Version.pairsOn(List.of(Store.values()), Release.V0_9);
+    return Version.pairsOn(List.of(Store.values()));
   }
 
   @AfterEach

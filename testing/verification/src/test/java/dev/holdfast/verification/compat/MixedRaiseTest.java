@@ -2,16 +2,11 @@ package dev.holdfast.verification.compat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
-import dev.holdfast.StoreFinding;
-import dev.holdfast.StoreFinding.Status;
-import dev.holdfast.StoreRefusedException;
 import dev.holdfast.spi.Token;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.EtcdServer;
 import dev.holdfast.testing.server.ZooKeeperNode;
 import java.time.Duration;
@@ -27,12 +22,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Raised tokens on etcd and ZooKeeper. Clients follow them since 0.4; older ones ignore them, and
- * are detected.
+ * Raised tokens on etcd and ZooKeeper. Release 0.9 refuses a raise while a session lacks {@code
+ * floor=1}. On etcd, it does not raise earlier waiters while a session lacks {@code lift=1}.
  */
 @Tag("slow")
 class MixedRaiseTest implements UsesReleases {
@@ -57,19 +51,6 @@ class MixedRaiseTest implements UsesReleases {
     zooKeeper.close();
   }
 
-  private static List<Status> clientsCheck(LockClient client) {
-    return client.diagnose().stream()
-        .filter(finding -> finding.check().equals("clients"))
-        .map(StoreFinding::status)
-        .toList();
-  }
-
-  private static void assertRefusesRaise(LockClient client) {
-    assertThatThrownBy(() -> client.raiseTokens(HIGH))
-        .isInstanceOf(StoreRefusedException.class)
-        .hasMessageContaining("pid " + ProcessHandle.current().pid() + ") runs an earlier release");
-  }
-
   private String uri(String store) {
     return (store.equals("etcd") ? etcd.uri() : zooKeeper.uri())
         + "?ttl=10m&timeout=30s&connectTimeout=1m&prefix="
@@ -89,7 +70,7 @@ class MixedRaiseTest implements UsesReleases {
   }
 
   static Stream<Arguments> raisers() {
-    return Version.pairsOn(List.of("etcd", "zookeeper"), Release.V0_4);
+    return Version.pairsOn(List.of("etcd", "zookeeper"));
   }
 
   @ParameterizedTest
@@ -106,7 +87,6 @@ class MixedRaiseTest implements UsesReleases {
 
       assertThat(storedFloor(store)).startsWith("v=1 floor=" + Token.sequence(HIGH) + " ");
       assertThat(follower.lock("unused").acquire(WAIT).fencingToken()).isGreaterThan(HIGH);
-      assertThat(clientsCheck(current)).containsExactly(Status.OK);
 
       CompletableFuture<Lease> waiter = follower.lock("k").acquireAsync(WAIT);
       await().atMost(WAIT).until(() -> current.inspect("k").get(0).queue().size() == 1);
@@ -125,7 +105,7 @@ class MixedRaiseTest implements UsesReleases {
 
   @ParameterizedTest
   @MethodSource("raisers")
-  void waitersOfBothVersions_keepTheirOrderAcrossTheFirstRaise(
+  void waitersOfBothVersions_keepTheirOrderAcrossTheFirstRaise_andExceedIt(
       String store, Version one, Version other) throws Exception {
     try (LockClient operator = LockClient.connect(uri(store));
         LockClient first = one.connect(uri(store));
@@ -145,40 +125,7 @@ class MixedRaiseTest implements UsesReleases {
         long earlier = held.fencingToken();
         held.close();
         held = waiter.get(WAIT.toSeconds(), TimeUnit.SECONDS);
-        assertThat(held.fencingToken()).isGreaterThan(earlier);
-      }
-    }
-  }
-
-  @Tag("full")
-  @ParameterizedTest
-  @CsvSource({"etcd,V0_1", "etcd,V0_2", "etcd,V0_3", "zookeeper,V0_2", "zookeeper,V0_3"})
-  void olderClient_preventsARaise_andIsReportedAfterOne(String store, Version version)
-      throws Exception {
-    String uri = uri(store);
-    try (LockClient current = LockClient.connect(uri)) {
-      try (LockClient older = version.connect(uri)) {
-        older.lock("k").acquire(WAIT).close();
-        assertRefusesRaise(current);
-        assertThat(current.highestToken()).isLessThan(HIGH);
-        assertThat(clientsCheck(current)).isEmpty();
-      }
-
-      current.raiseTokens(HIGH);
-      Lease held = current.lock("k").acquire(WAIT);
-      assertThat(held.fencingToken()).isGreaterThan(HIGH);
-      assertThat(clientsCheck(current)).containsExactly(Status.OK);
-
-      try (LockClient older = version.connect(uri);
-          LockClient operator = LockClient.connect(uri)) {
-        assertThat(older.lock("k").tryLock()).isFalse();
-        CompletableFuture<Lease> waiter = older.lock("k").acquireAsync(WAIT);
-        await().atMost(WAIT).until(() -> current.inspect("k").get(0).queue().size() == 1);
-        held.close();
-        assertThat(waiter).succeedsWithin(WAIT);
-        assertThat(current.lock("k").tryLock()).isFalse();
-        assertThat(clientsCheck(current)).containsExactly(Status.UNSAFE);
-        assertRefusesRaise(operator);
+        assertThat(held.fencingToken()).isGreaterThan(earlier).isGreaterThan(HIGH);
       }
     }
   }

@@ -8,29 +8,27 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LossReason;
-import dev.holdfast.StoreFinding;
 import dev.holdfast.testing.CiCases;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Redis loses data while it has clients of two versions. Releases from 0.6 on share the grace
- * period with the current version, and earlier ones ignore it. A lock that any release has acquired
- * in between must not be reclaimed, even if it is free again.
+ * Redis loses data while it has clients of two versions. They share the grace period. A lock that
+ * the release has acquired in between must not be reclaimed, even if it is free again.
  */
 @Tag("slow")
 @Timeout(120)
@@ -53,45 +51,15 @@ class MixedRestartTest implements UsesReleases {
    * outlast the TTL of a disconnected holder.
    */
   @BeforeAll
-  static void loadReleases() throws Exception {
-    try (RedisServer scratch = RedisServer.start()) {
-      for (Version old : Version.testedReleases().toList()) {
-        try (LockClient client = old.connect(scratch.uri() + "?connectTimeout=1m")) {
-          client.lock("n").acquire(WAIT).close();
-        }
-      }
+  static void loadRelease() throws Exception {
+    try (RedisServer scratch = RedisServer.start();
+        LockClient client = Version.RELEASED.connect(scratch.uri() + "?connectTimeout=1m")) {
+      client.lock("n").acquire(WAIT).close();
     }
   }
 
-  static Stream<Version> releases() {
-    return Version.oldestAndNewest(old -> true);
-  }
-
-  static Stream<Arguments> releasesAndOptions() {
-    return withOptions(old -> true);
-  }
-
-  /** With {@code longestTtl}, each case first awaits the pause of a new server. */
-  private static Stream<Arguments> withOptions(Predicate<Version> releases) {
-    return Stream.concat(
-        Version.testedReleases().filter(releases).map(old -> Arguments.of(old, "")),
-        Version.oldestAndNewest(releases).map(old -> Arguments.of(old, GUARANTEED)));
-  }
-
-  static Stream<Arguments> releasesThatIgnoreThePause() {
-    return withOptions(old -> !old.isAtLeast(Release.V0_6));
-  }
-
-  static Stream<Arguments> crashesAndVersionsThatReclaim() {
-    return Version.pairsOn(List.of(Crash.values()), Release.V0_6);
-  }
-
-  static Stream<Version> releasesThatDoNotReportTheOption() {
-    return Version.oldestAndNewest(old -> !old.isAtLeast(Release.V0_7));
-  }
-
-  static Stream<Object[]> versionsThatReportTheOption() {
-    return Version.pairsSince(Release.V0_7).map(List::toArray);
+  static Stream<Arguments> crashesAndVersions() {
+    return Version.pairsOn(List.of(Crash.values()));
   }
 
   private String holderUri(String options) {
@@ -127,8 +95,8 @@ class MixedRestartTest implements UsesReleases {
     command("REPLICAOF", "NO", "ONE");
   }
 
-  private void assertLostAfterUseBy(Version old, Lease lease) throws Exception {
-    try (LockClient older = old.connect(server.uri());
+  private void assertLostAfterUseByTheRelease(Lease lease) throws Exception {
+    try (LockClient older = Version.RELEASED.connect(server.uri());
         Lease between = older.lock("n").acquire(ZERO)) {
       assertThat(between.fencingToken()).isGreaterThan(lease.fencingToken());
     }
@@ -138,7 +106,7 @@ class MixedRestartTest implements UsesReleases {
   }
 
   @ParameterizedTest
-  @MethodSource("crashesAndVersionsThatReclaim")
+  @MethodSource("crashesAndVersions")
   @CiCases("PROMOTION_WITH_LONGEST_TTL, CURRENT")
   void pauseThatOneVersionBegins_letsTheOtherReclaim(Crash crash, Version first, Version late)
       throws Exception {
@@ -173,7 +141,7 @@ class MixedRestartTest implements UsesReleases {
   }
 
   @ParameterizedTest
-  @MethodSource("versionsThatReportTheOption")
+  @MethodSource("dev.holdfast.verification.compat.Version#pairs")
   void optionOfOneVersion_makesTheOtherWarn(Version with, Version without) throws Exception {
     try (LockClient having = with.connect(server.uri() + "?ttl=1m&longestTtl=1m");
         LockClient lacking = without.connect(server.uri())) {
@@ -186,9 +154,9 @@ class MixedRestartTest implements UsesReleases {
     }
   }
 
-  @Tag("full")
+  /** A doctor finds the option in the last letter of a session's id, {@code L} or {@code N}. */
   @ParameterizedTest
-  @MethodSource("versionsThatReportTheOption")
+  @MethodSource("dev.holdfast.verification.compat.Version#pairs")
   void optionOfOneVersion_isReportedByBothDoctors(Version with, Version without) throws Exception {
     try (LockClient having = with.connect(server.uri() + "?ttl=1m&longestTtl=1m");
         LockClient lacking = without.connect(server.uri())) {
@@ -204,73 +172,27 @@ class MixedRestartTest implements UsesReleases {
 
   @Tag("full")
   @ParameterizedTest
-  @MethodSource("releasesThatDoNotReportTheOption")
-  void earlierRelease_isNamedByTheDoctor_andSweepsTheFieldOfTheOption(Version old)
-      throws Exception {
-    try (LockClient older = old.connect(server.uri());
-        LockClient current = LockClient.connect(server.uri() + "?ttl=3s&longestTtl=3s")) {
-      current.lock("n").acquire(WAIT).close();
-      older.lock("n").acquire(WAIT).close();
-
-      assertThat(current.diagnose())
-          .filteredOn(it -> it.check().equals("rollout"))
-          .singleElement()
-          .returns(StoreFinding.Status.OK, StoreFinding::status)
-          .extracting(StoreFinding::detail)
-          .asString()
-          .contains("not checked", "before 0.7", "pid " + ProcessHandle.current().pid());
-    }
-    assertThat(command("HSET", "{hf:0}:s", "+", "1700000000000")).as("new fields").isEqualTo(0L);
-    try (LockClient older = old.connect(server.uri())) {
-      older.lock("n").acquire(WAIT).close();
-    }
-    assertThat(command("HGET", "{hf:0}:s", "+")).isNull();
-  }
-
-  @Tag("full")
-  @ParameterizedTest
-  @MethodSource("releasesAndOptions")
-  void grantBeforeThePause_endsTheLease(Version old, String options) throws Exception {
+  @ValueSource(strings = {"", GUARANTEED})
+  void grantBeforeThePause_endsTheLease(String options) throws Exception {
     try (LockClient holder = connectHolder(options)) {
       Lease lease = holder.lock("n").acquire(WAIT);
       disconnectHolder();
       server.restartWithoutData();
 
-      assertLostAfterUseBy(old, lease);
-    }
-  }
-
-  @Tag("full")
-  @ParameterizedTest
-  @MethodSource("releasesThatIgnoreThePause")
-  void grantDuringThePause_endsTheLease(Version old, String options) throws Exception {
-    try (LockClient holder = connectHolder(options);
-        LockClient witness = LockClient.connect(server.uri() + options)) {
-      Lease lease = holder.lock("n").acquire(WAIT);
-      Lease reclaimed = witness.lock("other").acquire(WAIT);
-      disconnectHolder();
-      server.restartWithoutData();
-      await().until(() -> command("GET", "{hf:0}:l:other") != null);
-
-      assertLostAfterUseBy(old, lease);
-      try (LockClient older = old.connect(server.uri())) {
-        assertThat(older.lock("other").tryAcquire(ZERO)).isEmpty();
-      }
-      assertThat(reclaimed.isHeld()).isTrue();
+      assertLostAfterUseByTheRelease(lease);
     }
   }
 
   /** The server's start proves nothing after a promotion, so only the counter shows the grant. */
   @Tag("full")
-  @ParameterizedTest
-  @MethodSource("releases")
-  void grantOnAPromotedReplica_endsTheLease(Version old) throws Exception {
+  @Test
+  void grantOnAPromotedReplica_endsTheLease() throws Exception {
     try (LockClient holder = connectHolder(GUARANTEED)) {
       Lease lease = holder.lock("n").acquire(WAIT);
       disconnectHolder();
       promoteWithoutTheLock();
 
-      assertLostAfterUseBy(old, lease);
+      assertLostAfterUseByTheRelease(lease);
     }
   }
 }

@@ -4,14 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.DAYS;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spi.Token;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import dev.holdfast.testing.server.SharedServers;
@@ -19,7 +17,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -62,8 +59,7 @@ class MixedSqlRowsTest implements UsesReleases {
   private LockClient reader;
 
   static Stream<Arguments> pairs() {
-    return Version.pairsOn(
-        List.of(DatabaseProgram.POSTGRESQL, DatabaseProgram.MARIADB), Release.V0_4);
+    return Version.pairsOn(List.of(DatabaseProgram.POSTGRESQL, DatabaseProgram.MARIADB));
   }
 
   @AfterAll
@@ -148,14 +144,8 @@ class MixedSqlRowsTest implements UsesReleases {
 
   /** Leaves the tables as if the writer had stalled just after marking its release. */
   private void releaseWithOnlyAMark(Lease held) {
-    // During another client's turn, a release can only be marked. A reservation counts for two
-    // seconds around its time, so a series of them keeps the turn for the whole test.
     long now = row("job").version();
-    String turns =
-        LongStream.range(0, 120)
-            .mapToObj(
-                second -> "turn=rival at=" + (now + SECONDS.toMicros(second)) + " for=1500000\n")
-            .collect(joining());
+    String turns = RivalTurns.from(now);
     editState(state -> state + turns);
     String entry = entries("job").get(0);
 

@@ -6,34 +6,26 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import dev.holdfast.testing.server.SteppableClock;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The sweep, which removes abandoned locks from Redis, must keep the locks that other Holdfast
- * versions hold. It finds locks through an index, which version 0.1 does not maintain.
+ * versions hold.
  */
 @Tag("slow")
 class MixedSweepTest implements UsesReleases {
 
-  static Stream<Object[]> holdersAndSweepers() {
-    return Version.pairsSince(Release.V0_1)
-        .filter(pair -> !pair.get(1).equals(Version.of(Release.V0_1)))
-        .map(List::toArray);
-  }
-
   @ParameterizedTest
-  @MethodSource("holdersAndSweepers")
+  @MethodSource("dev.holdfast.verification.compat.Version#pairs")
   void sweep_keepsTheLockOfAnotherVersion(Version holding, Version sweeping) throws Exception {
     SteppableClock.assumeAvailable();
     try (RedisServer server = RedisServer.builder().steppableClock().start();
@@ -58,12 +50,10 @@ class MixedSweepTest implements UsesReleases {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("dev.holdfast.verification.compat.Version#testedReleases")
-  void closingAClientWithManyLocks_grantsThemToWaitersOfAnOlderVersion(Version olderVersion)
-      throws Exception {
+  @Test
+  void closingAClientWithManyLocks_grantsThemToWaitersOfTheRelease() throws Exception {
     try (RedisServer server = RedisServer.start();
-        LockClient older = olderVersion.connect(uri(server));
+        LockClient older = Version.RELEASED.connect(uri(server));
         LockClient current = LockClient.connect(uri(server))) {
       for (int i = 0; i < 1100; i++) {
         assertThat(current.lock("k" + i).tryLock()).isTrue();

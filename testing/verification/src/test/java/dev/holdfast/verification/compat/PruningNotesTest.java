@@ -2,7 +2,6 @@ package dev.holdfast.verification.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.testing.Release;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
 import java.sql.Connection;
@@ -22,8 +21,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 class PruningNotesTest implements UsesReleases {
 
   static Stream<Arguments> pairs() {
-    return Version.pairsOn(
-        List.of(DatabaseProgram.POSTGRESQL, DatabaseProgram.MARIADB), Release.V0_8);
+    return Version.pairsOn(List.of(DatabaseProgram.POSTGRESQL, DatabaseProgram.MARIADB));
   }
 
   @ParameterizedTest(name = "on {0}, noted by {1}, deleted by {2}")

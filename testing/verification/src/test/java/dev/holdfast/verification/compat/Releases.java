@@ -4,24 +4,24 @@ import dev.holdfast.testing.Release;
 import dev.holdfast.testing.ReleaseBuild;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
-/** The builds of the releases that this package compares with: their libraries and TCK's API. */
+/** The build of the release that this package compares with: its libraries and TCK's API. */
 final class Releases {
 
-  /** The modules that every release has. */
   private static final List<String> MODULES =
       List.of(
           "holdfast-core",
           "holdfast-etcd",
           "holdfast-guard",
+          "holdfast-jdbc",
           "holdfast-micrometer",
           "holdfast-redis",
           "holdfast-shedlock",
           "holdfast-spring",
           "holdfast-spring-boot-starter-test",
-          "holdfast-spring-integration");
+          "holdfast-spring-integration",
+          "holdfast-zookeeper");
 
   private static final String TCK_API = "holdfast-tck/src/main/java/dev/holdfast/tck/*.java";
 
@@ -37,13 +37,6 @@ final class Releases {
   }
 
   private static ReleaseBuild of(Release release) {
-    List<String> modules = new ArrayList<>(MODULES);
-    if (release.isAtLeast(Release.V0_2)) {
-      modules.add("holdfast-zookeeper");
-    }
-    if (release.isAtLeast(Release.V0_3)) {
-      modules.add("holdfast-jdbc");
-    }
-    return ReleaseBuild.of(release, modules).with(TCK_API);
+    return ReleaseBuild.of(release, MODULES).with(TCK_API);
   }
 }
