@@ -20,7 +20,6 @@
     <automatic.module.name>dev.holdfast.verification</automatic.module.name>
     <waits.skip>true</waits.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <japicmp.version>1.1.0</japicmp.version>
     <redisson3.version>3.27.2</redisson3.version>
     <redisson-jackson.version>2.16.1</redisson-jackson.version>
     <redisson-netty.version>4.2.22.Final</redisson-netty.version>
@@ -200,24 +199,6 @@
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-core</artifactId>
       <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.github.siom79.japicmp</groupId>
-      <artifactId>japicmp</artifactId>
-      <version>${japicmp.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <!-- gRPC brings another version. -->
-        <exclusion>
-          <groupId>com.google.guava</groupId>
-          <artifactId>guava</artifactId>
-        </exclusion>
-        <!-- Only for XML reports. -->
-        <exclusion>
-          <groupId>org.glassfish.jaxb</groupId>
-          <artifactId>jaxb-runtime</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>

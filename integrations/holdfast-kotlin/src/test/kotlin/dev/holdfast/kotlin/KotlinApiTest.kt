@@ -8,8 +8,8 @@ import kotlin.reflect.KParameter
 import kotlin.reflect.jvm.kotlinFunction
 
 /**
- * Programs written against a release still link and compile. japicmp cannot check that for Kotlin,
- * where parameter names and defaults are API, and internal classes are public in the bytecode.
+ * Programs written against a release still link and compile. `PublicApiTest` cannot check that for
+ * Kotlin, where parameter names and defaults are API.
  */
 class KotlinApiTest {
     @Test

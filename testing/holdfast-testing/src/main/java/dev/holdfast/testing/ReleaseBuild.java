@@ -45,11 +45,6 @@ public final class ReleaseBuild {
     return new ReleaseBuild(release, modules.stream().map(it -> it + "/src/main/**").toList());
   }
 
-  /** Adds the files of a glob, which starts with a module's name. */
-  public ReleaseBuild with(String glob) {
-    return new ReleaseBuild(release, Stream.concat(sourceGlobs.stream(), Stream.of(glob)).toList());
-  }
-
   /** Returns the jars that only a release needs, which a module's POM copies into the cache. */
   public static List<Path> copiedLibraries() throws IOException {
     Path folder = CACHE.resolve("lib");

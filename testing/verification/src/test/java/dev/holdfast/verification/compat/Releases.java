@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The build of the release that this package compares with: its libraries and TCK's API. */
+/** The build of the release that this package compares with. */
 final class Releases {
 
   private static final List<String> MODULES =
@@ -23,8 +23,6 @@ final class Releases {
           "holdfast-spring-integration",
           "holdfast-zookeeper");
 
-  private static final String TCK_API = "holdfast-tck/src/main/java/dev/holdfast/tck/*.java";
-
   private Releases() {}
 
   static void build(Release release) throws IOException {
@@ -37,6 +35,6 @@ final class Releases {
   }
 
   private static ReleaseBuild of(Release release) {
-    return ReleaseBuild.of(release, MODULES).with(TCK_API);
+    return ReleaseBuild.of(release, MODULES);
   }
 }

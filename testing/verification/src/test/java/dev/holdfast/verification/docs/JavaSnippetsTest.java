@@ -1,12 +1,16 @@
 package dev.holdfast.verification.docs;
 
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.testing.ReleasedManual;
 import dev.holdfast.verification.docs.CodeBlock.Line;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +31,21 @@ class JavaSnippetsTest {
   Stream<DynamicTest> everyJavaBlock_runs() {
     return Repository.pages().stream()
         .flatMap(page -> JavaProgram.of(page).stream().map(program -> test(page, program)));
+  }
+
+  /** An example that has not changed since the release has run already. */
+  @TestFactory
+  Stream<DynamicTest> everyJavaBlockOfTheLastRelease_stillRuns() throws IOException {
+    Set<String> current =
+        Repository.pages().stream()
+            .flatMap(page -> JavaProgram.of(page).stream().map(JavaProgram::source))
+            .collect(toSet());
+    return ReleasedManual.pages().entrySet().stream()
+        .map(it -> MarkdownPage.parse("released " + it.getKey(), it.getValue().lines().toList()))
+        .flatMap(page ->
+            JavaProgram.of(page).stream()
+                .filter(program -> !current.contains(program.source()))
+                .map(program -> test(page, program)));
   }
 
   private DynamicTest test(MarkdownPage page, JavaProgram program) {
