@@ -2,6 +2,7 @@ package dev.holdfast.kotlin
 
 import dev.holdfast.Lease
 import dev.holdfast.LossReason
+import dev.holdfast.store.support.LeaseView
 import java.time.Duration
 import java.util.Optional
 import java.util.concurrent.atomic.AtomicBoolean
@@ -10,7 +11,8 @@ import java.util.concurrent.atomic.AtomicBoolean
  * The lease of a multi-lock when enclosing calls already hold some of its members. It is a view:
  * each member is released by the call that acquired it. Immutable.
  */
-internal class CombinedLease(private val name: String, private val members: List<Lease>) : Lease {
+internal class CombinedLease(private val name: String, private val members: List<Lease>) :
+    LeaseView {
     override fun name(): String = name
 
     override fun members(): List<Lease> = members.toList()
@@ -40,11 +42,5 @@ internal class CombinedLease(private val name: String, private val members: List
     override fun lossReason(): Optional<LossReason> =
         members.map { it.lossReason() }.find { it.isPresent } ?: Optional.empty()
 
-    override fun closeAfter(time: Duration): Boolean = throw notReleasable()
-
-    override fun close(): Unit = throw notReleasable()
-
-    private fun notReleasable() = UnsupportedOperationException(
-        "The locks $name are released by the calls that acquired them",
-    )
+    override fun howToRelease(): String = "is released by the calls that acquired its locks"
 }
