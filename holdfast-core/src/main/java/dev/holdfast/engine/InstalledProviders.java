@@ -21,7 +21,7 @@ final class InstalledProviders implements Iterable<LockStoreProvider> {
           "dev.holdfast.redis.redlock.RedlockStoreProvider",
           "dev.holdfast.etcd.EtcdStoreProvider",
           "dev.holdfast.zookeeper.ZooKeeperStoreProvider",
-          "dev.holdfast.jdbc.JdbcStoreProvider");
+          "dev.holdfast.jdbc.store.JdbcStoreProvider");
 
   private final ClassLoader loader = LockStoreProvider.class.getClassLoader();
 

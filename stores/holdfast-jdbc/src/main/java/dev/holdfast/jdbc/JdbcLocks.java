@@ -3,6 +3,7 @@ package dev.holdfast.jdbc;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
 import dev.holdfast.jdbc.connection.JdbcOptions;
+import dev.holdfast.jdbc.store.JdbcStoreProvider;
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.Schema;
 import dev.holdfast.jdbc.table.Sql;

@@ -8,6 +8,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.jdbc.connection.JdbcOptions;
 import dev.holdfast.jdbc.state.Row;
 import dev.holdfast.jdbc.state.RowKey;
+import dev.holdfast.jdbc.store.JdbcStoreProvider;
 import dev.holdfast.jdbc.table.Dialect;
 import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.jdbc.table.Tables;

@@ -5,7 +5,7 @@ import dev.holdfast.LockClientBuilder;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.JdbcLocks;
-import dev.holdfast.jdbc.JdbcStoreProvider;
+import dev.holdfast.jdbc.store.JdbcStoreProvider;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.boot.HoldfastConfigurationException;

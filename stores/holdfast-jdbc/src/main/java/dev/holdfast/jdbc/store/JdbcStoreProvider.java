@@ -1,4 +1,4 @@
-package dev.holdfast.jdbc;
+package dev.holdfast.jdbc.store;
 
 import dev.holdfast.jdbc.connection.ConnectionSource;
 import dev.holdfast.jdbc.connection.Connector;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Addresses: {@code postgresql://user:password@host:5432/database}, {@code mariadb://…} and
  * {@code mysql://…}, each also as a JDBC URL. The application supplies the driver. For a {@code
- * DataSource}, see {@link JdbcLocks}.
+ * DataSource}, see {@code JdbcLocks}.
  */
 public final class JdbcStoreProvider implements LockStoreProvider {
 
@@ -31,14 +31,15 @@ public final class JdbcStoreProvider implements LockStoreProvider {
     this(null);
   }
 
-  JdbcStoreProvider(@Nullable DataSource dataSource) {
+  /** Creates a provider for a data source, or for addresses if that is null. */
+  public JdbcStoreProvider(@Nullable DataSource dataSource) {
     this(dataSource, CREATION_ADVICE);
   }
 
   /**
    * Creates a provider for a framework that has its own setting for {@code createTables}.
    *
-   * @param dataSource the one given to {@link JdbcLocks}; null for a client with an address
+   * @param dataSource the one given to {@code JdbcLocks}; null for a client with an address
    * @param creationAdvice what the error about a missing table advises, as in "set x=true"
    */
   public JdbcStoreProvider(@Nullable DataSource dataSource, String creationAdvice) {

@@ -1,4 +1,4 @@
-package dev.holdfast.jdbc;
+package dev.holdfast.jdbc.store;
 
 import dev.holdfast.HoldfastException;
 import dev.holdfast.LockView;
