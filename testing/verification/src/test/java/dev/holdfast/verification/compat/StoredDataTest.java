@@ -76,16 +76,16 @@ class StoredDataTest {
     Sample sample = Sample.read(release, store);
     try (SampleServer server = store.start(sample)) {
       try (LockClient client = LockClient.connect(store.uri(server))) {
+        if (store.hasEveryPrimitive() && release.isAtLeast(Release.V0_4)) {
+          // No clock or revision is that high, and this client has not yet seen a raised row.
+          assertThat(sample.tokens().get("last")).isGreaterThan(FLOOR);
+          assertNextTokenIsHigher(client.lock("unused"), FLOOR);
+        }
         assertHolders(client, store, release, sample.tokens());
         if (store.hasEveryPrimitive()) {
           assertOtherPrimitives(client, release, sample.tokens());
         }
         assertNextTokenIsHigher(client.lock("released"), sample.tokens().get("released"));
-        if (store.hasEveryPrimitive() && release.isAtLeast(Release.V0_4)) {
-          // No clock or revision is that high.
-          assertThat(sample.tokens().get("last")).isGreaterThan(FLOOR);
-          assertNextTokenIsHigher(client.lock("unused"), FLOOR);
-        }
       }
 
       server.endSessions();
