@@ -1,6 +1,7 @@
 package dev.holdfast.verification.compat;
 
 import static java.util.stream.Collectors.joining;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -21,10 +23,23 @@ final class RedisSampleServer implements SampleServer {
   private final List<RedisServer> nodes = new ArrayList<>();
 
   RedisSampleServer(int count, Sample sample) {
+    this(count, /* cluster= */ false, sample);
+  }
+
+  /** One primary has all slots, which gives the same keys as a larger Cluster. */
+  static RedisSampleServer cluster(Sample sample) {
+    return new RedisSampleServer(1, /* cluster= */ true, sample);
+  }
+
+  private RedisSampleServer(int count, boolean cluster, Sample sample) {
     SteppableClock.assumeAvailable();
     for (int index = 0; index < count; index++) {
       RedisServer node =
-          RedisServer.builder().version(RedisVersion.EMBEDDED_6_2).steppableClock().start();
+          RedisServer.builder()
+              .version(RedisVersion.EMBEDDED_6_2)
+              .steppableClock()
+              .config("cluster-enabled " + (cluster ? "yes" : "no"))
+              .start();
       nodes.add(node);
       if (!sample.rows().isEmpty()) {
         node.stepClock(Duration.between(Instant.now(), sample.written()).minusMinutes(10));
@@ -32,10 +47,23 @@ final class RedisSampleServer implements SampleServer {
         node.restartWithoutData();
       }
     }
+    if (cluster) {
+      assignAllSlots();
+    }
     for (List<String> row : sample.rows()) {
       try (RawRedis redis = raw(Integer.parseInt(row.getFirst()))) {
         redis.command(row.stream().skip(1).toArray(String[]::new));
       }
+    }
+  }
+
+  private void assignAllSlots() {
+    try (RawRedis redis = raw(0)) {
+      Stream<String> slots = IntStream.range(0, 16_384).mapToObj(Integer::toString);
+      redis.command(Stream.concat(Stream.of("CLUSTER", "ADDSLOTS"), slots).toArray(String[]::new));
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .until(() -> redis.command("CLUSTER", "INFO").toString().contains("cluster_state:ok"));
     }
   }
 

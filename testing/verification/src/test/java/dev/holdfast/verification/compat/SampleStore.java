@@ -13,6 +13,7 @@ enum SampleStore {
   REDIS(V0_1, "redis://%s?"),
   /** In a grace period, which begins because the server is younger than {@code longestTtl}. */
   PAUSED_REDIS(V0_6, "redis://%s?"),
+  CLUSTER(V0_1, "redis-cluster://%s?"),
   PLAIN(V0_1, "redis-plain://%s?"),
   REDLOCK(V0_1, "redlock://%s?longestTtl=0s&nodeTimeout=10s&"),
   REDISSON_LAYOUT(V0_2, "redis://%s?layout=redisson&"),
@@ -42,7 +43,7 @@ enum SampleStore {
   }
 
   boolean hasEveryPrimitive() {
-    return this == REDIS || this == ETCD || this == ZOOKEEPER || isSql();
+    return this == REDIS || this == CLUSTER || this == ETCD || this == ZOOKEEPER || isSql();
   }
 
   /** Whether the store has the names of holders, and their waiters. */
@@ -62,6 +63,7 @@ enum SampleStore {
   SampleServer start(Sample sample) throws Exception {
     return switch (this) {
       case REDIS, PAUSED_REDIS, PLAIN, REDISSON_LAYOUT -> new RedisSampleServer(1, sample);
+      case CLUSTER -> RedisSampleServer.cluster(sample);
       case REDLOCK -> new RedisSampleServer(3, sample);
       case ETCD, CONCURRENCY_LAYOUT -> new EtcdSampleServer(sample);
       case ZOOKEEPER, CURATOR_LAYOUT -> new ZooKeeperSampleServer(sample);
