@@ -63,7 +63,8 @@ public final class PropertyBinding extends AbstractBindHandler {
       if (value == null) {
         return super.onFailure(name, target, context, error);
       }
-      if (isUnset(name, value)) {
+      // A value for a group, as in holdfast.jdbc=true, is reported as an unknown property.
+      if (isUnset(name, value) || target.getType().toClass().isRecord()) {
         return null;
       }
       String redacted = StoreAddress.redact(value);

@@ -2,6 +2,7 @@ package dev.holdfast.spring.boot.properties;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Lists all {@code holdfast.*} properties. */
@@ -56,10 +57,28 @@ final class PropertyNames {
 
   private PropertyNames() {}
 
-  /** Whether a valid name has one of this name's words. */
-  static boolean sharesWord(String name) {
+  /** Whether the name shares a word with a valid one, or is a misspelling of one. */
+  static boolean resemblesAny(String name) {
     List<String> words = List.of(name.split("[.-]", -1));
-    return ALL.stream().flatMap(it -> Stream.of(it.split("[.-]", -1))).anyMatch(words::contains);
+    return ALL.stream()
+        .anyMatch(valid ->
+            isMisspelling(name, valid)
+                || Stream.of(valid.split("[.-]", -1)).anyMatch(words::contains));
+  }
+
+  /** Whether the Levenshtein distance is at most a quarter of the valid name's length. */
+  static boolean isMisspelling(String name, String valid) {
+    String target = normalize(valid);
+    int[] edits = IntStream.rangeClosed(0, target.length()).toArray();
+    for (char letter : normalize(name).toCharArray()) {
+      int[] before = edits.clone();
+      edits[0]++;
+      for (int i = 1; i < edits.length; i++) {
+        int replaced = before[i - 1] + (letter == target.charAt(i - 1) ? 0 : 1);
+        edits[i] = Math.min(replaced, Math.min(before[i], edits[i - 1]) + 1);
+      }
+    }
+    return edits[target.length()] <= target.length() / 4;
   }
 
   /** Returns the name in lower case and without separators. */

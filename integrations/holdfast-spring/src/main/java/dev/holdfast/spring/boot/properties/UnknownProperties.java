@@ -40,9 +40,6 @@ public final class UnknownProperties {
       "locks?|lease|token|password\\.file|guard\\.url|(test|run|caller|demo)\\..*"
           + "|(.*\\.)?(host|port|service)\\b.*";
 
-  /** A name with one typo still has one of these parts. */
-  private static final String MEANS_PREVIOUS_URL = ".*(previous|prev.*ur|iousur).*";
-
   private final Environment environment;
   private final Set<ConfigurationPropertyName> seen = new HashSet<>();
 
@@ -89,15 +86,13 @@ public final class UnknownProperties {
           unknown + ", so Holdfast and Redisson could hold the same lock at once.",
           "Replace it with\n\n    holdfast.redis.layout=redisson");
     }
-    if (normalize(actual).matches(MEANS_PREVIOUS_URL)
-        && !isEmpty(property)
-        && valueOf(nameOf(PREVIOUS_URL)).isBlank()) {
+    if (meansPreviousUrl(actual) && !isEmpty(property) && valueOf(nameOf(PREVIOUS_URL)).isBlank()) {
       throw new HoldfastConfigurationException(
           unknown + ", so instances on the previous store could hold the same lock at once.",
           "Replace it with holdfast.previous-url.");
     }
     // Other programs may set HOLDFAST_* environment variables too.
-    if (isEnvironment(source) && !PropertyNames.sharesWord(actual)) {
+    if (isEnvironment(source) && !PropertyNames.resemblesAny(actual)) {
       return;
     }
     Reporter.LOG_ONLY.report(
@@ -107,6 +102,12 @@ public final class UnknownProperties {
             ? " Instances with different prefixes do not exclude each other, so stop all of them"
                 + " before you change it."
             : "");
+  }
+
+  private static boolean meansPreviousUrl(String name) {
+    return normalize(name).matches("previous.*|.*prev(ious)?ur[li]")
+        || PropertyNames.isMisspelling(
+            name.replaceFirst("^(redis|jdbc|store|spring)\\.", ""), PREVIOUS_URL);
   }
 
   private static boolean isValid(

@@ -43,6 +43,9 @@ class MistakenPropertiesTest {
         "holdfast.pasword",
         "holdfast.redis.host",
         "holdfast.default.wait",
+        "holdfast.jdbc",
+        "holdfast.fencing",
+        "holdfast.preview-url",
         "spring.holdfast.url"
       })
   void unknownProperty_isReportedWithItsLine(String name) throws Exception {
@@ -83,6 +86,35 @@ class MistakenPropertiesTest {
     });
     assertStarts(runner.withPropertyValues("holdfast.redis.layout=redisson"));
     assertThat(unknown.messages()).singleElement().asString().contains(name);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "preivous-url",
+        "privous-url",
+        "previouusrl",
+        "prev-url",
+        "previous",
+        "redis.previous-url",
+        "redis.previos-url"
+      })
+  void misspelledPreviousUrl_failsStartup(String name) throws Exception {
+    withProperties("holdfast." + name + "=memory://previous")
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getAction())
+                .contains("holdfast.previous-url"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"KEYPREFX", "SESSIONTL", "PASWORD", "ENABLE"})
+  void misspelledVariable_isReported(String name) {
+    assertStarts(
+        with(
+            new SystemEnvironmentPropertySource(
+                StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
+                Map.of("HOLDFAST_" + name, "x"))));
+    assertThat(unknown.messages()).singleElement().asString().contains("HOLDFAST_" + name);
   }
 
   @Test
