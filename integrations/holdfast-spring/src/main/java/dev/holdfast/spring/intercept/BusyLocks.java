@@ -1,5 +1,6 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.LockView;
@@ -35,16 +36,19 @@ final class BusyLocks {
       return new LockNotAcquiredException(message, call.name(), client.store(), null);
     }
     for (String name : names.subList(0, Math.min(names.size(), MAX_INSPECTED))) {
-      Optional<QueueHead> head =
-          queryQuietly(() ->
-              client.lock(name) instanceof ClientHandle lock
-                  ? lock.tryInspectHead()
-                  : Optional.empty());
+      Optional<QueueHead> head = queryQuietly(() -> headOf(client.lock(name)));
       if (names.size() == 1 || head.filter(it -> it.holders() > 0).isPresent()) {
         return notAcquired(client, name, call.waitFor(), head);
       }
     }
     return notAcquired(client, MemberNames.join(call.names()), call.waitFor(), Optional.empty());
+  }
+
+  /** An application's decorator offers only the complete inspection. */
+  private static Optional<QueueHead> headOf(DistributedLock lock) {
+    return lock instanceof ClientHandle handle
+        ? handle.tryInspectHead()
+        : Optional.of(QueueHead.of(lock.inspect()));
   }
 
   private static LockNotAcquiredException notAcquired(

@@ -3,6 +3,7 @@ package dev.holdfast.spring.cases;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
@@ -10,8 +11,11 @@ import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.TestApplication;
 import java.time.Duration;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Test;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Primary;
 
 /** A method with {@code waitFor = "0"} does not use the application's default wait. */
 class ZeroWaitTest {
@@ -27,6 +31,37 @@ class ZeroWaitTest {
     LockedSettings settings() {
       return new LockedSettings(
           "", Duration.ofHours(1), LockedSettings.DEFAULT_ORDER, true, Duration.ofSeconds(20));
+    }
+  }
+
+  static class Decorated {
+    @Bean(destroyMethod = "")
+    @Primary
+    LockClient decorator(LockClient lockClient) {
+      return decorate(LockClient.class, lockClient);
+    }
+
+    private static <T> T decorate(Class<T> type, T target) {
+      MethodInterceptor forward =
+          call -> {
+            Object result = call.getMethod().invoke(target, call.getArguments());
+            return result instanceof DistributedLock lock
+                ? decorate(DistributedLock.class, lock)
+                : result;
+          };
+      return ProxyFactory.getProxy(type, forward);
+    }
+  }
+
+  @Test
+  void busyLockOfADecoratedClient_namesItsHolder() throws Exception {
+    try (var context =
+            TestApplication.start(
+                "memory://ZeroWaitTest-decorated", LockedService.class, Decorated.class);
+        Lease _ =
+            context.getBean(LockClient.class).lock("taken").note("report").acquire(Duration.ZERO)) {
+      assertThatThrownBy(context.getBean(LockedService.class)::run)
+          .hasMessageContainingAll("is held by", "report");
     }
   }
 
