@@ -7,6 +7,7 @@ import java.lang.classfile.ClassModel;
 import java.lang.classfile.CodeModel;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.Opcode;
+import java.lang.classfile.attribute.InnerClassInfo;
 import java.lang.classfile.constantpool.Utf8Entry;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.AccessFlag;
@@ -119,7 +120,7 @@ public final class SelfCalls {
   private void scanHierarchy(@Nullable Class<?> type) {
     if (type != null && type != Object.class && hierarchy.add(type)) {
       if (!isGenerated(type)) {
-        scanFile(type, ClassFiles.internalName(type));
+        scanFile(type, ClassFiles.internalName(type), /* isInnerMember= */ false);
       }
       scanHierarchy(type.getSuperclass());
       for (Class<?> implemented : type.getInterfaces()) {
@@ -132,22 +133,29 @@ public final class SelfCalls {
     }
   }
 
-  /** Reads the file of a type, or of a class nested in it. */
-  private void scanFile(Class<?> type, String name) {
+  /**
+   * Reads the file of a type, or of a class nested in it.
+   *
+   * @param isInnerMember whether it is a member class that is not static. The compiler omits its
+   *     field for the outer object if only the constructor uses that
+   */
+  private void scanFile(Class<?> type, String name, boolean isInnerMember) {
     boolean isNested = !name.equals(ClassFiles.internalName(type));
-    List<String> innerClasses = new ArrayList<>();
+    List<InnerClassInfo> innerClasses = new ArrayList<>();
     String unreadable = null;
     try {
       ClassModel file = ClassFiles.read(type, name);
       if (file == null) {
         // A nested class that is missing beside its outer class cannot be loaded either.
         unreadable = isNested ? null : "its class loader does not provide the file";
-      } else if (!isNested || file.fields().stream().anyMatch(it -> isOuter(it.fieldName()))) {
+      } else if (!isNested
+          || isInnerMember
+          || file.fields().stream().anyMatch(it -> isOuter(it.fieldName()))) {
         file.methods().forEach(it -> it.code().ifPresent(code -> scanCode(type, name, code)));
         file.findAttribute(Attributes.innerClasses()).stream()
             .flatMap(it -> it.classes().stream())
-            .map(it -> it.innerClass().asInternalName())
-            .filter(it -> it.startsWith(name) && it.lastIndexOf('$') == name.length())
+            .filter(
+                it -> nameOf(it).startsWith(name) && nameOf(it).lastIndexOf('$') == name.length())
             .forEach(innerClasses::add);
       }
     } catch (RuntimeException failure) {
@@ -156,7 +164,12 @@ public final class SelfCalls {
     if (unreadable != null) {
       report.accept(Warning.UNREADABLE_CLASS, name.replace('/', '.') + " (" + unreadable + ")");
     }
-    innerClasses.forEach(it -> scanFile(type, it));
+    innerClasses.forEach(it ->
+        scanFile(type, nameOf(it), it.outerClass().isPresent() && !it.has(AccessFlag.STATIC)));
+  }
+
+  private static String nameOf(InnerClassInfo nested) {
+    return nested.innerClass().asInternalName();
   }
 
   private static boolean isOuter(Utf8Entry field) {

@@ -264,6 +264,46 @@ class OwnProxyTest {
     }
   }
 
+  static class InnerConstructor {
+    @Locked("pay")
+    public String pay() {
+      return heldLock();
+    }
+
+    class Receipt {
+      final String lock = pay();
+    }
+  }
+
+  static class NestedConstructor {
+    @Locked("pay")
+    public String pay() {
+      return heldLock();
+    }
+
+    static class Receipt {
+      final String lock;
+
+      Receipt(NestedConstructor proxy) {
+        lock = proxy.pay();
+      }
+    }
+  }
+
+  @Test
+  void callInAConstructor_isReportedOnlyIfItIsOnTheOuterObject() {
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
+        var context =
+            TestApplication.start(STORE, InnerConstructor.class, NestedConstructor.class)) {
+      assertThat(new NestedConstructor.Receipt(context.getBean(NestedConstructor.class)).lock)
+          .isEqualTo("pay");
+      assertThat(warnings.messages())
+          .singleElement()
+          .asString()
+          .contains("InnerConstructor", "<init> calls pay");
+    }
+  }
+
   @Test
   void callsThroughTheProxy_startInStrictMode_andTakeTheLock() {
     Map<String, Object> strict = Map.of("holdfast.spring.strict", true);
