@@ -873,7 +873,7 @@
             <configuration>
               <excludePackageNames>*.engine:*.engine.*:*.memory:*.memory.*:dev.holdfast.store.*:dev.holdfast.sql:*.guard.fence:*.guard.fence.*:dev.holdfast.redis.*:*.etcd.*:*.zookeeper.*:dev.holdfast.jdbc.*:*.cli.*:*.demo.*:*.tck.*:*.spring.boot.*:*.spring.advice:*.spring.bytecode:*.spring.cycle:*.spring.declaration:*.spring.fence:*.spring.held:*.spring.intercept:*.spring.jpa:*.spring.reactive:*.spring.report:*.spring.startup:*.spring.support</excludePackageNames>
               <sourceFileExcludes>
-                <exclude>%regex[.*/spi/(?!(TimeSource|Scheduler|LockStoreProvider|package-info)\.).*]</exclude>
+                <exclude>%regex[.*/spi/(?!(TimeSource|Scheduler|LockStoreProvider).java)[A-Z].*]</exclude>
               </sourceFileExcludes>
               <!-- The compiler checks the comments. -->
               <doclint>none</doclint>
