@@ -71,7 +71,7 @@ public record Caller(Class<?> type, String method) {
 
   /**
    * The method that calls the template, or one of its locks. Every acquisition asks, so ask close
-   * to that method: the first batch of frames that JDK 17 reads has only six.
+   * to that method: the JDK reads the first frames in a small batch.
    */
   public static Optional<Caller> ofTemplate() {
     return STACK.walk(frames -> first(frames.skip(1), Caller::isOutsideTemplate));
