@@ -55,7 +55,7 @@ class SharedCostTest extends ScriptTestBase {
     fixture.session("s");
     assertThat(sum(request("s", "r1", "1"))).isEqualTo(7);
     assertThat(sum(request("s", "r2", "1"))).isEqualTo(10);
-    assertThat(sum(release("s", "r1"))).isEqualTo(9);
+    assertThat(sum(release("s", "r1"))).isEqualTo(7);
     assertThat(sum(release("s", "r2"))).isEqualTo(6);
     request("s", "r3", "all");
     assertThat(sum(countCommands(Script.RELEASE_SOME_UNITS, "s", "3", "r3", "1"))).isEqualTo(12);

@@ -206,7 +206,7 @@ class RedissonIdiomsTest {
     theirs.lock(10, MINUTES);
     theirs.unlockAsync().get();
     ours.lock(10, MINUTES);
-    try (LogCapture log = LogCapture.warningsOf("dev.holdfast.engine.lock")) {
+    try (LogCapture log = LogCapture.warningsOf("dev.holdfast.store.support")) {
       assertThat(ours.currentLease().orElseThrow().closeAsync()).isCompletedExceptionally();
       assertThat(log.lines()).singleElement().asString().contains("WARNING", name, "unlock()");
     }
