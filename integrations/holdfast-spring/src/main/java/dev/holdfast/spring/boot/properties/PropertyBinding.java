@@ -63,8 +63,7 @@ public final class PropertyBinding extends AbstractBindHandler {
       if (value == null) {
         return super.onFailure(name, target, context, error);
       }
-      // A value for a group, as in holdfast.jdbc=true, is reported as an unknown property.
-      if (isUnset(name, value) || target.getType().toClass().isRecord()) {
+      if (isUnset(name, value)) {
         return null;
       }
       String redacted = StoreAddress.redact(value);
@@ -72,6 +71,13 @@ public final class PropertyBinding extends AbstractBindHandler {
         throw new HoldfastConfigurationException(
             name + "=" + redacted + " is not a valid value.",
             "The address of the lock store belongs in holdfast.url.");
+      }
+      if (target.getType().toClass().isRecord()) {
+        throw new HoldfastConfigurationException(
+            name + " is a group of properties, and takes no value.",
+            "Remove it, or set one of the properties "
+                + name
+                + ".*. An address belongs in holdfast.url.");
       }
       if (target.getType().toClass() == Duration.class) {
         return DurationText.parse(

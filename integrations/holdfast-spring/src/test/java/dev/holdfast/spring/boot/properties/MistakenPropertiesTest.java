@@ -43,8 +43,6 @@ class MistakenPropertiesTest {
         "holdfast.pasword",
         "holdfast.redis.host",
         "holdfast.default.wait",
-        "holdfast.jdbc",
-        "holdfast.fencing",
         "holdfast.preview-url",
         "spring.holdfast.url"
       })
@@ -115,6 +113,15 @@ class MistakenPropertiesTest {
                 StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
                 Map.of("HOLDFAST_" + name, "x"))));
     assertThat(unknown.messages()).singleElement().asString().contains("HOLDFAST_" + name);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"holdfast.jdbc", "holdfast.fencing", "holdfast.redis"})
+  void valueForAGroup_failsStartup(String name) throws Exception {
+    withProperties(name + "=true")
+        .run(context ->
+            assertThat(TestContexts.analysis(context).getDescription())
+                .contains(name + " is a group of properties"));
   }
 
   @Test
