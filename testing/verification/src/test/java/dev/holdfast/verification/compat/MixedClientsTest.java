@@ -352,11 +352,10 @@ class MixedClientsTest implements UsesReleases {
     Lease held = a.lock(name).atLeast(minimum).acquire(WAIT);
     Future<Lease> waiting = b.lock(name).acquireAsync(WAIT);
     awaitWaiters(store, 1);
-    if (store == Store.CONCURRENCY_LAYOUT || store == Store.CURATOR_LAYOUT) {
-      // These layouts (the data formats of etcd's and Curator's own locks) keep a minimum hold only
-      // while its client is open.
-      held.close();
-    } else {
+    held.close();
+    // These layouts (the data formats of etcd's and Curator's own locks) keep a minimum hold only
+    // while its client is open.
+    if (store != Store.CONCURRENCY_LAYOUT && store != Store.CURATOR_LAYOUT) {
       a.close();
     }
     get(waiting).close();
