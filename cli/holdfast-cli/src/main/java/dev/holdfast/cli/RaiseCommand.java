@@ -56,6 +56,10 @@ final class RaiseCommand implements Callable<Integer> {
       description = "A token, or the complete address of a store whose tokens to exceed.")
   private String above = "";
 
+  @Option(names = "--yes", description = "Has no effect; the command asks no question.")
+  @SuppressWarnings("UnusedVariable") // Existing scripts pass it.
+  private boolean yes;
+
   @Mixin private final StoreOptions store = new StoreOptions();
 
   private final Map<String, String> environment;

@@ -15,6 +15,18 @@ public final class FencedRollbackException extends HoldfastException {
   private static final long serialVersionUID = 1L;
 
   /**
+   * Creates the exception for a call that has committed no fenced write.
+   *
+   * @param method the fenced method
+   * @param lockName the lock that was lost
+   * @param store the store's address without secrets
+   * @param cause the stale token, lost lease or database error that ended the transaction
+   */
+  public FencedRollbackException(String method, String lockName, String store, Throwable cause) {
+    this(method, lockName, store, cause, "No fenced write was committed");
+  }
+
+  /**
    * Creates the exception.
    *
    * @param method the fenced method

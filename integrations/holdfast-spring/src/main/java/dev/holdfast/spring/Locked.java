@@ -225,6 +225,7 @@ public @interface Locked {
    * @return a duration as for {@link #waitFor}; empty for a lease that is renewed until the method
    *     ends
    */
+  @AliasFor("atMost")
   String lease() default "";
 
   /**
@@ -234,6 +235,7 @@ public @interface Locked {
    *
    * @return a duration as for {@link #waitFor}; empty for no limit
    */
+  @AliasFor("lease")
   String atMost() default "";
 
   /**

@@ -40,11 +40,20 @@ public record ReleaseSettings(Release defaultRelease, Duration cancellationTimeo
   }
 
   /**
-   * The defaults: a lock is released when its method ends, and the timeout is one minute.
+   * Creates settings with a cancellation timeout of one minute.
+   *
+   * @param defaultRelease any value but {@link Release#DEFAULT}
+   */
+  public ReleaseSettings(Release defaultRelease) {
+    this(defaultRelease, Duration.ofMinutes(1));
+  }
+
+  /**
+   * The defaults: a lock is released when its method ends.
    *
    * @return the defaults
    */
   public static ReleaseSettings defaults() {
-    return new ReleaseSettings(Release.AFTER_METHOD, Duration.ofMinutes(1));
+    return new ReleaseSettings(Release.AFTER_METHOD);
   }
 }

@@ -81,11 +81,6 @@ class FaultyDeclarationsTest {
     public void pay() {}
   }
 
-  static class LeaseAndAtMost {
-    @Locked(name = "a", lease = "5s", atMost = "6s")
-    public void pay() {}
-  }
-
   static class TwoLeases {
     @Locked("x")
     public void pay(Lease one, Lease other) {}
@@ -140,7 +135,6 @@ class FaultyDeclarationsTest {
         "NoFallback | there is no fallback 'missing'",
         "NoClient | there is no bean 'missing'",
         "TooShort | is shorter than atLeast 5s",
-        "LeaseAndAtMost | different times in lease and atMost",
         "TwoLeases | only one Lease parameter",
         "Uninterruptible | no thread to interrupt",
         "NameAndNames | has both name and names",

@@ -98,7 +98,7 @@ class ReleaseAfterTransactionTest {
   static class KeepByDefault {
     @Bean
     ReleaseSettings releaseSettings() {
-      return new ReleaseSettings(AFTER_TRANSACTION, Duration.ofMinutes(1));
+      return new ReleaseSettings(AFTER_TRANSACTION);
     }
   }
 
@@ -367,7 +367,7 @@ class ReleaseAfterTransactionTest {
           .asString()
           .startsWith("Service.mono() is asyn");
     }
-    assertThatThrownBy(() -> new ReleaseSettings(Locked.Release.DEFAULT, Duration.ZERO))
+    assertThatThrownBy(() -> new ReleaseSettings(Locked.Release.DEFAULT))
         .isInstanceOf(IllegalArgumentException.class);
   }
 

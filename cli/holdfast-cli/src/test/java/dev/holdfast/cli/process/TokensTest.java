@@ -78,7 +78,7 @@ class TokensTest {
     assertThat(token(url)).isGreaterThan(AHEAD);
     assertThat(holdfast("doctor " + url).run().expect(0).out())
         .containsPattern("ok +tokens .*" + distance);
-    assertThat(holdfast(raise).run().expect(0).err()).contains(distance);
+    assertThat(holdfast(raise + " --yes").run().expect(0).err()).contains(distance);
   }
 
   @ParameterizedTest

@@ -75,7 +75,7 @@ record RetriedExceptions(
     Stream.<Throwable>of(
             lost,
             new LockNotAcquiredException("", "", "", null),
-            new FencedRollbackException("", "", "", lost, ""),
+            new FencedRollbackException("", "", "", lost),
             new PartialCommitException("", "", "", lost))
         .forEach(it -> (retries.test(it) ? retried : ignored).add(it.getClass()));
     List<Class<?>> listed =

@@ -114,14 +114,11 @@ record AnnotationParser(
   }
 
   private void parseLeaseTime(LockOptions.Builder options) {
-    Optional<Duration> lease = parseDuration(locked.lease(), "lease");
-    Optional<Duration> atMost = parseDuration(locked.atMost(), "atMost");
-    if (atMost.isEmpty()) {
-      options.lease(lease);
-    } else if (lease.isEmpty() || lease.equals(atMost)) {
-      options.atMost(atMost);
+    Optional<Duration> time = parseDuration(locked.lease(), "lease");
+    if (time.isPresent() && LeaseAliases.isWrittenAsAtMost(method, targetClass)) {
+      options.atMost(time);
     } else {
-      throw invalid("@Locked has different times in lease and atMost; set only one of them");
+      options.lease(time);
     }
   }
 

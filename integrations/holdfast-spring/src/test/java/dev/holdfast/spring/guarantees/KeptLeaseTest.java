@@ -32,7 +32,7 @@ class KeptLeaseTest extends GetLockFixture {
   private static final Runnable NOTHING = steps();
 
   @Retention(RetentionPolicy.RUNTIME)
-  @Locked(name = "a", atMost = "1h", release = AFTER_TRANSACTION)
+  @Locked(name = "a", lease = "1h", release = AFTER_TRANSACTION)
   @interface Limited {
     @AliasFor(annotation = Locked.class, attribute = "atMost")
     String value();
