@@ -116,8 +116,7 @@ public final class ReleaseBuild {
     }
   }
 
-  /** Compiles sources as a release is compiled. */
-  public static void compile(List<Path> sources, List<Path> libraries, Path classes)
+  private static void compile(List<Path> sources, List<Path> libraries, Path classes)
       throws IOException {
     JavaCompiler javac = ToolProvider.getSystemJavaCompiler();
     try (StandardJavaFileManager files = javac.getStandardFileManager(null, null, UTF_8)) {

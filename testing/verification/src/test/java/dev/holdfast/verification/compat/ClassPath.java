@@ -16,17 +16,6 @@ final class ClassPath {
 
   private ClassPath() {}
 
-  /**
-   * Returns the Holdfast modules of the current build: jars or directories, depending on the Maven
-   * phase.
-   */
-  static List<Path> modules() throws IOException {
-    List<Path> libraries = libraries();
-    return entries().stream()
-        .filter(entry -> !libraries.contains(entry) && !entry.equals(tests()))
-        .toList();
-  }
-
   static List<Path> libraries() throws IOException {
     List<Path> libraries = new ArrayList<>();
     for (Path entry : entries()) {
