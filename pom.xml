@@ -871,7 +871,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <excludePackageNames>*.engine:*.engine.*:*.memory:*.memory.*:dev.holdfast.store.*:dev.holdfast.sql:*.guard.fence:*.guard.fence.*:dev.holdfast.redis.*:*.etcd.*:*.zookeeper.*:dev.holdfast.jdbc.*:*.cli.*:*.demo.*:*.tck.*:*.spring.boot.*:*.spring.advice:*.spring.bytecode:*.spring.cycle:*.spring.declaration:*.spring.fence:*.spring.held:*.spring.intercept:*.spring.jpa:*.spring.reactive:*.spring.report:*.spring.startup:*.spring.support</excludePackageNames>
+              <excludePackageNames>*.engine:*.engine.*:*.memory:*.memory.*:dev.holdfast.store.*:dev.holdfast.sql:*.guard.fence:*.guard.fence.*:dev.holdfast.redis.*:*.etcd.*:*.zookeeper.*:dev.holdfast.jdbc.*:*.cli.*:*.demo.*:*.tck.*:*.spring.boot.*:*.spring.advice:*.spring.bytecode:*.spring.cycle:*.spring.declaration:*.spring.fence:*.spring.held:*.spring.intercept:*.spring.jpa:*.spring.partition:*.spring.reactive:*.spring.report:*.spring.shutdown:*.spring.startup:*.spring.support:*.spring.task:*.spring.template</excludePackageNames>
               <sourceFileExcludes>
                 <exclude>%regex[.*/spi/(?!(TimeSource|Scheduler|LockStoreProvider).java)[A-Z].*]</exclude>
               </sourceFileExcludes>

@@ -30,7 +30,7 @@ public final class SharedThreads {
   private static final Pattern FORWARDS =
       Pattern.compile(
           "(java|jdk|kotlin|org\\.springframework)\\..*|dev\\.holdfast\\.(DistributedLock|engine\\."
-              + "|store\\.support\\.SharedThreads|spring\\.intercept\\."
+              + "|store\\.support\\.SharedThreads|spring\\.(intercept|template)\\."
               + "|spring\\.integration\\.(Registry|Timed)Lock).*");
 
   private static final int PLACES_MAX = 1_000;

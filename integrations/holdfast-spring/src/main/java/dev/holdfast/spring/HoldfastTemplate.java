@@ -2,13 +2,14 @@ package dev.holdfast.spring;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.intercept.LockedInterceptor;
-import dev.holdfast.spring.intercept.Locking;
-import dev.holdfast.spring.intercept.NoLocking;
-import dev.holdfast.spring.intercept.PartitionMembers;
-import dev.holdfast.spring.intercept.TemplateCall;
-import dev.holdfast.spring.intercept.TemplateLock;
-import dev.holdfast.spring.intercept.TemplatePartitions;
 import dev.holdfast.spring.jpa.PersistenceContexts;
+import dev.holdfast.spring.partition.PartitionMembers;
+import dev.holdfast.spring.template.Locking;
+import dev.holdfast.spring.template.NoLocking;
+import dev.holdfast.spring.template.TemplateCall;
+import dev.holdfast.spring.template.TemplateLock;
+import dev.holdfast.spring.template.TemplateLocking;
+import dev.holdfast.spring.template.TemplatePartitions;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
@@ -46,7 +47,9 @@ public class HoldfastTemplate {
   @Autowired
   HoldfastTemplate(Optional<LockedInterceptor> interceptor, Optional<PartitionMembers> members) {
     this.locking =
-        interceptor.map(LockedInterceptor::templateLocking).orElseGet(NoLocking::disabled);
+        interceptor
+            .<Locking>map(it -> new TemplateLocking(it.resolver(), it.acquisition()))
+            .orElseGet(NoLocking::disabled);
     this.members = members.orElse(null);
     PersistenceContexts.observeIf(interceptor::isPresent);
   }

@@ -7,15 +7,15 @@ import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.DataSourcePostProcessor;
 import dev.holdfast.spring.held.EarlyReleases;
 import dev.holdfast.spring.held.TransactionManagerPostProcessor;
-import dev.holdfast.spring.intercept.ClientShutdown;
 import dev.holdfast.spring.intercept.Coroutines;
-import dev.holdfast.spring.intercept.GuardedCalls;
 import dev.holdfast.spring.intercept.LockAcquirer;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.intercept.LockedInterceptor;
-import dev.holdfast.spring.intercept.PartitionMembers;
 import dev.holdfast.spring.jpa.PersistenceContexts;
+import dev.holdfast.spring.partition.PartitionMembers;
 import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.shutdown.ClientShutdown;
+import dev.holdfast.spring.shutdown.GuardedCalls;
 import dev.holdfast.spring.startup.LockedBeans;
 import dev.holdfast.spring.startup.LockedStartup;
 import dev.holdfast.spring.support.Switches;
@@ -139,6 +139,6 @@ class LockedConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static ClientShutdown holdfastClientShutdown(
       ConfigurableListableBeanFactory factory, GuardedCalls calls) {
-    return new ClientShutdown(factory, calls);
+    return new ClientShutdown(factory, calls, LockedAdvisor.class::isInstance);
   }
 }

@@ -3,7 +3,7 @@ package dev.holdfast.spring;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.held.HeldLocks;
-import dev.holdfast.spring.intercept.TransactionLocks;
+import dev.holdfast.spring.template.TransactionLocks;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.intercept.GuardedCalls;
 import dev.holdfast.spring.intercept.LockAcquirer;
+import dev.holdfast.spring.shutdown.GuardedCalls;
 import dev.holdfast.testing.LogCapture;
 import java.util.List;
 import java.util.Optional;

@@ -13,7 +13,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.ReentrantWaitException;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.spring.OpenTransactionsTest.NoOpTransactionManager;
-import dev.holdfast.spring.intercept.GuardedCalls;
+import dev.holdfast.spring.shutdown.GuardedCalls;
 import dev.holdfast.testing.LogCapture;
 import java.time.Duration;
 import java.util.ArrayList;

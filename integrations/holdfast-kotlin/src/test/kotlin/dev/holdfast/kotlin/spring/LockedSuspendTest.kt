@@ -6,7 +6,7 @@ import dev.holdfast.ReentrantWaitException
 import dev.holdfast.kotlin.failureOf
 import dev.holdfast.kotlin.withLock
 import dev.holdfast.kotlin.withPermit
-import dev.holdfast.spring.intercept.GuardedCalls
+import dev.holdfast.spring.shutdown.GuardedCalls
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineName
 import kotlinx.coroutines.Dispatchers

@@ -6,6 +6,7 @@ import dev.holdfast.spring.fence.FencedLease;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
+import dev.holdfast.spring.shutdown.GuardedCalls;
 import dev.holdfast.spring.support.Caller;
 import dev.holdfast.store.support.PauseWait;
 import java.util.Optional;
@@ -14,10 +15,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The first step of a call: waits for its lock or permit. Thread-safe. */
-record Acquisition(GuardedCalls calls, Semaphores semaphores, Supplier<LockAcquirer> acquirer) {
+public record Acquisition(
+    GuardedCalls calls, Semaphores semaphores, Supplier<LockAcquirer> acquirer) {
 
   /** Waits for the lock or permit; returns empty if it stayed busy. */
-  Optional<Lease> acquire(LockedCall call) throws InterruptedException {
+  public Optional<Lease> acquire(LockedCall call) throws InterruptedException {
     FencedMethod fenced = call.method().fenced();
     if (fenced != null) {
       fenced.checkCallersTransaction(call.keepsLocks());
@@ -28,7 +30,7 @@ record Acquisition(GuardedCalls calls, Semaphores semaphores, Supplier<LockAcqui
   }
 
   /** Like {@link #acquire}, for a {@code HoldfastLock}. */
-  Optional<Lease> acquireForHold(LockedCall call) throws InterruptedException {
+  public Optional<Lease> acquireForHold(LockedCall call) throws InterruptedException {
     FencedMethod fenced = call.method().fenced();
     if (fenced != null) {
       FencedLease.checkFenceable(fenced);

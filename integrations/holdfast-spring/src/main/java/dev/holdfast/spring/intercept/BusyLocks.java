@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Builds the exception for a call whose lock stayed busy. Queries the store for the holder. */
-final class BusyLocks {
+public final class BusyLocks {
 
   private static final Logger LOGGER = System.getLogger(BusyLocks.class.getName());
 
@@ -26,7 +26,7 @@ final class BusyLocks {
 
   private BusyLocks() {}
 
-  static LockNotAcquiredException notAcquired(LockedCall call) {
+  public static LockNotAcquiredException notAcquired(LockedCall call) {
     LockClient client = call.client();
     List<String> names = call.namesToAcquire();
     if (call.method().usesPermits()) {

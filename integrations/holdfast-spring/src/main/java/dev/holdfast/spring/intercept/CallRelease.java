@@ -13,7 +13,8 @@ import dev.holdfast.spring.held.HeldLocks;
 import dev.holdfast.spring.held.KeptLocks;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
-import dev.holdfast.spring.intercept.GuardedCalls.RunningCall;
+import dev.holdfast.spring.shutdown.GuardedCalls;
+import dev.holdfast.spring.shutdown.GuardedCalls.RunningCall;
 import dev.holdfast.store.support.ManagedLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Releases a call's lease, and makes shutdown wait until then. The release may run on another
  * thread than the acquisition.
  */
-final class CallRelease {
+public final class CallRelease {
 
   private static final Logger LOGGER = System.getLogger(CallRelease.class.getName());
 
@@ -35,7 +36,7 @@ final class CallRelease {
   private final LockedCall call;
   private volatile @Nullable RunningCall running;
 
-  CallRelease(GuardedCalls calls, LockedCall call) {
+  public CallRelease(GuardedCalls calls, LockedCall call) {
     this.calls = calls;
     this.call = call;
   }
@@ -46,7 +47,7 @@ final class CallRelease {
   }
 
   /** Like {@link #begin}. Also tells deadlock reports if the lease stays on this thread. */
-  void beginBlocking(Lease lease) {
+  public void beginBlocking(Lease lease) {
     if (call.method().result() == ResultKind.VALUE) {
       for (Lease member : lease.members()) {
         if (member instanceof StoreLease stored) {
@@ -62,7 +63,7 @@ final class CallRelease {
   }
 
   /** Leaves the release to whichever ends last: the thread's holds, or its transaction. */
-  void handOverToUnlock(Lease lease) {
+  public void handOverToUnlock(Lease lease) {
     Runnable whenUnlocked =
         () ->
             ExplicitHolds.releaseWhenUnlocked(
@@ -73,7 +74,7 @@ final class CallRelease {
   }
 
   /** Releases the lease now, unless a transaction keeps it or the thread has yet to unlock it. */
-  void releaseUnlessKept(Lease lease, @Nullable Throwable failure) {
+  public void releaseUnlessKept(Lease lease, @Nullable Throwable failure) {
     if (HeldLocks.outlivesCall(call.idsToAcquire())) {
       handOverToUnlock(lease);
       return;
@@ -134,7 +135,7 @@ final class CallRelease {
   }
 
   /** Stops shutdown from waiting for the call. Idempotent. */
-  void end() {
+  public void end() {
     RunningCall begun = running;
     if (begun != null) {
       calls.end(begun);

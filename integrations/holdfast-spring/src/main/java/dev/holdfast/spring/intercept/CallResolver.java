@@ -1,7 +1,6 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.ReleaseSettings;
@@ -10,7 +9,6 @@ import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.held.HeldLocks;
-import dev.holdfast.spring.held.LockNames;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.support.Caller;
@@ -21,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
@@ -29,7 +28,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  * LockedCall}. It adds the client, the settings, and the locks that the calling thread already
  * holds. Thread-safe.
  */
-final class CallResolver {
+public final class CallResolver {
   private final ConfigurableListableBeanFactory beans;
   private final LockedMethods methods;
   private final Supplier<LockedSettings> settings;
@@ -70,41 +69,34 @@ final class CallResolver {
     return Optional.of(resolve(method, client, names));
   }
 
-  /** Also runs the checks that startup runs for an annotation. */
-  LockedCall ofTemplate(Caller caller, TemplateCall call, LockOptions options) {
+  /**
+   * Resolves a call or lock of the template.
+   *
+   * @param propagation that of the work's own transaction; null if it is unknown
+   * @param client null for the only or primary one
+   */
+  public LockedCall ofTemplate(
+      Caller caller,
+      LockOptions options,
+      @Nullable Integer propagation,
+      @Nullable LockClient client,
+      List<String> names) {
     if (options.permits() > 0) {
-      LockedMethod.rejectWithPermits(call.names.size() > 1, "names", caller.place());
+      LockedMethod.rejectWithPermits(names.size() > 1, "names", caller.place());
     }
-    LockedMethod method = methods.templateCall(caller, options, call.propagation());
+    LockedMethod method = methods.templateCall(caller, options, propagation);
     method.checkMinimumHold(defaultWait());
-    LockClient client = call.client();
-    return resolve(method, client == null ? client("") : client, call.names);
-  }
-
-  LockedCall ofLock(Caller caller, TemplateLock lock, Duration wait, Optional<Duration> leaseTime) {
-    LockOptions.Builder options = new LockOptions.Builder();
-    options.mode(lock.mode());
-    options.fair(lock.fair());
-    options.fenced(lock.isFenced());
-    options.release(Release.AFTER_TRANSACTION);
-    options.waitFor(Optional.of(wait));
-    options.lease(leaseTime);
-    return resolve(methods.templateCall(caller, options.build(), null), client(""), lock.names());
+    return resolve(method, client == null ? client("") : client, names);
   }
 
   /** The caller is starting a member of a partition group. */
-  LockedMethod ofWorker(Caller caller, boolean fenced) {
+  public LockedMethod ofWorker(Caller caller, boolean fenced) {
     LockOptions.Builder options = new LockOptions.Builder();
     options.fenced(fenced);
     return methods.templateCall(caller, options.build(), null);
   }
 
-  /** For an unlock or a query, which are not calls. */
-  LockNames namesOf(TemplateLock lock) {
-    return new LockNames(client(""), fullNames(lock.names()), lock.mode() != Mode.READ);
-  }
-
-  Duration defaultWait() {
+  public Duration defaultWait() {
     return settings.get().defaultWait();
   }
 
@@ -121,17 +113,17 @@ final class CallResolver {
     return call.within(HeldLocks.find(call), OpenTransactions.keepsLocks(call, defaultRelease));
   }
 
-  private List<String> fullNames(List<String> names) {
+  public List<String> fullNames(List<String> names) {
     return names.size() == 1
         ? List.of(fullName(names.get(0)))
         : names.stream().map(this::fullName).distinct().sorted().toList();
   }
 
-  String fullName(String name) {
+  public String fullName(String name) {
     return settings.get().keyPrefix() + name;
   }
 
-  LockClient client(String name) {
+  public LockClient client(String name) {
     LockClient client = clients.get(name);
     if (client == null) {
       client =

@@ -30,17 +30,17 @@ import org.springframework.aop.support.AopUtils;
  * <p>{@link #runBlocking} takes these steps on the caller's thread. {@link ReactiveCalls} and
  * {@link CoroutineCall} take them one after another without blocking, each on any thread.
  */
-record LifeCycle(
+public record LifeCycle(
     LockedCall call, MethodInvocation invocation, Acquisition acquisition, CallRelease release) {
 
   private static final Logger LOGGER = System.getLogger(LifeCycle.class.getName());
 
-  LifeCycle(LockedCall call, MethodInvocation invocation, Acquisition acquisition) {
+  public LifeCycle(LockedCall call, MethodInvocation invocation, Acquisition acquisition) {
     this(call, invocation, acquisition, new CallRelease(acquisition.calls(), call));
   }
 
   /** Runs the call, or returns the publisher or coroutine that will. */
-  @Nullable Object start() throws Throwable {
+  public @Nullable Object start() throws Throwable {
     LockedMethod method = call.method();
     return switch (method.result()) {
       case VALUE -> {

@@ -4,6 +4,7 @@ import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.ReleaseSettings;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.spring.shutdown.GuardedCalls;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -40,9 +41,13 @@ public final class LockedInterceptor
         : new LifeCycle(call, invocation, acquisition).start();
   }
 
-  /** Serves the template with the annotation's clients and settings. */
-  public Locking templateLocking() {
-    return new TemplateLocking(resolver, acquisition);
+  /** The template has the annotation's clients and settings. */
+  public CallResolver resolver() {
+    return resolver;
+  }
+
+  public Acquisition acquisition() {
+    return acquisition;
   }
 
   /** Looks up the beans that calls need during shutdown, while Spring still provides them. */

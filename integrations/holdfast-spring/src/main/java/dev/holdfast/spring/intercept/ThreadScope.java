@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * Makes a call's locks those of the current thread, so that nested calls reenter them and its
  * transaction can keep them. Confined to that thread.
  */
-final class ThreadScope implements AutoCloseable {
+public final class ThreadScope implements AutoCloseable {
 
-  final Hold hold;
+  public final Hold hold;
   private final LockedMethod method;
   private final boolean refresh;
   private final boolean watch;
@@ -34,7 +34,7 @@ final class ThreadScope implements AutoCloseable {
   private final List<Lease> explicit;
 
   /** Enters the scope. The lease is null if enclosing calls or transactions hold all the names. */
-  ThreadScope(LockedCall call, @Nullable Lease acquired) {
+  public ThreadScope(LockedCall call, @Nullable Lease acquired) {
     method = call.method();
     boolean beginsProtection = mayHaveStaleEntities(call, acquired);
     refresh = beginsProtection && call.options().refreshEntities();
@@ -92,7 +92,7 @@ final class ThreadScope implements AutoCloseable {
    *
    * @param onAbandoned see {@link PersistenceContexts#watch}
    */
-  HeldEntities useEntitiesUntilUnlock(Runnable onAbandoned) {
+  public HeldEntities useEntitiesUntilUnlock(Runnable onAbandoned) {
     return useEntities(new Object[0], /* endsAtReturn= */ false, onAbandoned).untilUnlock();
   }
 

@@ -1,6 +1,6 @@
 /**
  * Runs {@code @Locked} methods under their locks, whether they block or return a future, a
- * publisher or a coroutine, and waits for them at shutdown. Not public API.
+ * publisher or a coroutine. Not public API.
  */
 @NullMarked
 package dev.holdfast.spring.intercept;

@@ -28,15 +28,16 @@ public record Caller(Class<?> type, String method) {
   /** The classes that have their own rules for transactions. */
   private static final Pattern MANAGES_LOCK =
       Pattern.compile(
-          "dev\\.holdfast\\.(engine.*|guard\\.jdbc|kotlin|shedlock|spring\\.intercept)\\.[^.]*");
+          "dev\\.holdfast\\.(engine.*|guard\\.jdbc|kotlin|shedlock"
+              + "|spring\\.(intercept|template|partition))\\.[^.]*");
 
   private static final Set<String> TEMPLATE =
       Set.of(
           "dev.holdfast.spring.HoldfastTemplate$Call",
-          "dev.holdfast.spring.intercept.TemplateLocking",
-          "dev.holdfast.spring.intercept.TemplateCall",
-          "dev.holdfast.spring.intercept.TemplateLock",
-          "dev.holdfast.spring.intercept.TemplatePartitions");
+          "dev.holdfast.spring.template.TemplateLocking",
+          "dev.holdfast.spring.template.TemplateCall",
+          "dev.holdfast.spring.template.TemplateLock",
+          "dev.holdfast.spring.template.TemplatePartitions");
 
   private static final String TRANSACTION_TEMPLATE =
       "org.springframework.transaction.support.TransactionTemplate";
@@ -45,7 +46,7 @@ public record Caller(Class<?> type, String method) {
   private static final Pattern FORWARDS_TRANSACTION =
       Pattern.compile(
           "(java|org\\.springframework\\.transaction\\.support)\\..*|dev\\.holdfast\\.(guard\\.fence"
-              + "\\..*|spring\\.((intercept|fence)\\.[^.]*|HoldfastTemplate\\$Call))");
+              + "\\..*|spring\\.((intercept|template|fence)\\.[^.]*|HoldfastTemplate\\$Call))");
 
   /**
    * The application's method that runs the callback of a {@code TransactionTemplate}. Empty if such

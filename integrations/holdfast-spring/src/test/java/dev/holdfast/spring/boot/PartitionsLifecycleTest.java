@@ -13,7 +13,7 @@ import dev.holdfast.Partitions;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.boot.TestContexts.LockedService;
-import dev.holdfast.spring.intercept.PartitionMembers;
+import dev.holdfast.spring.partition.PartitionMembers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

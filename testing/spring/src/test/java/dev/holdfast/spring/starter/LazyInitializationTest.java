@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Locks;
-import dev.holdfast.spring.intercept.GuardedCalls;
+import dev.holdfast.spring.shutdown.GuardedCalls;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;

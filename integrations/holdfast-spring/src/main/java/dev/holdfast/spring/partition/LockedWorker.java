@@ -1,4 +1,4 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.partition;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -8,6 +8,7 @@ import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.fence.FencedLease;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.spring.intercept.ThreadScope;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -18,7 +19,7 @@ import java.util.function.Supplier;
  * Runs a worker as a call that reenters its partition's lease, which the client acquires and
  * releases. Thread-safe; runs on the worker's thread.
  */
-record LockedWorker(LockedMethod method, Supplier<LockClient> client, PartitionWorker worker)
+public record LockedWorker(LockedMethod method, Supplier<LockClient> client, PartitionWorker worker)
     implements PartitionWorker {
 
   /** As for {@code lock()}, only {@code holdfast.fencing.max-wait} limits the fence's waits. */

@@ -1,10 +1,13 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.template;
 
 import dev.holdfast.PartitionGroup;
 import dev.holdfast.PartitionWorker;
 import dev.holdfast.Partitions;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.HoldfastPartitionGroup;
+import dev.holdfast.spring.partition.IdleMember;
+import dev.holdfast.spring.partition.ManagedMember;
+import dev.holdfast.spring.partition.PartitionMembers;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Supplier;

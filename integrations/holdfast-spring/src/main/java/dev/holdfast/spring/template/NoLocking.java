@@ -1,4 +1,4 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.template;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
@@ -8,7 +8,8 @@ import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.held.CombinedLease;
-import dev.holdfast.spring.intercept.TemplatePartitions.Plan;
+import dev.holdfast.spring.partition.WorkerPartition;
+import dev.holdfast.spring.template.TemplatePartitions.Plan;
 import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
 import java.util.Comparator;

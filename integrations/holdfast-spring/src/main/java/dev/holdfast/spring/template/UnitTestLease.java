@@ -1,4 +1,4 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.template;
 
 import dev.holdfast.LossReason;
 import dev.holdfast.store.support.LeaseView;

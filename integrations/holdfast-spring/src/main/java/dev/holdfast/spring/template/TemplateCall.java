@@ -1,4 +1,4 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.template;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.declaration.LockOptions;

@@ -1,4 +1,4 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.shutdown;
 
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.support.Caller;
@@ -38,9 +38,9 @@ public final class GuardedCalls implements SmartLifecycle {
    *
    * @param thread the thread that runs the whole call; null if the work continues on other threads
    */
-  record RunningCall(long startNanos, @Nullable Thread thread, CountDownLatch ended) {
+  public record RunningCall(long startNanos, @Nullable Thread thread, CountDownLatch ended) {
 
-    Duration elapsed() {
+    public Duration elapsed() {
       return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
@@ -56,7 +56,8 @@ public final class GuardedCalls implements SmartLifecycle {
   private final Supplier<Duration> shutdownTimeout;
   private final Set<RunningCall> inFlight = ConcurrentHashMap.newKeySet();
   private volatile boolean started;
-  volatile boolean closing; // Set before the scheduler awaits its jobs, which precedes stop().
+  public volatile boolean
+      closing; // Set before the scheduler awaits its jobs, which precedes stop().
   // Written by stop(), and read when the beans are destroyed. Stays zero after a failed startup,
   // because Spring does not call stop() then.
   private volatile Duration timeoutLeft = Duration.ZERO;
@@ -75,7 +76,7 @@ public final class GuardedCalls implements SmartLifecycle {
    *
    * @param synchronous whether its work ends when the method returns
    */
-  RunningCall begin(boolean synchronous) {
+  public RunningCall begin(boolean synchronous) {
     Thread thread = synchronous ? Thread.currentThread() : null;
     RunningCall call = new RunningCall(System.nanoTime(), thread, new CountDownLatch(1));
     inFlight.add(call);
@@ -83,7 +84,7 @@ public final class GuardedCalls implements SmartLifecycle {
   }
 
   /** Unregisters a call after its lease is released, on any thread. */
-  void end(RunningCall call) {
+  public void end(RunningCall call) {
     inFlight.remove(call);
     call.ended().countDown();
   }
@@ -122,7 +123,7 @@ public final class GuardedCalls implements SmartLifecycle {
   }
 
   /** The part of the shutdown timeout that {@link #stop} has not used. */
-  Duration timeoutLeft() {
+  public Duration timeoutLeft() {
     return timeoutLeft;
   }
 

@@ -1,8 +1,10 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.template;
 
 import dev.holdfast.Lease;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.Locked.Mode;
+import dev.holdfast.spring.Locked.Release;
+import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
 import java.util.List;
@@ -45,6 +47,18 @@ public record TemplateLock(
         mode,
         members.stream().anyMatch(it -> it.fair),
         members.stream().anyMatch(it -> it.isFenced));
+  }
+
+  /** The options of the template call that equals an acquisition of this lock. */
+  LockOptions options(Duration wait, Optional<Duration> leaseTime) {
+    LockOptions.Builder options = new LockOptions.Builder();
+    options.mode(mode);
+    options.fair(fair);
+    options.fenced(isFenced);
+    options.release(Release.AFTER_TRANSACTION);
+    options.waitFor(Optional.of(wait));
+    options.lease(leaseTime);
+    return options.build();
   }
 
   @Override

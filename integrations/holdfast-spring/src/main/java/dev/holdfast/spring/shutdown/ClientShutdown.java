@@ -1,4 +1,4 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.shutdown;
 
 import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockClient;
@@ -10,7 +10,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.DestructionAwareBeanPostProcessor;
@@ -40,6 +42,7 @@ public final class ClientShutdown
 
   private final ConfigurableListableBeanFactory factory;
   private final GuardedCalls calls;
+  private final Predicate<Advisor> isLockAdvisor;
 
   /**
    * Applies to every client that the factory closes.
@@ -47,7 +50,11 @@ public final class ClientShutdown
    * @param factory provides the bean definitions
    * @param calls provides the remaining shutdown timeout
    */
-  public ClientShutdown(ConfigurableListableBeanFactory factory, GuardedCalls calls) {
+  public ClientShutdown(
+      ConfigurableListableBeanFactory factory,
+      GuardedCalls calls,
+      Predicate<Advisor> isLockAdvisor) {
+    this.isLockAdvisor = isLockAdvisor;
     this.factory = factory;
     this.calls = calls;
   }
@@ -103,7 +110,7 @@ public final class ClientShutdown
   private boolean mayLockLate(String name) {
     return name.equals(LockedMethods.TEMPLATE)
         || (factory.getSingleton(name) instanceof Advised proxy
-            && Stream.of(proxy.getAdvisors()).anyMatch(LockedAdvisor.class::isInstance))
+            && Stream.of(proxy.getAdvisors()).anyMatch(isLockAdvisor))
         || (factory.containsBeanDefinition(name)
             && factory.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition
             && !definition.getExternallyManagedDestroyMethods().isEmpty());

@@ -1,4 +1,4 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.partition;
 
 import dev.holdfast.Lease;
 import dev.holdfast.Partition;
@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /** The partition as the application's worker sees it. Created on its thread, and thread-safe. */
-final class WorkerPartition implements Partition {
+public final class WorkerPartition implements Partition {
 
   private final Partition partition;
   private final boolean hasLease;
@@ -32,7 +32,7 @@ final class WorkerPartition implements Partition {
   }
 
   /** If Holdfast is disabled. An invented token could pass a real guard. */
-  static Partition withoutLease(Partition partition) {
+  public static Partition withoutLease(Partition partition) {
     return new WorkerPartition(partition, /* hasLease= */ false, () -> false);
   }
 

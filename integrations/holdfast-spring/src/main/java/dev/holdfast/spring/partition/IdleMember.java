@@ -1,4 +1,4 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.partition;
 
 import dev.holdfast.PartitionStatus;
 import dev.holdfast.Partitions;
@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A member that has not joined its group, and so has nothing to close. */
-record IdleMember(String name, int count) implements Partitions {
+public record IdleMember(String name, int count) implements Partitions {
 
   @Override
   public PartitionStatus status() {

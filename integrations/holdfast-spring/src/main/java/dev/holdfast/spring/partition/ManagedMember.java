@@ -1,11 +1,11 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.partition;
 
 import dev.holdfast.Partition;
 import dev.holdfast.PartitionGroup;
 import dev.holdfast.PartitionStatus;
 import dev.holdfast.PartitionWorker;
 import dev.holdfast.Partitions;
-import dev.holdfast.spring.intercept.GuardedCalls.RunningCall;
+import dev.holdfast.spring.shutdown.GuardedCalls.RunningCall;
 import dev.holdfast.store.support.Blocking;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * The application's handle of a group. It has a member of the client for each time that the context
  * runs. Thread-safe; the monitor is never held during a call of the client.
  */
-final class ManagedMember implements Partitions {
+public final class ManagedMember implements Partitions {
 
   private enum State {
     NEW,
@@ -35,7 +35,7 @@ final class ManagedMember implements Partitions {
   /** The client's latest member. Incomplete while it joins, and never fails. */
   private volatile CompletableFuture<Partitions> latest;
 
-  ManagedMember(
+  public ManagedMember(
       PartitionMembers members,
       Supplier<PartitionGroup> group,
       PartitionWorker worker,

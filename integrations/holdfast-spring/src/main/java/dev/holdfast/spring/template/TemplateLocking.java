@@ -1,4 +1,4 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.template;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
@@ -6,6 +6,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.PartitionGroup;
 import dev.holdfast.PartitionWorker;
+import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.fence.FencedLease;
@@ -16,11 +17,19 @@ import dev.holdfast.spring.held.FencedHolds;
 import dev.holdfast.spring.held.HeldEntities;
 import dev.holdfast.spring.held.HeldLocks.Grant;
 import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.spring.held.LockNames;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
-import dev.holdfast.spring.intercept.TemplatePartitions.Plan;
+import dev.holdfast.spring.intercept.Acquisition;
+import dev.holdfast.spring.intercept.BusyLocks;
+import dev.holdfast.spring.intercept.CallRelease;
+import dev.holdfast.spring.intercept.CallResolver;
+import dev.holdfast.spring.intercept.LifeCycle;
+import dev.holdfast.spring.intercept.ThreadScope;
+import dev.holdfast.spring.partition.LockedWorker;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
+import dev.holdfast.spring.template.TemplatePartitions.Plan;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.SharedThreads;
 import java.time.Duration;
@@ -37,7 +46,7 @@ import org.springframework.util.function.SingletonSupplier;
  * Gives the template's calls and locks the steps of a {@code @Locked} method. Acquiring a lock is a
  * call whose work adds an {@link ExplicitHolds explicit hold}, which then takes over the release.
  */
-record TemplateLocking(CallResolver resolver, Acquisition acquisition) implements Locking {
+public record TemplateLocking(CallResolver resolver, Acquisition acquisition) implements Locking {
   /**
    * MySQL's default timeout for a row lock. It outlasts the default TTL of a crashed holder's
    * session.
@@ -52,7 +61,9 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   @Override
   public @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable {
     Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
-    return new LifeCycle(resolver.ofTemplate(caller, call, options), call, acquisition).start();
+    LockedCall resolved =
+        resolver.ofTemplate(caller, options, call.propagation(), call.client(), call.names);
+    return new LifeCycle(resolved, call, acquisition).start();
   }
 
   @Override
@@ -64,7 +75,7 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
       }
       return acquireOrReenter(Caller.ofTemplate().orElse(UNKNOWN_CALLER), lock, wait, leaseTime);
     } catch (LockLostException lost) {
-      FencedHolds.onFailedReentry(resolver.namesOf(lock), lock);
+      FencedHolds.onFailedReentry(namesOf(lock), lock);
       throw lost;
     }
   }
@@ -72,8 +83,8 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
   private boolean acquireOrReenter(
       Caller caller, TemplateLock lock, Optional<Duration> wait, Optional<Duration> leaseTime)
       throws InterruptedException {
-    LockedCall call =
-        resolver.ofLock(caller, lock, wait.orElseGet(this::waitOfUntimedLock), leaseTime);
+    LockOptions options = lock.options(wait.orElseGet(this::waitOfUntimedLock), leaseTime);
+    LockedCall call = resolver.ofTemplate(caller, options, null, null, lock.names());
     if (SharedThreads.isCurrent()) {
       String thread = Thread.currentThread().getName();
       call.method().reporter().report(Warning.SHARED_THREAD, SharedThreads.callingMethod(), thread);
@@ -230,7 +241,12 @@ record TemplateLocking(CallResolver resolver, Acquisition acquisition) implement
     return new Plan(name, prepared, new LockedWorker(method, client, worker));
   }
 
+  private LockNames namesOf(TemplateLock lock) {
+    return new LockNames(
+        resolver.client(""), resolver.fullNames(lock.names()), lock.mode() != Mode.READ);
+  }
+
   private OwnHolds holdsOf(TemplateLock lock) {
-    return new OwnHolds(lock, resolver.namesOf(lock));
+    return new OwnHolds(lock, namesOf(lock));
   }
 }

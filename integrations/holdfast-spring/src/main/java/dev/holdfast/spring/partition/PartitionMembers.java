@@ -1,7 +1,8 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.partition;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.Partitions;
+import dev.holdfast.spring.shutdown.GuardedCalls;
 import java.util.Collection;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -51,7 +52,7 @@ public final class PartitionMembers
     this.calls = calls;
   }
 
-  Partitions add(ManagedMember member) {
+  public Partitions add(ManagedMember member) {
     members.add(member);
     var _ = member.ended().thenRun(() -> members.remove(member));
     member.joinIfDue();
@@ -72,7 +73,7 @@ public final class PartitionMembers
   }
 
   /** A client whose store no other client has, for an application that has disabled Holdfast. */
-  synchronized LockClient privateClient() {
+  public synchronized LockClient privateClient() {
     if (privateClient == null) {
       String store = "memory://disabled-" + UUID.randomUUID();
       privateClient = LockClient.builder(store).shutdownHook(false).connect();
