@@ -170,11 +170,30 @@ public final class FencedTransaction {
     apply(Event.FENCED_STATEMENT);
   }
 
-  /** Lets a call join the transaction. The caller has checked that this is safe. */
-  public void join(FencedCall call) {
+  /**
+   * Lets a call join the transaction. The caller has checked that this is safe.
+   *
+   * @return undoes the join. Run it only if nothing but Holdfast's own reads have run since
+   */
+  public Runnable join(FencedCall call) {
+    FencedCall earlierOwner = owner;
+    FencedCall earlierJoined = joinedCall;
+    TransactionState earlierState = state;
     joinedCall = call;
     if (hasRunStatements()) {
       fenceFor(call);
+    }
+    return () -> {
+      owner = earlierOwner;
+      joinedCall = earlierJoined;
+      state = earlierState;
+    };
+  }
+
+  /** Obtains the joined call's proof now, if the transaction has run statements. */
+  public void proveJoined() throws SQLException {
+    if (joinedCall != null && hasRunStatements()) {
+      opener.prove(joinedCall, SqlKind.NONE);
     }
   }
 
