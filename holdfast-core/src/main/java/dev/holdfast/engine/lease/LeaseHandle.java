@@ -251,6 +251,11 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   }
 
   @Override
+  public void expectExpiry() {
+    LeaseKeeper.expectExpiry(lease);
+  }
+
+  @Override
   public Optional<Duration> expiredLeaseTime() {
     return lease.expiredLeaseTime();
   }
@@ -303,10 +308,7 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
     return client.minimumHoldWriter().replace(lease, minimum);
   }
 
-  /**
-   * Starts the release. Returns a task that awaits the release and throws what {@link #close}
-   * would.
-   */
+  @Override
   public Runnable startBlockingClose() {
     if (!closeByCaller()) {
       return () -> {};

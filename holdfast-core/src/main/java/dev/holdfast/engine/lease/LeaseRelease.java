@@ -1,11 +1,9 @@
 package dev.holdfast.engine.lease;
 
 import dev.holdfast.HoldfastException;
-import dev.holdfast.LockKind;
 import dev.holdfast.LossReason;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.engine.flight.FlightEvents;
 import dev.holdfast.engine.queue.EngineLease;
 import dev.holdfast.engine.queue.LeaseWarnings;
 import dev.holdfast.engine.queue.MinimumHold;
@@ -19,7 +17,6 @@ import dev.holdfast.spi.TimeSource;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.CallerObserver;
 import dev.holdfast.store.support.Futures;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -161,6 +158,9 @@ public final class LeaseRelease {
     ResourceId resource = lease.queue().resource();
     LossReason lossReason = lease.lossReason();
     if (lossReason != null) {
+      if (lease.hasExpiredAsExpected()) {
+        return null;
+      }
       // A partial release starts only on a valid lease. If the rest has expired since, its own
       // release reports that.
       return lossReason == LossReason.EXPIRED && outcome == ReleaseOutcome.SHRUNK
@@ -168,17 +168,8 @@ public final class LeaseRelease {
           : lossReason;
     }
     switch (outcome) {
-      case RELEASED, HANDED_OFF -> {
-        boolean handedOff = outcome == ReleaseOutcome.HANDED_OFF;
-        LockKind kind = resource.kind().shown();
-        Duration held = Duration.ofNanos(client.nanos() - lease.acquiredNanos());
-        FlightEvents.recordRelease(kind, resource.name(), lease.token(), held, handedOff);
-        client
-            .context()
-            .callbacks()
-            .notifyListeners(
-                listener -> listener.onRelease(kind, resource.name(), held, handedOff));
-      }
+      case RELEASED, HANDED_OFF ->
+          lease.notifyReleased(client.context().callbacks(), outcome == ReleaseOutcome.HANDED_OFF);
       case SHRUNK -> {
         // Only some of the lease's units, such as permits, were released, so it remains held.
       }

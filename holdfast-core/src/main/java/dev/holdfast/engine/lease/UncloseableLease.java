@@ -132,6 +132,11 @@ public record UncloseableLease(Lease lease, String howToRelease)
   }
 
   @Override
+  public void expectExpiry() {
+    ((ManagedLease) lease).expectExpiry();
+  }
+
+  @Override
   public Optional<Duration> expiredLeaseTime() {
     return LeaseTimes.expired(lease, name());
   }
@@ -169,6 +174,11 @@ public record UncloseableLease(Lease lease, String howToRelease)
   @Override
   public void closeAlone() {
     ((ManagedLease) lease).closeAlone();
+  }
+
+  @Override
+  public Runnable startBlockingClose() {
+    return ((ManagedLease) lease).startBlockingClose();
   }
 
   @Override

@@ -232,7 +232,7 @@ public final class EngineLease {
   public void onLost(Runnable listener, Callbacks callbacks) {
     queue()
         .transition(effects -> {
-          if (state == State.LOST) {
+          if (state == State.LOST && !hasExpiredAsExpected()) {
             effects.add(() -> callbacks.runEvent(listener));
           } else if (isOpen()) {
             if (listeners.isEmpty()) {
@@ -436,6 +436,22 @@ public final class EngineLease {
         && untilDeadlineNanos <= request.session().untilExpiryNanos(nowNanos);
   }
 
+  void setExpiryExpected(boolean expected) {
+    LeaseTimers current = timers;
+    if (current != null) {
+      current.setExpiryExpected(expected);
+    }
+  }
+
+  /** Whether the lease time has run out after the holder declared its work complete. */
+  public boolean hasExpiredAsExpected() {
+    LeaseTimers current = timers;
+    return lossReason == LossReason.EXPIRED
+        && current != null
+        && current.causedLoss()
+        && current.isExpiryExpected();
+  }
+
   /** Records the lease time with which the holder has extended the lease. */
   void onExtendedBy(Duration leaseTime) {
     timers().setRequested(leaseTime);
@@ -464,8 +480,11 @@ public final class EngineLease {
     return request.shrink(remainingUnits, effects);
   }
 
-  /** Called under the queue's mutex. */
-  void lose(LossReason reason, Effects effects) {
+  /**
+   * Returns false if the lease has expired as expected, which is reported as a release. Called under
+   * the queue's mutex.
+   */
+  boolean lose(LossReason reason, Effects effects) {
     boolean revoked = reason == LossReason.REVOKED || reason == LossReason.REVOKED_BY_FORCE;
     if (!revoked && leaseTimeEndedFirst()) {
       timers().markCausedLoss();
@@ -474,10 +493,23 @@ public final class EngineLease {
     List<Runnable> registered = listeners;
     end(State.LOST);
     Callbacks callbacks = queue().context().callbacks();
+    if (hasExpiredAsExpected()) {
+      effects.add(() -> notifyReleased(callbacks, /* handedOff= */ false));
+      return false;
+    }
+    // If the grant is still valid, only the lease time can have expired.
+    if (reason == LossReason.EXPIRED
+        && hasLeaseTime()
+        && request.remainingNanos(queue().context().time().nanos()) > 0) {
+      effects.add(() -> LeaseWarnings.overrun(this));
+    } else {
+      effects.add(() -> LeaseWarnings.lost(this, reason));
+    }
     effects.add(() -> {
       runListeners(registered, callbacks);
       notifyLost(callbacks, reason);
     });
+    return true;
   }
 
   /**
@@ -486,6 +518,15 @@ public final class EngineLease {
    */
   void markForced() {
     lossReason = LossReason.REVOKED_BY_FORCE;
+  }
+
+  /** Reports the release to listeners and the flight recorder. */
+  public void notifyReleased(Callbacks callbacks, boolean handedOff) {
+    LockKind kind = queue().resource().kind().shown();
+    String name = queue().resource().name();
+    Duration held = Duration.ofNanos(queue().context().time().nanos() - acquiredNanos);
+    FlightEvents.recordRelease(kind, name, token(), held, handedOff);
+    callbacks.notifyListeners(listener -> listener.onRelease(kind, name, held, handedOff));
   }
 
   /** Reports the loss to listeners and the flight recorder. */

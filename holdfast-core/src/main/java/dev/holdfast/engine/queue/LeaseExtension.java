@@ -34,6 +34,7 @@ public final class LeaseExtension {
 
   /** Sends nothing if the lease is renewed, or already lasts that long. Does not block. */
   public static LeaseExtension start(EngineLease lease, Duration leaseTime) {
+    lease.setExpiryExpected(false);
     boolean needed = lease.endsBefore(lease.queue().client().nanos(), leaseTime);
     LeaseExtension extension = startStep(lease, leaseTime);
     var _ =

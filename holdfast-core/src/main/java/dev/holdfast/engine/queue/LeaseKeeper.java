@@ -46,7 +46,24 @@ public final class LeaseKeeper {
   /** Sets the target to this time from now. */
   public static void keepFor(EngineLease lease, Duration time) {
     long nanos = Waits.checkedNanos(time);
-    change(lease, keeper -> keeper.targetNanos = keeper.client.nanos() + nanos);
+    change(
+        lease,
+        keeper -> {
+          keeper.targetNanos = keeper.client.nanos() + nanos;
+          lease.setExpiryExpected(false);
+        });
+  }
+
+  /** Ends the extensions. Unless the lease has ended already, its expiry is then no loss. */
+  public static void expectExpiry(EngineLease lease) {
+    change(
+        lease,
+        keeper -> {
+          keeper.targetNanos = keeper.client.nanos();
+          if (lease.remainingNanos(keeper.targetNanos) > 0) {
+            lease.setExpiryExpected(true);
+          }
+        });
   }
 
   /** Caps this and all later targets at this time from now. */

@@ -22,6 +22,10 @@ final class LeaseTimers {
   private volatile Duration requested = Duration.ZERO;
   private volatile boolean causedLoss;
 
+  // Written under the mutex, except that the holder's own extension clears it. A release reads it
+  // without the mutex.
+  private volatile boolean expiryExpected;
+
   private Duration leaseTime = Duration.ZERO;
   private boolean extended;
   private @Nullable LeaseKeeper keeper;
@@ -62,6 +66,14 @@ final class LeaseTimers {
 
   void markCausedLoss() {
     causedLoss = true;
+  }
+
+  boolean isExpiryExpected() {
+    return expiryExpected;
+  }
+
+  void setExpiryExpected(boolean expected) {
+    expiryExpected = expected;
   }
 
   boolean isExtended() {

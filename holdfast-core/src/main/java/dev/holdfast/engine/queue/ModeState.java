@@ -211,20 +211,12 @@ abstract class ModeState {
 
   private void lose(EngineLease lease, LossReason reason, Effects effects) {
     remove(lease);
-    // If the grant is still valid, only the lease time can have expired.
-    if (reason == LossReason.EXPIRED
-        && lease.hasLeaseTime()
-        && lease.request().remainingNanos(queue.context().time().nanos()) > 0) {
-      effects.add(() -> LeaseWarnings.overrun(lease));
-    } else {
-      effects.add(() -> LeaseWarnings.lost(lease, reason));
-    }
-    lease.lose(reason, effects);
+    boolean reported = lease.lose(reason, effects);
     List<ThreadHold> lostHolds = lockState.holdsOf(lease);
     for (ThreadHold hold : lostHolds) {
       effects.add(() -> queue.client().trackLostHold(hold));
     }
-    if (!lostHolds.isEmpty() && queue.client().interruptOnLoss()) {
+    if (reported && !lostHolds.isEmpty() && queue.client().interruptOnLoss()) {
       effects.add(queue.context().callbacks().interrupts().request(lostHolds.get(0).owner()));
     }
   }

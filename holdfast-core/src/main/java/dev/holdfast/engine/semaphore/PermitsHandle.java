@@ -72,6 +72,11 @@ final class PermitsHandle implements Permits, KeepableLease {
   }
 
   @Override
+  public void expectExpiry() {
+    LeaseKeeper.expectExpiry(lease);
+  }
+
+  @Override
   public Optional<Duration> expiredLeaseTime() {
     return lease.expiredLeaseTime();
   }

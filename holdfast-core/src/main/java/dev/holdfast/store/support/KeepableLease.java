@@ -19,6 +19,14 @@ public interface KeepableLease {
   /** Prevents every call of {@link #keepFor} from reaching beyond this time from now. */
   void limitKeeping(Duration time);
 
+  /**
+   * Declares that the work under the lease is complete, and ends the extensions. If the lease time
+   * then runs out, that counts as a release: nothing logs a loss or tells a listener of one, and
+   * closing does not throw. Any other loss is still reported. A later {@link #keepFor} or {@link
+   * ManagedLease#extend} makes an expiry a loss again.
+   */
+  default void expectExpiry() {}
+
   /** The lease time, if that has ended the lease. Empty after a release or any other loss. */
   Optional<Duration> expiredLeaseTime();
 }

@@ -36,4 +36,10 @@ public interface ManagedLease extends KeepableLease {
 
   /** Releases this lock, but no other member of its multi-lock. */
   void closeAlone();
+
+  /**
+   * Starts {@link #closeAlone} without blocking, so that many releases can be in flight together.
+   * Returns a task that awaits the release, and throws what {@code closeAlone} would.
+   */
+  Runnable startBlockingClose();
 }

@@ -9,7 +9,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockKind;
+import dev.holdfast.LockListener;
 import dev.holdfast.LockView;
+import dev.holdfast.LossReason;
 import dev.holdfast.engine.InterceptedClients;
 import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.session.EngineContext;
@@ -45,6 +48,23 @@ abstract class SafetyFixture {
   private final List<LockClient> clients = new ArrayList<>();
   private final List<ScriptedStore> links = new ArrayList<>();
   private final InlineDelivery delivery = new InlineDelivery();
+
+  /** The releases and losses that the clients' listener has seen. */
+  final List<String> endings = new ArrayList<>();
+
+  private final LockListener listener =
+      new LockListener() {
+        @Override
+        public void onRelease(LockKind kind, String name, Duration held, boolean handedOff) {
+          endings.add("released");
+        }
+
+        @Override
+        public void onLost(
+            LockKind kind, String name, long fencingToken, Duration held, LossReason reason) {
+          endings.add(reason.name());
+        }
+      };
 
   final String spaceName = UUID.randomUUID().toString();
   final ManualTime time = new ManualTime();
@@ -87,7 +107,7 @@ abstract class SafetyFixture {
     resultOf(created.connect().toCompletableFuture());
     EngineContext context =
         new EngineContext(
-            created, time, time, new Callbacks(/* executor= */ null, executor, time, List.of()));
+            created, time, time, new Callbacks(/* executor= */ null, executor, time, List.of(listener)));
     LockClient connected =
         InterceptedClients.client(context, ofSeconds(30), asyncRelease, List.of());
     clients.add(connected);
