@@ -66,8 +66,8 @@ final class FrameworkCall extends FencedCall {
   void run(SqlAction method) throws SQLException {
     FencedCall outer = ThreadCalls.method();
     AtomicBoolean returned = new AtomicBoolean();
-    ThreadCalls.setMethod(this);
-    try (SqlReset unusedThread = () -> ThreadCalls.setMethod(outer);
+    ThreadCalls.setMethods(() -> this);
+    try (SqlReset unusedThread = () -> ThreadCalls.setMethods(() -> outer);
         SqlReset unusedEnd =
             () ->
                 connections.stream()

@@ -5,6 +5,7 @@ import dev.holdfast.spring.cycle.EarlyProxyPostProcessor;
 import dev.holdfast.spring.cycle.LateObjectChecks;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.DataSourcePostProcessor;
+import dev.holdfast.spring.fence.FencingSupport;
 import dev.holdfast.spring.held.EarlyReleases;
 import dev.holdfast.spring.held.TransactionManagerPostProcessor;
 import dev.holdfast.spring.intercept.Coroutines;
@@ -57,6 +58,12 @@ class LockedConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static FencingSupport holdfastFencingSupport(ConfigurableListableBeanFactory factory) {
+    return new FencingSupport(factory, TransactionManagerPostProcessor::slots);
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static EarlyReleases holdfastEarlyReleases(ConfigurableListableBeanFactory factory) {
     return new EarlyReleases(Reporter.of(factory));
   }
@@ -65,8 +72,7 @@ class LockedConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static TransactionManagerPostProcessor holdfastTransactionManagerPostProcessor(
       ConfigurableListableBeanFactory factory) {
-    return new TransactionManagerPostProcessor(
-        factory, Switches.isOn(factory, Switches.FENCED_TEMPLATE));
+    return new TransactionManagerPostProcessor(factory);
   }
 
   @Bean
@@ -88,6 +94,7 @@ class LockedConfiguration {
   static LockedInterceptor holdfastLockedInterceptor(
       ConfigurableListableBeanFactory factory,
       LockedMethods methods,
+      FencingSupport fencing,
       GuardedCalls calls,
       ObjectProvider<LockedSettings> settings,
       ObjectProvider<ReleaseSettings> releaseSettings,
@@ -95,6 +102,7 @@ class LockedConfiguration {
     return new LockedInterceptor(
         factory,
         methods,
+        fencing,
         calls,
         SingletonSupplier.of(() -> settings.getIfAvailable(LockedSettings::defaults)),
         SingletonSupplier.of(() -> releaseSettings.getIfAvailable(ReleaseSettings::defaults)),
@@ -112,8 +120,8 @@ class LockedConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static LockedStartup holdfastLockedChecks(
-      ConfigurableListableBeanFactory factory, LockedMethods methods) {
-    return new LockedStartup(factory, methods, Reporter.of(factory));
+      ConfigurableListableBeanFactory factory, LockedMethods methods, FencingSupport fencing) {
+    return new LockedStartup(factory, methods, fencing);
   }
 
   @Bean

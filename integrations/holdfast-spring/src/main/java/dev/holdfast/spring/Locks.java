@@ -2,7 +2,7 @@ package dev.holdfast.spring;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.held.HeldLocks;
+import dev.holdfast.spring.held.ThreadLocks;
 import dev.holdfast.spring.template.TransactionLocks;
 import java.time.Duration;
 import java.util.Optional;
@@ -26,7 +26,7 @@ public final class Locks {
    * @return the lease; empty outside of such methods
    */
   public static Optional<Lease> currentLease() {
-    return HeldLocks.current();
+    return ThreadLocks.currentLease();
   }
 
   /**

@@ -40,6 +40,10 @@ public final class CallConnections {
     open.remove(connection);
   }
 
+  public List<TrackedConnection> toList() {
+    return open.isEmpty() ? List.of() : List.copyOf(open);
+  }
+
   public Stream<TrackedConnection> stream() {
     return open.stream();
   }

@@ -14,8 +14,6 @@ import dev.holdfast.sql.LockRow;
 import dev.holdfast.store.support.LeaseTimes;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,11 +48,11 @@ public abstract class FencedCall extends Claim {
 
   public final CallOutcome outcome = new CallOutcome();
 
-  /** Whether this call has joined its caller's transaction, and has since returned or thrown. */
+  /** Whether this call has ended. A transaction that it has joined may still need it. */
   private boolean returned;
 
-  /** This call, and those in {@link #callChain} that were still running when it began. */
-  private final List<FencedCall> activeCalls;
+  /** The last call before this one in {@link #callChain} that was running when this one began. */
+  private final @Nullable FencedCall activeOuter;
 
   /** Set only on the first call of a chain: whether any call in the chain has been rejected. */
   private boolean hasRejection;
@@ -70,7 +68,7 @@ public abstract class FencedCall extends Claim {
   private @Nullable LockRow lockRow;
   private boolean lockRowIsWriters;
 
-  @SuppressWarnings("this-escape") // The chain and the list only store the reference.
+  @SuppressWarnings("this-escape") // The chain only stores the reference.
   protected FencedCall(
       String methodName,
       Lease lease,
@@ -89,9 +87,19 @@ public abstract class FencedCall extends Claim {
     this.connections = related == null ? new CallConnections() : related.connections;
 
     this.callChain = (outer == null ? new CallChain() : outer.callChain).append(this);
-    this.activeCalls = new ArrayList<>(outer == null ? List.of() : outer.activeCalls);
-    activeCalls.removeIf(call -> call.returned);
-    activeCalls.add(this);
+    this.activeOuter = running(outer);
+  }
+
+  private static @Nullable FencedCall running(@Nullable FencedCall call) {
+    while (call != null && call.returned) {
+      call = call.activeOuter;
+    }
+    return call;
+  }
+
+  /** The call before this one in {@link #callChain}, if any. */
+  public @Nullable FencedCall outer() {
+    return callChain.size() == 1 ? null : callChain.get(callChain.size() - 2);
   }
 
   /** Makes this new call replace one of the same lease, whose enclosing calls have changed. */
@@ -109,9 +117,12 @@ public abstract class FencedCall extends Claim {
     }
   }
 
-  /** Called when a call that has joined its caller's transaction returns or throws. */
   public void markReturned() {
     returned = true;
+  }
+
+  public boolean hasReturned() {
+    return returned;
   }
 
   /** Whether the owner of a transaction fences this call's lock. */
@@ -159,7 +170,9 @@ public abstract class FencedCall extends Claim {
 
   void markStatement() {
     wholeOutcome().sawStatement();
-    activeCalls.forEach(call -> call.outcome.sawStatement());
+    for (FencedCall call = this; call != null; call = call.activeOuter) {
+      call.outcome.sawStatement();
+    }
   }
 
   /** Notes that a commit has checked the leases, so that a later loss does not fail the calls. */
@@ -185,7 +198,13 @@ public abstract class FencedCall extends Claim {
    */
   public void requireActiveLeases() {
     throwIfCallChainRejected();
-    activeCalls.forEach(FencedCall::requireOwnLease);
+    FencedCall lost = null;
+    for (FencedCall call = this; call != null; call = call.activeOuter) {
+      lost = call.lease.isHeld() ? lost : call;
+    }
+    if (lost != null) {
+      lost.requireOwnLease();
+    }
   }
 
   public void requireOwnLease() {
@@ -203,7 +222,7 @@ public abstract class FencedCall extends Claim {
     }
   }
 
-  private void throwIfRejected() {
+  public void throwIfRejected() {
     if (rejection != null) {
       throw toCallerException(rejection);
     }
@@ -293,7 +312,10 @@ public abstract class FencedCall extends Claim {
   }
 
   /** The exception of the first rejected call in {@link #callChain}, if any. */
-  protected final @Nullable RuntimeException firstRejection() {
+  public final @Nullable RuntimeException firstRejection() {
+    if (!callChain.get(0).hasRejection) {
+      return null;
+    }
     for (FencedCall call : callChain) {
       if (call.rejection != null) {
         return call.toCallerException(call.rejection);

@@ -74,7 +74,7 @@ public final class FencedTransaction {
     return kind;
   }
 
-  @Nullable FencedCall owner() {
+  public @Nullable FencedCall owner() {
     return owner;
   }
 

@@ -2,23 +2,27 @@ package dev.holdfast.guard.fence.call;
 
 import dev.holdfast.guard.fence.protocol.SqlSupplier;
 import java.sql.SQLException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The fenced calls that the current thread is running. */
 public final class ThreadCalls {
 
-  private static final ThreadLocal<@Nullable FencedCall> METHOD = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Supplier<@Nullable FencedCall>> METHODS =
+      new ThreadLocal<>();
   private static final ThreadLocal<@Nullable FencedCall> PLAIN = new ThreadLocal<>();
 
   private ThreadCalls() {}
 
   /** The innermost call of a fenced method. It fences every connection that the thread uses. */
   public static @Nullable FencedCall method() {
-    return METHOD.get();
+    Supplier<@Nullable FencedCall> methods = METHODS.get();
+    return methods == null ? null : methods.get();
   }
 
-  public static void setMethod(@Nullable FencedCall call) {
-    METHOD.set(call);
+  /** Sets what {@link #method} asks; null for a thread without fenced methods. */
+  public static void setMethods(@Nullable Supplier<@Nullable FencedCall> methods) {
+    METHODS.set(methods);
   }
 
   /** The innermost {@code FencedDatabase} call. It fences only the connection that it borrows. */
@@ -32,12 +36,12 @@ public final class ThreadCalls {
 
   /** Runs Holdfast's own SQL, which the connection proxies must not treat as the application's. */
   static <T> T callUnfenced(SqlSupplier<T> work) throws SQLException {
-    FencedCall call = method();
-    setMethod(null);
+    Supplier<@Nullable FencedCall> methods = METHODS.get();
+    setMethods(null);
     try {
       return work.get();
     } finally {
-      setMethod(call);
+      setMethods(methods);
     }
   }
 

@@ -59,22 +59,22 @@ record AdviceChecks(
       LockedMethod locked, MergedAnnotation<?> advice, @Nullable RetryLibrary library) {
     String name = advice.getType().getSimpleName();
     if (name.equals("TimeLimiter") && locked.result() == ResultKind.STAGE) {
-      locked.report(Warning.TIME_LIMITER_INSIDE_LOCK);
+      report(locked, Warning.TIME_LIMITER_INSIDE_LOCK);
     }
     if (library == RetryLibrary.RESILIENCE4J
         && RetriedExceptions.of(library, advice, beans).asksToRetryLockFailures()) {
-      locked.report(Warning.RESILIENCE4J_RETRY_INSIDE_LOCK);
+      report(locked, Warning.RESILIENCE4J_RETRY_INSIDE_LOCK);
     }
     Object fallback = advice.getValue("fallbackMethod").orElse("");
     if (Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type()))
         .filter(it -> it.getName().equals(fallback) && !it.equals(locked.declaration().fallback()))
         .flatMap(it -> Stream.of(it.getParameterTypes()))
         .anyMatch(LockFailure.class::isAssignableFrom)) {
-      locked.report(Warning.FALLBACK_INSIDE_LOCK, name);
+      report(locked, Warning.FALLBACK_INSIDE_LOCK, name);
     }
   }
 
-  private static void checkMinimumHold(
+  private void checkMinimumHold(
       LockedMethod locked, MergedAnnotation<?> retry, RetriedExceptions policy) {
     TimeUnit unit = retry.getValue("timeUnit", TimeUnit.class).orElse(TimeUnit.MILLISECONDS);
     long delay = unit.toMillis(retry.getValue("delay", Long.class).orElse(0L));
@@ -87,18 +87,22 @@ record AdviceChecks(
             || !policy.retryFor().stream().allMatch(LockFailure.class::isAssignableFrom))) {
       // Attempts cannot restore the failure of a publisher.
       boolean hidden = locked.result() == ResultKind.MONO || locked.result() == ResultKind.FLUX;
-      locked.report(hidden ? Warning.REACTIVE_RETRY_BLOCKED : Warning.RETRY_BLOCKED);
+      report(locked, hidden ? Warning.REACTIVE_RETRY_BLOCKED : Warning.RETRY_BLOCKED);
     }
   }
 
   private void checkRepeatedCommit(
       Method method, RetriedExceptions policy, @Nullable Throwable retried) {
     LockedMethod locked = parsed(method);
-    var repeat = new RepeatedCommit(policy, locked.fenced() != null, locked.options().onLost());
+    var repeat = new RepeatedCommit(policy, locked.options().fenced(), locked.options().onLost());
     String transactional = "org.springframework.transaction.annotation.Transactional";
     if (repeat.isEvident(locked, annotation(method, type(), transactional), retried)) {
       String loss = repeat.loss().getSimpleName();
-      locked.report(Warning.RETRY_REPEATS_COMMIT, loss, policy.library().exclusions);
+      report(locked, Warning.RETRY_REPEATS_COMMIT, loss, policy.library().exclusions);
     }
+  }
+
+  private void report(LockedMethod locked, Warning warning, Object... details) {
+    methods.get().reporter().report(warning, locked.methodName(), details);
   }
 }

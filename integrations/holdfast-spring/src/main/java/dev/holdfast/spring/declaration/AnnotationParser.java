@@ -10,20 +10,19 @@ import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.bytecode.KotlinBridge;
 import dev.holdfast.spring.declaration.LockedMethod.Declaration;
-import dev.holdfast.spring.fence.FencedMethod;
-import dev.holdfast.spring.fence.Fencing;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.Place;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -41,8 +40,7 @@ record AnnotationParser(
 
   private static final Pattern POSITIVE_NUMBER = Pattern.compile("0*[1-9][0-9]{0,8}");
 
-  LockedMethod parse(
-      boolean coroutinesSupported, Function<String, Fencing> fencing, Reporter reporter) {
+  LockedMethod parse(boolean coroutinesSupported, Reporter reporter) {
     boolean scheduled =
         AnnotatedElementUtils.hasAnnotation(method, Scheduled.class)
             || AnnotatedElementUtils.hasAnnotation(method, Schedules.class);
@@ -88,15 +86,20 @@ record AnnotationParser(
     options.refreshEntities(locked.refreshEntities());
     options.fenced(locked.fenced());
     Method fallback = fallback(locked, method, targetClass);
+    if (locked.fenced() && result != ResultKind.VALUE) {
+      throw LockedMethod.unfenceable(
+          methodName(),
+          "the work behind a future, Mono, Flux, Flow or suspend function can run on other"
+              + " threads. Call a synchronous fenced method from that work");
+    }
     return new LockedMethod(
-        methodName(),
+        new Place(
+            methodName(), AopUtils.getMostSpecificMethod(method, targetClass).getDeclaringClass()),
         options.build(),
         new Declaration(
             names, locked.client(), scheduled, fallback, leaseParameter(), result, bridge),
-        DeclaredTransactions.suspendsCallersTransaction(method, targetClass),
-        /* transactionUnknown= */ false,
-        locked.fenced() ? createFencedMethod(fencing.apply(methodName()), result) : null,
-        reporter);
+        DeclaredTransactions.propagation(method, targetClass),
+        /* transactionUnknown= */ false);
   }
 
   private List<LockName> parseNames() {
@@ -149,16 +152,6 @@ record AnnotationParser(
       return Release.AFTER_TRANSACTION;
     }
     throw LockedMethod.cannotKeepLock(methodName(), obstacle);
-  }
-
-  private FencedMethod createFencedMethod(Fencing attached, ResultKind result) {
-    if (result != ResultKind.VALUE) {
-      throw FencedMethod.unfenceableError(
-          methodName(),
-          "the work behind a future, Mono, Flux, Flow or suspend function can run on other"
-              + " threads. Call a synchronous fenced method from that work");
-    }
-    return new FencedMethod(attached, method, targetClass, methodName());
   }
 
   private int leaseParameter() {

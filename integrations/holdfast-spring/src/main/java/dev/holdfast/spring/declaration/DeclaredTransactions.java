@@ -1,16 +1,17 @@
 package dev.holdfast.spring.declaration;
 
 import dev.holdfast.spring.support.ThreadTransaction;
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.ReactiveTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.TransactionAttribute;
 
 /**
  * What an application's beans and annotations say about a method's transactions. This class loads
@@ -31,30 +32,24 @@ public final class DeclaredTransactions {
     return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, false).length > 0;
   }
 
-  /** Whether the method suspends its caller's transaction. */
-  static boolean suspendsCallersTransaction(Method method, Class<?> type) {
-    String propagation = propagation(method);
-    if (propagation == null) {
-      propagation = propagation(type);
-    }
-    return "REQUIRES_NEW".equals(propagation) || "NOT_SUPPORTED".equals(propagation);
+  /** The method's propagation, as a constant of {@code TransactionDefinition}. */
+  static int propagation(Method method, Class<?> type) {
+    var declared = ThreadTransaction.SPRING_TX_PRESENT ? attribute(method, type) : null;
+    return declared == null
+        ? TransactionDefinition.PROPAGATION_SUPPORTS
+        : declared.getPropagationBehavior();
+  }
+
+  private static @Nullable TransactionAttribute attribute(Method method, Class<?> type) {
+    return new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, type);
   }
 
   /** Whether the method's transaction is read-only because of its class. Needs spring-tx. */
   public static boolean inheritsReadOnly(Method method, Class<?> type) {
-    var attribute =
-        new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, type);
-    return attribute != null && attribute.isReadOnly() && propagation(method) == null;
-  }
-
-  /** Finds the annotations by name, because their libraries are optional. */
-  private static @Nullable String propagation(AnnotatedElement element) {
-    MergedAnnotations annotations = MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY);
-    return annotations
-        .get("org.springframework.transaction.annotation.Transactional")
-        .getValue("propagation")
-        .or(() -> annotations.get("jakarta.transaction.Transactional").getValue("value"))
-        .map(Object::toString)
-        .orElse(null);
+    var attribute = attribute(method, type);
+    // A method's own Jakarta annotation is never read-only.
+    return attribute != null
+        && attribute.isReadOnly()
+        && !AnnotatedElementUtils.hasAnnotation(method, Transactional.class);
   }
 }

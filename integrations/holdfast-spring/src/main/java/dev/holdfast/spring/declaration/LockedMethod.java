@@ -1,42 +1,37 @@
 package dev.holdfast.spring.declaration;
 
-import dev.holdfast.DistributedLock;
-import dev.holdfast.LockClient;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_MANDATORY;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.bytecode.KotlinBridge;
-import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.report.Reporter;
-import dev.holdfast.spring.report.Reporter.Finding;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.Place;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A validated {@code @Locked} method, or a template call in the same form.
+ * A validated {@code @Locked} method, or a template call in the same form. It is plain data.
  *
- * @param methodName the method, for messages
- * @param suspendsTransaction whether the method suspends its caller's transaction
- * @param transactionUnknown whether {@code suspendsTransaction} cannot be known until the work
- *     runs, as with a lambda
- * @param fenced checks the fencing token before each commit; null unless the options ask for it
+ * @param propagation that of the method's own transaction
+ * @param transactionUnknown whether that cannot be known until the work runs, as with a lambda
  */
 public record LockedMethod(
-    String methodName,
+    Place place,
     LockOptions options,
     Declaration declaration,
-    boolean suspendsTransaction,
-    boolean transactionUnknown,
-    @Nullable FencedMethod fenced,
-    Reporter reporter) {
+    int propagation,
+    boolean transactionUnknown) {
 
   /**
    * What only an annotated method declares.
@@ -100,24 +95,59 @@ public record LockedMethod(
     Optional<Duration> atLeast = options.atLeast();
     if (lease.isPresent() && lease.get().toMillis() < 1) {
       throw new LockedDeclarationException(
-          methodName + ": the lease time " + DurationText.of(lease.get()) + " is too short");
+          place.name() + ": the lease time " + DurationText.of(lease.get()) + " is too short");
     }
     if (lease.isPresent() && atLeast.isPresent() && atLeast.get().compareTo(lease.get()) > 0) {
       throw new LockedDeclarationException(
           "%s: the lease time %s is shorter than atLeast %s"
-              .formatted(methodName, DurationText.of(lease.get()), DurationText.of(atLeast.get())));
+              .formatted(
+                  place.name(), DurationText.of(lease.get()), DurationText.of(atLeast.get())));
     }
     if (options.permits() > 0) {
-      rejectWithPermits(fenced != null, "fenced", methodName);
-      rejectWithPermits(options.mode() != Mode.EXCLUSIVE, "mode", methodName);
-      rejectWithPermits(atLeast.isPresent(), "atLeast", methodName);
-      rejectWithPermits(declaration.leaseParameter >= 0, "a Lease parameter", methodName);
+      rejectWithPermits(options.fenced(), "fenced", place.name());
+      rejectWithPermits(options.mode() != Mode.EXCLUSIVE, "mode", place.name());
+      rejectWithPermits(atLeast.isPresent(), "atLeast", place.name());
+      rejectWithPermits(declaration.leaseParameter >= 0, "a Lease parameter", place.name());
     }
-    if (options.release() == Release.AFTER_TRANSACTION && fenced != null && suspendsTransaction) {
+    if (options.release() == Release.AFTER_TRANSACTION
+        && options.fenced()
+        && suspends(propagation)) {
       throw cannotKeepLock(
-          methodName,
+          place.name(),
           "the method suspends its caller's transaction, which it therefore cannot fence");
     }
+  }
+
+  /** Describes a call of the template. The propagation is null unless the call declares one. */
+  public static LockedMethod ofTemplate(
+      Place place, LockOptions options, @Nullable Integer declared) {
+    // Like MANDATORY, unknown work may begin no transaction, and may join a completed one.
+    int propagation = declared == null ? PROPAGATION_MANDATORY : declared;
+    return new LockedMethod(place, options, Declaration.NONE, propagation, declared == null);
+  }
+
+  /** Creates the exception for a method or configuration that cannot be fenced. */
+  public static LockedDeclarationException unfenceable(String methodName, String reason) {
+    return new LockedDeclarationException(methodName + " cannot be fenced: " + reason);
+  }
+
+  /** The method, for messages. */
+  public String methodName() {
+    return place.name();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
+  public boolean isAnnotated() {
+    return declaration != Declaration.NONE;
+  }
+
+  /** Whether the method suspends its caller's transaction. */
+  public boolean suspendsTransaction() {
+    return suspends(propagation);
+  }
+
+  private static boolean suspends(int propagation) {
+    return propagation == PROPAGATION_REQUIRES_NEW || propagation == PROPAGATION_NOT_SUPPORTED;
   }
 
   /** Throws if an option that needs a lock is set. */
@@ -140,14 +170,14 @@ public record LockedMethod(
     return transactionUnknown || (hasMinimumHold() && result() == ResultKind.VALUE);
   }
 
-  private boolean hasMinimumHold() {
+  public boolean hasMinimumHold() {
     return !options.atLeast().orElse(Duration.ZERO).isZero();
   }
 
   /** Warns if the default wait makes a minimum hold delay duplicates, instead of rejecting them. */
-  public void checkMinimumHold(Duration defaultWait) {
+  public void checkMinimumHold(Duration defaultWait, Reporter reporter) {
     if (hasMinimumHold() && exclusive() && options.waitFor().isEmpty() && !defaultWait.isZero()) {
-      report(Warning.DUPLICATES_DELAYED, DurationText.of(defaultWait));
+      reporter.report(Warning.DUPLICATES_DELAYED, methodName(), DurationText.of(defaultWait));
     }
   }
 
@@ -161,39 +191,11 @@ public record LockedMethod(
 
   /** Whether a release before the commit of the caller's transaction deserves a warning. */
   public boolean expectsCommitBeforeRelease() {
-    return !suspendsTransaction && options.release() != Release.AFTER_METHOD && !usesPermits();
-  }
-
-  /** Calls the reporter, with this method as the place. */
-  public void report(Warning warning, @Nullable Object... details) {
-    reporter.report(warning, methodName, details);
-  }
-
-  /** Like {@link #report}, for a mistake that the named transaction takes part in. */
-  public void reportInTransaction(Warning warning, String transaction) {
-    reporter.reportInTransaction(transaction, new Finding(warning, methodName, List.of()));
+    return !suspendsTransaction() && options.release() != Release.AFTER_METHOD && !usesPermits();
   }
 
   public boolean exclusive() {
     return options.mode() != Mode.READ;
-  }
-
-  /** Returns the lock, or the multi-lock of several names, with this method's options. */
-  public DistributedLock lock(LockClient locks, List<String> lockNames) {
-    DistributedLock lock = lock(locks, lockNames, exclusive());
-    if (options.fair()) {
-      lock = lock.fair();
-    }
-    return options.lease().map(lock::leaseTime).orElse(lock);
-  }
-
-  /** Returns the lock, or the multi-lock of several names, without options. */
-  public static DistributedLock lock(LockClient locks, List<String> names, boolean exclusive) {
-    Function<String, DistributedLock> member =
-        name -> exclusive ? locks.lock(name) : locks.readWriteLock(name).readLock();
-    return names.size() == 1
-        ? member.apply(names.get(0))
-        : locks.multiLock(names.stream().map(member).toList());
   }
 
   /**

@@ -3,12 +3,7 @@ package dev.holdfast.spring.declaration;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.bytecode.KotlinBridge;
-import dev.holdfast.spring.declaration.LockedMethod.Declaration;
-import dev.holdfast.spring.fence.FencedMethod;
-import dev.holdfast.spring.fence.Fencing;
 import dev.holdfast.spring.report.Reporter;
-import dev.holdfast.spring.support.Caller;
-import dev.holdfast.spring.support.Switches;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
@@ -17,11 +12,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.MethodClassKey;
@@ -29,12 +22,9 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
-import org.springframework.util.function.SingletonSupplier;
 
-/** Finds the {@link LockedMethod} of an annotated method or a template call. Thread-safe. */
+/** Finds the {@link LockedMethod} of an annotated method. Thread-safe. */
 public final class LockedMethods {
 
   /** The name of the template's class and bean. */
@@ -42,13 +32,7 @@ public final class LockedMethods {
 
   private final ConfigurableBeanFactory beans;
   private final BooleanSupplier coroutinesSupported;
-  private final Supplier<Fencing> fencing;
   private final Reporter reporter;
-  private final boolean fencesTemplate;
-
-  /** By caller and propagation, so the size of the application's code bounds it. */
-  private final Map<Map.Entry<Caller, Integer>, FencedMethod> fencedCalls =
-      new ConcurrentHashMap<>();
 
   private final Map<MethodClassKey, Optional<LockedMethod>> cache = new ConcurrentHashMap<>();
 
@@ -61,50 +45,12 @@ public final class LockedMethods {
   public LockedMethods(ConfigurableBeanFactory beans, BooleanSupplier coroutinesSupported) {
     this.beans = beans;
     this.coroutinesSupported = coroutinesSupported;
-    this.fencing = SingletonSupplier.of(() -> new Fencing((ListableBeanFactory) beans));
     this.reporter = Reporter.of(beans);
-    this.fencesTemplate = Switches.isOn(beans, Switches.FENCED_TEMPLATE);
   }
 
-  /**
-   * Describes a call of the template.
-   *
-   * @param declared the propagation of the work's own transaction; null if that is unknown
-   */
-  public LockedMethod templateCall(Caller caller, LockOptions options, @Nullable Integer declared) {
-    // Like MANDATORY, unknown work may begin no transaction, and may join a completed one.
-    int propagation = declared == null ? TransactionDefinition.PROPAGATION_MANDATORY : declared;
-    boolean suspends =
-        propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
-            || propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
-    FencedMethod fenced = options.fenced() ? fencedTemplateCall(caller, propagation) : null;
-    return new LockedMethod(
-        caller.place(), options, Declaration.NONE, suspends, declared == null, fenced, reporter);
-  }
-
-  /** The counterpart of a fenced method for the template calls of one caller. */
-  private FencedMethod fencedTemplateCall(Caller caller, int propagation) {
-    if (!fencesTemplate) {
-      throw new LockedDeclarationException(
-          "%s cannot be fenced: set %s=true, so that data sources get their proxies at startup"
-              .formatted(caller.place(), Switches.FENCED_TEMPLATE));
-    }
-    return fencedCalls.computeIfAbsent(
-        Map.entry(caller, propagation),
-        key -> {
-          Fencing attached = fencing(caller.place());
-          return new FencedMethod(attached, caller.type(), propagation, caller.place());
-        });
-  }
-
-  /** Returns the application's fencing, or throws if it lacks the library for that. */
-  public Fencing fencing(String methodName) {
-    if (!ClassUtils.isPresent(
-        "org.springframework.jdbc.core.JdbcTemplate", beans.getBeanClassLoader())) {
-      throw new LockedDeclarationException(
-          methodName + " cannot be fenced: spring-jdbc is not on the class path");
-    }
-    return fencing.get();
+  /** That of the application context. */
+  public Reporter reporter() {
+    return reporter;
   }
 
   /**
@@ -125,7 +71,7 @@ public final class LockedMethods {
       found =
           Optional.ofNullable(annotation(called, targetClass))
               .map(locked -> new AnnotationParser(locked, called, bridge, targetClass, beans))
-              .map(it -> it.parse(coroutinesSupported.getAsBoolean(), this::fencing, reporter));
+              .map(it -> it.parse(coroutinesSupported.getAsBoolean(), reporter));
       cache.put(key, found);
     }
     return found;

@@ -1,7 +1,9 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.guard.fence.proxy.FencedConnection;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Deque;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
@@ -32,17 +34,15 @@ final class BoundConnection extends ConnectionHolder {
     setSynchronizedWithTransaction(true);
   }
 
-  /**
-   * Binds a holder for {@code source}, which must be a proxy. Returns null if another resource is
-   * already bound.
-   */
-  static @Nullable BoundConnection bind(DataSource source) {
-    if (TransactionSynchronizationManager.hasResource(source)) {
-      return null;
+  /** Binds one for each data source without a proxy, and adds the steps that unbind them. */
+  static void bindAll(Fencing.Setup setup, Deque<Runnable> unbinding) {
+    for (DataSource source : setup.bypassableSources()) {
+      if (!TransactionSynchronizationManager.hasResource(source)) {
+        BoundConnection bound = new BoundConnection(source, new Handle(source));
+        bound.resume();
+        unbinding.push(bound::close);
+      }
     }
-    BoundConnection bound = new BoundConnection(source, new Handle(source));
-    bound.resume();
-    return bound;
   }
 
   /** Unbinds the holder so that a transaction can begin. Returns null if none was bound. */

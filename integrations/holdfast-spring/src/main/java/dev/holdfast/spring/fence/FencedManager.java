@@ -1,11 +1,13 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.guard.fence.call.FencedCall;
 import dev.holdfast.guard.fence.call.TrackedConnection;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
 import dev.holdfast.guard.fence.statement.SqlKind;
 import dev.holdfast.sql.SqlReset;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -13,14 +15,21 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * A JDBC or JPA transaction manager, and how its connections reach the fencing proxies.
  * Thread-safe.
  */
-final class FencedManager {
+public final class FencedManager {
+
+  /** Finds the field in which a manager's listener has its description. */
+  public interface Slots {
+    AtomicReference<@Nullable FencedManager> of(AbstractPlatformTransactionManager manager);
+  }
 
   final PlatformTransactionManager transactionManager;
 
@@ -93,7 +102,7 @@ final class FencedManager {
 
   /** Rejects the call if the manager's data source has lost or bypasses its proxy. */
   @SuppressWarnings("ReferenceEquality") // Compares identities.
-  void requireProxy(MethodCall call) throws SQLException {
+  private void requireProxy(MethodCall call) throws SQLException {
     if (reliesOnWrapper) {
       // The database was down at startup, or the probe has found a fault.
       String refusal = StartupProbe.observe(source, _ -> {});
@@ -122,18 +131,63 @@ final class FencedManager {
    * Records the tokens in the call's own transaction, before the call reads through {@code other},
    * the connection of its caller's suspended transaction.
    */
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
   void proveInOwnTransaction(MethodCall call, TrackedConnection other) throws SQLException {
-    OpenTransaction openTransaction = call.openTransactions.peek();
+    TransactionProtection open = call.thread.transactions.peek();
+    TransactionProtection.Begun begun = open == null ? null : open.begun;
     FencedConnection connection =
-        openTransaction != null
-                && openTransaction.call == call
-                && openTransaction.manager == this
-                && !routesLazily()
+        begun != null && begun.call() == call && begun.manager() == this && !routesLazily()
             ? connection(call)
             : null;
     if (connection != null && connection.resolve() != other) {
       connection.resolve().transaction().opener.prove(call, SqlKind.SETTING);
     }
+  }
+
+  /**
+   * Makes sure that a transaction which has just begun under the call is fenced.
+   *
+   * @param onRelease runs when it releases a connection that only this manager has fenced. Spring
+   *     has no callback after it has unbound that connection
+   */
+  void afterBegin(MethodCall call, boolean readOnly, Runnable onRelease) {
+    FencedConnection connection = proxyBypassable ? connection(call) : null;
+    if (connection != null) {
+      connection.onRelease(onRelease);
+    }
+    if (connection != null && providerBypassesProxy) {
+      if (readOnly) {
+        connection.tracked().markReadOnly();
+      }
+      Fencing.run(
+          "Record the fencing token",
+          () -> {
+            connection.resolve().markBypassed();
+            connection.resolve().statements.admit(readOnly ? SqlKind.FUNCTION_CALL : SqlKind.WRITE);
+          });
+    } else if (jpa && !proxyBypassable) {
+      Fencing.run("Inspect the transaction's connection", () -> requireObservedProvider(call));
+    }
+  }
+
+  /** The manager's data source has a proxy, but the JPA provider may have been given another. */
+  private void requireObservedProvider(MethodCall call) throws SQLException {
+    if (TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder
+        && FencedConnection.of(holder.getConnection()) == null
+        && observedConnection() == null) {
+      throw call.rejectAsUnfenceable(
+          "its JPA provider uses a connection that has no proxy. Give the entity manager factory"
+              + " the same data source bean as its transaction manager",
+          null);
+    }
+  }
+
+  /** JPA would otherwise flush after the check, and the lease could expire while that blocks. */
+  void flushAndCheck(DefaultTransactionStatus status, FencedCall.SqlAction check) {
+    if (jpa && !status.isReadOnly() && Jpa.flushesAutomatically(transactionManager)) {
+      status.flush();
+    }
+    Fencing.run("Check the fencing token", check);
   }
 
   /** Whether the thread is in a transaction of this manager. */
@@ -172,8 +226,9 @@ final class FencedManager {
         : null;
   }
 
-  /** The connection of a finished JDBC transaction, which stays bound during its callbacks. */
-  @Nullable FencedConnection completedConnection() {
+  /** Requires the proxy, and commits what earlier callbacks of a finished transaction wrote. */
+  void prepare(MethodCall call) throws SQLException {
+    requireProxy(call);
     FencedConnection connection =
         !jpa
                 && !TransactionSynchronizationManager.isSynchronizationActive()
@@ -182,7 +237,20 @@ final class FencedManager {
                 && !(holder instanceof BoundConnection)
             ? FencedConnection.of(holder.getConnection())
             : null;
-    return connection != null && connection.isTransactionCompleted() ? connection : null;
+    if (connection != null && connection.isTransactionCompleted()) {
+      connection.tracked().transaction().end.commitPending();
+    }
+  }
+
+  /** Whether Spring will commit the connection after the completion callbacks that are running. */
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
+  boolean isCompleting(TrackedConnection connection) {
+    try {
+      FencedConnection bound = jpa ? null : observedConnection();
+      return bound != null && bound.isTransactionCompleted() && bound.tracked() == connection;
+    } catch (SQLException closed) {
+      return false;
+    }
   }
 
   @Nullable FencedConnection connection(MethodCall call) {

@@ -1,12 +1,15 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.guard.fence.call.CallOutcome;
+import dev.holdfast.guard.fence.call.FencedCall;
 import dev.holdfast.guard.fence.protocol.Fencer;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.spring.JdbcTemplateGuard;
 import dev.holdfast.spring.FencingSettings;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.FencingTimeouts;
+import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
 import java.lang.System.Logger;
@@ -19,10 +22,13 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +43,6 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.SmartDataSource;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.ConfigurableTransactionManager;
-import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionManager;
@@ -76,14 +81,29 @@ public final class Fencing {
   }
 
   private final ListableBeanFactory beans;
+  private final FencedManager.Slots slots;
+
+  /** The methods that have fenced a statement. The application's code bounds their number. */
+  private final Set<String> usedMethods = ConcurrentHashMap.newKeySet();
+
   private final AtomicBoolean prepared = new AtomicBoolean();
 
   // Written once, under this object's monitor.
   private volatile @Nullable Setup setup;
 
   /** Beans are looked up lazily. */
-  public Fencing(ListableBeanFactory beans) {
+  Fencing(ListableBeanFactory beans, FencedManager.Slots slots) {
     this.beans = beans;
+    this.slots = slots;
+  }
+
+  /** Runs a step, and translates its SQL error. */
+  static void run(String task, FencedCall.SqlAction step) {
+    try {
+      step.run();
+    } catch (SQLException error) {
+      throw translate(task, error);
+    }
   }
 
   /** Translates an SQL error. Never returns a {@code TransactionException}. */
@@ -92,9 +112,21 @@ public final class Fencing {
     return known == null ? new UncategorizedSQLException(task, null, error) : known;
   }
 
-  Setup setup(String methodName) {
+  Setup setup(Supplier<String> methodName) {
     Setup known = setup;
-    return known == null ? attach(methodName) : known;
+    return known == null ? attach(methodName.get()) : known;
+  }
+
+  void noteUse(String methodName, CallOutcome outcome) {
+    if (outcome.hasFencedStatement()) {
+      usedMethods.add(methodName);
+    }
+  }
+
+  void warnIfUnused(String methodName, CallOutcome outcome) {
+    if (!outcome.hasFencedStatement() && !usedMethods.contains(methodName)) {
+      Reporter.LOG_ONLY.report(Warning.NOTHING_FENCED, methodName);
+    }
   }
 
   /**
@@ -103,7 +135,7 @@ public final class Fencing {
    * the first call, which knows whether the table is needed.
    */
   public void prepare(String methodName) {
-    Setup known = setup(methodName);
+    Setup known = setup(() -> methodName);
     if (prepared.getAndSet(true)) {
       return;
     }
@@ -137,7 +169,7 @@ public final class Fencing {
         && previousStore != null
         && LockRows.isSqlStore(previousStore)
         && probe.lacksTable(primary.source)) {
-      throw FencedMethod.unfenceableError(
+      throw LockedMethod.unfenceable(
           methodName,
           ("a move between stores needs the guard table %s, which is missing. Create it with a"
                   + " migration, or set holdfast.jdbc.initialize-schema=always")
@@ -146,7 +178,7 @@ public final class Fencing {
     probe.runInBackground(List.copyOf(others.values()));
     String refusal = primary == null ? null : probe.shardingRefusals().get(primary.source);
     if (refusal != null) {
-      throw FencedMethod.unfenceableError(methodName, refusal);
+      throw LockedMethod.unfenceable(methodName, refusal);
     }
   }
 
@@ -163,7 +195,7 @@ public final class Fencing {
       LOGGER.log(Level.DEBUG, "The first fenced call will initialize the guard table", failure);
     }
     if (refusal != null) {
-      throw FencedMethod.unfenceableError(methodName, refusal);
+      throw LockedMethod.unfenceable(methodName, refusal);
     }
   }
 
@@ -232,12 +264,12 @@ public final class Fencing {
     for (TransactionManager manager : singletons(TransactionManager.class)) {
       if (!(manager instanceof ConfigurableTransactionManager configurable)) {
         Reporter.LOG_ONLY.report(Warning.UNOBSERVABLE_MANAGER, manager.getClass());
-      } else if (ensureListener(configurable) instanceof ManagerListener listener) {
-        managers.add(listener.manager);
+      } else {
+        Optional.ofNullable(describe(configurable, slots)).ifPresent(managers::add);
       }
     }
     if (managers.isEmpty()) {
-      throw FencedMethod.unfenceableError(
+      throw LockedMethod.unfenceable(
           methodName, "the application has no JDBC or JPA transaction manager with a data source");
     }
     managers.sort(Comparator.comparing(it -> it.transactionManager == primary));
@@ -307,36 +339,33 @@ public final class Fencing {
   }
 
   /**
-   * Adds a fencing listener to the manager, unless another thread or a related application context
-   * has already added one.
+   * Tells the manager's listener how to fence it, unless another thread or a related application
+   * context has done that. Returns null if it cannot be fenced.
    */
-  private static synchronized TransactionExecutionListener ensureListener(
-      ConfigurableTransactionManager manager) {
-    for (TransactionExecutionListener listener : manager.getTransactionExecutionListeners()) {
-      if (listener instanceof ManagerListener || listener instanceof UnsupportedManager) {
-        return listener;
-      }
-    }
+  private static synchronized @Nullable FencedManager describe(
+      ConfigurableTransactionManager manager, FencedManager.Slots slots) {
     DataSource source =
         manager instanceof DataSourceTransactionManager jdbc
             ? jdbc.getDataSource()
             : DataSourcePostProcessor.JPA_PRESENT ? Jpa.dataSource(manager) : null;
-    TransactionExecutionListener listener = new UnsupportedManager(manager.getClass().getName());
-    // A manager with transaction synchronization turned off stays unsupported, because a fenced
-    // call could not detect its caller's open transaction.
+    // Without synchronization, a fenced call could not detect its caller's open transaction.
     if (source != null
-        && ((AbstractPlatformTransactionManager) manager).getTransactionSynchronization()
+        && manager instanceof AbstractPlatformTransactionManager platform
+        && platform.getTransactionSynchronization()
             != AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
-      FencedManager fenced = new FencedManager((PlatformTransactionManager) manager, source);
-      fenced.proxyConnections();
-      listener = new ManagerListener(fenced);
+      AtomicReference<@Nullable FencedManager> slot = slots.of(platform);
+      if (slot.get() == null) {
+        FencedManager fenced = new FencedManager(platform, source);
+        fenced.proxyConnections();
+        slot.set(fenced);
+      }
+      return slot.get();
     }
     // Replace the list instead of adding to it, because other threads may be iterating over it.
-    List<TransactionExecutionListener> listeners =
-        new CopyOnWriteArrayList<>(manager.getTransactionExecutionListeners());
-    listeners.add(listener);
+    var listeners = new CopyOnWriteArrayList<>(manager.getTransactionExecutionListeners());
+    listeners.addIfAbsent(new UnsupportedManager(manager.getClass().getName()));
     manager.setTransactionExecutionListeners(listeners);
-    return listener;
+    return null;
   }
 
   /** Rejects fenced calls that use a manager whose commits cannot be checked. */

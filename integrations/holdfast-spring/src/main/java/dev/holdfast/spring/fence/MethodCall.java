@@ -15,14 +15,14 @@ import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.PartialCommitException;
+import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.support.Steps;
 import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.store.support.LeaseTimes;
 import java.security.ProtectionDomain;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -32,54 +32,47 @@ import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.transaction.TransactionException;
 
 /**
- * One call of a {@code @Locked(fenced = true)} method, or the time for which a {@link HoldFence}
- * fences a lease. Confined to its thread.
+ * One lease in a {@link ThreadFence}, for a method's call or a {@link FencedLease}. Confined to its
+ * thread.
  *
  * <p>See {@code docs/internals/fencing.md} for the terms claim, proof, mark and guard row.
  */
 final class MethodCall extends FencedCall {
 
+  /** What a message says has lost the lock. */
+  enum Subject {
+    METHOD,
+    /** Code that has yet to unlock. */
+    HOLD,
+    /** A partition's worker, which the method has only started. */
+    WORKER
+  }
+
+  final ThreadFence thread;
   final Fencing.Setup setup;
-
-  /**
-   * The unfinished Spring transactions, innermost first. Shared by all calls in {@link #callChain}.
-   */
-  final Deque<OpenTransaction> openTransactions;
-
-  /** How many running methods and open transactions have begun with this as the current call. */
-  int dependents;
-
-  /** Whether it lasts until an unlock, and not until a method returns. */
-  boolean isHold;
-
-  /** Whether that unlock has happened, and only a transaction or a method still needs the call. */
-  boolean isUnlocked;
-
-  /** Whether it is a partition's worker, which the method has only started. */
-  boolean isWorker;
+  Subject subject = Subject.METHOD;
 
   MethodCall(
-      String methodName,
+      ThreadFence thread,
+      FencedMethod method,
       Lease lease,
-      String store,
       boolean exclusive,
       Duration maxWait,
-      Fencing.Setup setup,
       @Nullable MethodCall outer) {
     // Without an outer call, share the connections of the last call that joined a transaction that
     // is now suspended, because that call may use the same lock.
     super(
-        methodName,
+        method.method().methodName(),
         lease,
-        store,
+        method.store(),
         exclusive,
         maxWait,
-        setup.fencer(),
+        method.setup().fencer(),
         SystemClock.INSTANCE,
         outer,
-        outer == null ? JoinedTransaction.lastCallOnThread() : outer);
-    this.setup = setup;
-    this.openTransactions = outer == null ? new ArrayDeque<>() : outer.openTransactions;
+        outer == null ? thread.lastJoined() : outer);
+    this.thread = thread;
+    this.setup = method.setup();
   }
 
   /** Only these calls fence a whole thread. */
@@ -87,10 +80,37 @@ final class MethodCall extends FencedCall {
     return (MethodCall) ThreadCalls.method();
   }
 
+  /** Checks the managers' proxies, and commits the writes of earlier completion callbacks. */
+  void prepareManagers() {
+    for (FencedManager manager : setup.managers()) {
+      Fencing.run("Prepare the fenced call", () -> manager.prepare(this));
+    }
+  }
+
+  /**
+   * Ends what this call and the later ones of its chain have left open on their connections.
+   *
+   * @param keepsWrites whether uncommitted writes are left to fail at the application's own commit
+   */
+  void endConnections(boolean succeeded, boolean keepsWrites) {
+    try (Steps steps = new Steps()) {
+      for (TrackedConnection connection : connections.toList()) {
+        FencedCall owner = connection.transaction().owner();
+        FencedCall ended = owner != null && owner.callChain.includes(this) ? owner : this;
+        boolean inCallback = setup.managers().stream().anyMatch(it -> it.isCompleting(connection));
+        if (!keepsWrites
+            || inCallback
+            || connection.transaction().end.uncommittedWriter() == null) {
+          steps.run(() -> connection.callEnded(ended, inCallback, succeeded));
+        }
+      }
+    }
+  }
+
   @Override
   protected boolean manages(TrackedConnection connection) throws SQLException {
     if (ThreadTransaction.isOpen()) {
-      for (OpenTransaction open : openTransactions) {
+      for (TransactionProtection open : thread.transactions) {
         FencedConnection bound = FencedManager.proxyIn(open.connection);
         if (bound != null && bound.tracked() == connection) {
           return true;
@@ -125,7 +145,7 @@ final class MethodCall extends FencedCall {
 
   @Override
   protected RuntimeException refusal(String reason) {
-    return FencedMethod.unfenceableError(methodName, reason);
+    return LockedMethod.unfenceable(methodName, reason);
   }
 
   @Override
@@ -163,35 +183,22 @@ final class MethodCall extends FencedCall {
   private RuntimeException lossException(
       String lockName, Throwable cause, Optional<String> leaseTime) {
     CallOutcome whole = wholeOutcome();
-    String subject =
+    String loser =
         leaseTime
             .map(clause -> subjectOfLoss().replaceFirst(",$", "") + ", after the " + clause + ",")
             .orElseGet(this::subjectOfLoss);
     return whole.mayHaveCommitted()
-        ? new PartialCommitException(subject, lockName, store, cause)
-        : new FencedRollbackException(subject, lockName, store, cause, whole.describeRollback());
+        ? new PartialCommitException(loser, lockName, store, cause)
+        : new FencedRollbackException(loser, lockName, store, cause, whole.describeRollback());
   }
 
   private String subjectOfLoss() {
-    if (isWorker) {
-      return "A partition's worker, started by " + methodName + ",";
-    }
-    // The thread may be running a later task, if this code has never unlocked.
-    return isHold && !isUnlocked
-        ? methodName + ", whose thread commits nothing until it unlocks,"
-        : methodName;
-  }
-
-  /** Whether any call in the chain was rejected, so that every further statement fails. */
-  boolean isRejected() {
-    return firstRejection() != null;
-  }
-
-  /** Whether a call in the chain was rejected because its lock is lost. */
-  boolean hasReportedLoss() {
-    RuntimeException rejected = firstRejection();
-    return rejected instanceof FencedRollbackException
-        || rejected instanceof PartialCommitException;
+    return switch (subject) {
+      case METHOD -> methodName;
+      // The thread may be running a later task, if this code has never unlocked.
+      case HOLD -> methodName + ", whose thread commits nothing until it unlocks,";
+      case WORKER -> "A partition's worker, started by " + methodName + ",";
+    };
   }
 
   /** Returns the exception to throw to the caller of a method that has failed. */

@@ -6,6 +6,7 @@ import dev.holdfast.spring.support.Switches;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -15,13 +16,26 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class Snapshots {
 
-  /** How to avoid a snapshot that is older than the lock. */
-  public static final String ADVICE =
-      "Acquire the lock before the transaction's first statement, or give the caller"
-          + " @Transactional(isolation = READ_COMMITTED). "
-          + Switches.READ_COMMITTED_POOL;
-
   private Snapshots() {}
+
+  /** Why a fenced call cannot join the connection's transaction; null if it can. */
+  static @Nullable String reasonNotToJoin(FencedConnection connection) throws SQLException {
+    if (!connection.tracked().transaction().hasRunStatements()) {
+      return null;
+    }
+    if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+      return "its caller's read-only transaction has already run a statement, and cannot record a"
+          + " fencing token. Acquire the lock before that statement";
+    }
+    return connection.target.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED
+        ? "its caller's transaction has already run a statement at REPEATABLE READ or SERIALIZABLE,"
+            + " so its snapshot may be older than the lock. If the thread held the lock before, move"
+            + " that statement into the fenced call. Acquire the lock before the transaction's first"
+            + " statement, or give the caller @Transactional(isolation = READ_COMMITTED). "
+            + Switches.READ_COMMITTED_POOL
+            + ". In a @Transactional test, add holdfast-spring-boot-starter-test"
+        : null;
+  }
 
   /**
    * Whether the transaction is known to have run no statement. Only a {@code FencedConnection}

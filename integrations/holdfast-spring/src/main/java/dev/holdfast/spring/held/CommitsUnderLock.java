@@ -16,6 +16,9 @@ public final class CommitsUnderLock {
 
   private static final String NO_RETRY = ". Do not retry the call, unless it is idempotent";
 
+  private static final String POSSIBLE_COMMIT =
+      ". Other work has run under this lock, and may have been committed" + NO_RETRY;
+
   // Values of System.nanoTime. A Long does not keep our class loader in a pooled thread.
   private static final ThreadLocal<@Nullable Long> LAST_COMMIT = new ThreadLocal<>();
   private static final ThreadLocal<@Nullable Long> LAST_POSSIBLE_COMMIT = new ThreadLocal<>();
@@ -37,7 +40,7 @@ public final class CommitsUnderLock {
   }
 
   /** Throws if the lease has ended, and then says what was committed under it. */
-  public static void requireHeld(Lease lease) {
+  static void requireHeld(Lease lease) {
     try {
       lease.requireRemaining(Duration.ZERO);
     } catch (LockLostException lost) {
@@ -56,15 +59,20 @@ public final class CommitsUnderLock {
   }
 
   /** Adds what was committed under the lease to the failure of its release on this thread. */
-  public static RuntimeException explain(RuntimeException failure, Lease lease) {
+  static RuntimeException explain(RuntimeException failure, Lease lease) {
     return failure instanceof LockLostException lost && !warning(lease).isEmpty()
         ? withMessage(lost, lost.getMessage(), warning(lease))
         : failure;
   }
 
+  /** Whether the lease has ended as its holder had to expect. */
+  static boolean hasLeaseTimeEnded(Lease lease) {
+    return lease instanceof ManagedLease managed && managed.hasLeaseTimeEnded();
+  }
+
   /** False for a lease that is released, or only unconfirmed. */
   static boolean isKnownLost(Lease lease) {
-    return ExplicitHolds.hasLeaseTimeEnded(lease) || lease.lossReason().isPresent();
+    return hasLeaseTimeEnded(lease) || lease.lossReason().isPresent();
   }
 
   static LockLostException withMessage(
@@ -83,6 +91,14 @@ public final class CommitsUnderLock {
     return warning(lease, "A transaction has already");
   }
 
+  /** A fence also sees the statements outside a transaction. */
+  static String warning(HeldLock lock) {
+    String seen = warning(lock.lease);
+    return seen.isEmpty() && lock.fence != null && lock.fence.mayHaveCommitted()
+        ? POSSIBLE_COMMIT
+        : seen;
+  }
+
   /** Like {@link #warning(Lease)}, for a message that reports a rollback. */
   static String warningAfterRollback(Lease lease) {
     return warning(lease, "Another transaction has");
@@ -92,9 +108,7 @@ public final class CommitsUnderLock {
     if (isUnder(lease, LAST_COMMIT.get())) {
       return ". " + subject + " committed under this lock, and is not undone" + NO_RETRY;
     }
-    return isUnder(lease, LAST_POSSIBLE_COMMIT.get()) || FencedHolds.mayHaveCommittedUnder(lease)
-        ? ". Other work has run under this lock, and may have been committed" + NO_RETRY
-        : "";
+    return isUnder(lease, LAST_POSSIBLE_COMMIT.get()) ? POSSIBLE_COMMIT : "";
   }
 
   private static boolean isUnder(Lease lease, @Nullable Long nanos) {

@@ -1,10 +1,11 @@
 package dev.holdfast.spring.held;
 
 import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Reporter.Finding;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
-import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.store.support.CallerObserver;
+import java.util.List;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -38,15 +39,14 @@ public record EarlyReleases(Reporter reporter)
 
   @Override
   public boolean observeThread() {
-    return ThreadTransaction.isOpen() && ObservedTransaction.current(reporter).mayStillCommit();
+    return OpenTransactions.observe(reporter);
   }
 
   @Override
   public void onRelease(long acquiredNanos, boolean byUnlock) {
     String calls = byUnlock ? "lock and unlock" : "acquire and close";
     Caller.ofRelease()
-        .ifPresent(caller ->
-            ObservedTransaction.current(reporter)
-                .onRelease(acquiredNanos, Warning.EARLY_UNLOCK, caller.place(), calls));
+        .map(caller -> new Finding(Warning.EARLY_UNLOCK, caller.place(), List.of(calls)))
+        .ifPresent(finding -> TransactionFindings.onRelease(reporter, acquiredNanos, finding));
   }
 }

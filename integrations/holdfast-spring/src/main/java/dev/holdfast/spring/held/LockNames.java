@@ -2,10 +2,8 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.declaration.LockedMethod;
-import dev.holdfast.spring.held.HeldLocks.LockId;
-import dev.holdfast.spring.support.Lists;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * The locks that a {@code HoldfastLock} stands for, and their mode.
@@ -14,21 +12,21 @@ import java.util.List;
  */
 public record LockNames(LockClient client, List<String> names, boolean exclusive) {
 
-  public LockId id(String name) {
+  LockId id(String name) {
     return new LockId(client, name, /* permit= */ false);
   }
 
-  public List<LockId> ids() {
-    return Lists.map(names, this::id);
-  }
-
   /** Each lock by itself. */
-  public List<LockNames> members() {
+  List<LockNames> members() {
     return names.stream().map(name -> new LockNames(client, List.of(name), exclusive)).toList();
   }
 
-  /** The client's lock, for queries. */
-  public DistributedLock lock() {
-    return LockedMethod.lock(client, names, exclusive);
+  /** The client's lock, or the multi-lock of several names, without options. */
+  DistributedLock lock() {
+    Function<String, DistributedLock> member =
+        name -> exclusive ? client.lock(name) : client.readWriteLock(name).readLock();
+    return names.size() == 1
+        ? member.apply(names.get(0))
+        : client.multiLock(names.stream().map(member).toList());
   }
 }

@@ -3,34 +3,62 @@ package dev.holdfast.spring.held;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
-import dev.holdfast.spring.held.HeldLocks.LockId;
-import dev.holdfast.spring.support.Lists;
+import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Reporter.Finding;
+import dev.holdfast.spring.report.Warning;
 import dev.holdfast.store.support.MemberNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The locks that one call asks for, apart from its work.
  *
+ * @param fenced null unless the options ask for it
  * @param names the lock names, sorted and distinct; not empty
- * @param reentered the leases that enclosing calls already hold for some of these names
  * @param waitFor the longest wait for the lock
+ * @param reentered the leases that the thread already holds for some of the names
  * @param keepsLocks whether the locks are held until the caller's transaction ends
  */
 public record LockedCall(
     LockedMethod method,
+    Reporter reporter,
+    @Nullable FencedMethod fenced,
     LockClient client,
     List<String> names,
-    Map<String, Lease> reentered,
     Duration waitFor,
+    Map<String, Lease> reentered,
     boolean keepsLocks) {
+
+  /** A call that nothing encloses. */
+  public LockedCall(
+      LockedMethod method,
+      Reporter reporter,
+      @Nullable FencedMethod fenced,
+      LockClient client,
+      List<String> names,
+      Duration waitFor) {
+    this(method, reporter, fenced, client, names, waitFor, Map.of(), false);
+  }
 
   /** This call inside the calls and the transaction that enclose it. */
   public LockedCall within(Map<String, Lease> held, boolean keeps) {
-    return new LockedCall(method, client, names, held, waitFor, keeps);
+    return new LockedCall(method, reporter, fenced, client, names, waitFor, held, keeps);
+  }
+
+  public boolean failsOnLoss() {
+    return options().onLost() != OnLost.LOG;
+  }
+
+  /** Reports a mistake that the named transaction takes part in. */
+  public void reportInTransaction(Warning warning, String transaction) {
+    reporter.reportInTransaction(transaction, new Finding(warning, method.methodName(), List.of()));
   }
 
   public LockOptions options() {
@@ -52,21 +80,23 @@ public record LockedCall(
         : names.stream().filter(name -> !reentered.containsKey(name)).toList();
   }
 
-  public List<LockId> ids() {
-    return Lists.map(names, this::lockId);
+  /** The lease of each name, in their order: a reentered one, or a member of the acquired one. */
+  public List<Lease> members(@Nullable Lease acquired) {
+    if (acquired != null && names.size() == 1) {
+      return List.of(acquired);
+    }
+    Map<String, Lease> members = new TreeMap<>(reentered);
+    if (acquired != null) {
+      acquired.members().forEach(member -> members.put(member.name(), member));
+    }
+    return List.copyOf(members.values());
   }
 
-  public List<LockId> idsToAcquire() {
-    return Lists.map(namesToAcquire(), this::lockId);
-  }
-
-  /** The lock of {@link #namesToAcquire}. Not for a method that uses permits. */
+  /** The lock of {@link #namesToAcquire}, with its options. Not for a method that uses permits. */
   public DistributedLock lock() {
-    DistributedLock lock = method.lock(client, namesToAcquire());
-    return hasMinimumHold() ? lock.atLeast(options().atLeast().orElseThrow()) : lock;
-  }
-
-  public boolean hasMinimumHold() {
-    return options().atLeast().filter(Duration::isPositive).isPresent();
+    DistributedLock lock = new LockNames(client, namesToAcquire(), method.exclusive()).lock();
+    lock = options().fair() ? lock.fair() : lock;
+    lock = options().lease().map(lock::leaseTime).orElse(lock);
+    return method.hasMinimumHold() ? lock.atLeast(options().atLeast().orElseThrow()) : lock;
   }
 }

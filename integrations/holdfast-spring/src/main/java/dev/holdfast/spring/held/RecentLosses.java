@@ -3,19 +3,17 @@ package dev.holdfast.spring.held;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
-import dev.holdfast.spring.held.HeldLocks.LockId;
 import dev.holdfast.store.support.LeaseTimes;
-import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last locks whose {@link ExplicitHolds} a loss has ended, for the exception of a later unlock
- * or fenced call. Confined to the thread of those holds.
+ * The last locks whose holds a loss has ended, for the exception of a later unlock or fenced call.
+ * Confined to the thread of those holds.
  */
-public final class RecentLosses {
-
+final class RecentLosses {
   private static final int MAX = 64;
 
   private static final String FENCED_CALL_ADVICE =
@@ -23,66 +21,75 @@ public final class RecentLosses {
           + " an unlock() in a finally block";
 
   /** {@code observed} tells whether the thread has locked or queried the lock since. */
-  private record Loss(LockId lost, Lease lease, LossReason reason, boolean observed) {}
+  private record Loss(LockId lost, Lease lease, boolean observed) {}
 
   /** Oldest first. */
-  private final Map<LockId, Loss> losses = new LinkedHashMap<>();
+  private final SequencedMap<LockId, Loss> losses = new LinkedHashMap<>();
 
-  RecentLosses() {}
-
-  /** Records that the loss of one lock has ended the holds of these. */
-  void add(Collection<LockId> ended, LockId lost, Lease lease, LossReason reason) {
-    forget(ended);
-    ended.forEach(key -> losses.put(key, new Loss(lost, lease, reason, false)));
-    while (losses.size() > MAX) {
-      losses.remove(losses.keySet().iterator().next());
+  /** Records that the loss of a lock has ended a hold, which may be that of another one. */
+  void add(HeldLock ended, HeldLock lost, boolean observed) {
+    losses.putLast(ended.id, new Loss(lost.id, lost.lease, observed));
+    if (losses.size() > MAX) {
+      losses.pollFirstEntry();
     }
   }
 
-  void markObserved(LockId key) {
-    losses.computeIfPresent(key, (it, loss) -> new Loss(loss.lost, loss.lease, loss.reason, true));
+  void markObserved(LockId id) {
+    losses.computeIfPresent(id, (_, loss) -> new Loss(loss.lost, loss.lease, true));
   }
 
-  void forget(Collection<LockId> keys) {
-    keys.forEach(losses::remove);
+  void forget(LockId id) {
+    losses.remove(id);
   }
 
   boolean isEmpty() {
     return losses.isEmpty();
   }
 
-  /** Null if no loss of this lock is remembered. */
-  @Nullable LockLostException failureOfUnlock(LockId key) {
-    Loss loss = losses.get(key);
-    return loss == null ? null : failure(loss.lost, loss.lease, loss.reason);
-  }
-
   /** Throws if the thread may still be working under the lost lock. */
-  void checkFencedCall(LockId key) {
-    Loss loss = losses.get(key);
+  void checkFencedCall(LockId id) {
+    Loss loss = losses.get(id);
     if (loss != null && !loss.observed) {
-      throw failure(loss.lost, loss.lease, loss.reason, FENCED_CALL_ADVICE);
+      throw failureOfUnlock(loss.lost, loss.lease, FENCED_CALL_ADVICE);
     }
   }
 
-  public static LockLostException failure(LockId lost, Lease lease, LossReason reason) {
-    return failure(lost, lease, reason, CommitsUnderLock.warning(lease));
+  /** Null if no loss of this lock is remembered. */
+  @Nullable LockLostException failureOfUnlock(LockId id) {
+    Loss loss = losses.get(id);
+    return loss == null
+        ? null
+        : failureOfUnlock(loss.lost, loss.lease, CommitsUnderLock.warning(loss.lease));
   }
 
-  static String describe(LossReason reason) {
+  static LockLostException failureOfUnlock(HeldLock lock) {
+    return failureOfUnlock(lock.id, lock.lease, CommitsUnderLock.warning(lock));
+  }
+
+  private static LockLostException failureOfUnlock(LockId id, Lease lease, String advice) {
+    String when = "before thread %s unlocked it, so its work may be unprotected";
+    return failure(id, lease, when.formatted(Thread.currentThread().getName()), advice);
+  }
+
+  /** For a lock request of a thread that has lost this fenced lock. */
+  static LockLostException failureOfFence(HeldLock lock) {
+    String advice =
+        ". Thread %s commits nothing, and gets no new fencing token, until that code unlocks"
+            .formatted(Thread.currentThread().getName());
+    String when = "since " + Objects.requireNonNull(lock.fence).place() + " locked it";
+    return failure(lock.id, lock.lease, when, advice + CommitsUnderLock.warning(lock));
+  }
+
+  private static LockLostException failure(LockId id, Lease lease, String when, String advice) {
     // EXPIRED also stands for a lease that the store has not confirmed in time.
-    return reason == LossReason.EXPIRED ? "may have expired" : "was lost (" + reason + ")";
-  }
-
-  private static LockLostException failure(
-      LockId lost, Lease lease, LossReason reason, String advice) {
+    LossReason reason = lease.lossReason().orElse(LossReason.EXPIRED);
     String message =
-        "Lock '%s' %s before thread %s unlocked it, so its work may be unprotected%s"
+        "Lock '%s' %s %s%s"
             .formatted(
-                lost.name(),
-                describe(reason),
-                Thread.currentThread().getName(),
-                LeaseTimes.sentence(lease, lost.name()) + advice);
-    return new LockLostException(message, lost.name(), lost.client().store(), reason);
+                id.name(),
+                reason == LossReason.EXPIRED ? "may have expired" : "was lost (" + reason + ")",
+                when,
+                LeaseTimes.sentence(lease, id.name()) + advice);
+    return new LockLostException(message, id.name(), id.client().store(), reason);
   }
 }

@@ -1,31 +1,24 @@
 package dev.holdfast.spring.held;
 
+import dev.holdfast.spring.fence.FencedManager;
 import dev.holdfast.spring.support.ThreadTransaction;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.SingletonBeanRegistry;
 
-/**
- * Adds listeners to transaction managers. One checks the kept locks just before a commit. The other
- * holds a lock from a JDBC commit callback until the callback's writes are committed. Stateless.
- *
- * @param fencesLocks whether the application can use {@code HoldfastLock.fenced()}
- */
-public record TransactionManagerPostProcessor(SingletonBeanRegistry singletons, boolean fencesLocks)
+/** Gives each transaction manager its {@link TransactionListener}. Stateless. */
+public record TransactionManagerPostProcessor(SingletonBeanRegistry singletons)
     implements BeanPostProcessor, SmartInitializingSingleton {
 
-  @Override
-  public Object postProcessBeforeInitialization(Object bean, String name) {
-    if (OpenTransactions.SPRING_JDBC_PRESENT) {
-      CompletingTransaction.track(bean);
-    }
-    return bean;
+  /** Needs spring-tx. */
+  public static FencedManager.Slots slots() {
+    return TransactionListener::slotOf;
   }
 
-  /** Unlike the method above, this also sees the product of a {@code FactoryBean}. */
+  /** Also sees the product of a {@code FactoryBean}. */
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    addCommitListener(bean);
+    addListener(bean);
     return bean;
   }
 
@@ -35,14 +28,14 @@ public record TransactionManagerPostProcessor(SingletonBeanRegistry singletons, 
     for (String name : singletons.getSingletonNames()) {
       Object bean = singletons.getSingleton(name);
       if (bean != null) {
-        addCommitListener(bean);
+        addListener(bean);
       }
     }
   }
 
-  private void addCommitListener(Object bean) {
+  private void addListener(Object bean) {
     if (ThreadTransaction.SPRING_TX_PRESENT) {
-      CommitListener.addTo(bean, fencesLocks);
+      TransactionListener.addTo(bean);
     }
   }
 }

@@ -2,10 +2,7 @@ package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
 import dev.holdfast.StoreUnavailableException;
-import dev.holdfast.spring.fence.FencedLease;
-import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.held.LockedCall;
-import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.shutdown.GuardedCalls;
 import dev.holdfast.spring.support.Caller;
 import dev.holdfast.store.support.PauseWait;
@@ -19,28 +16,7 @@ public record Acquisition(
     GuardedCalls calls, Semaphores semaphores, Supplier<LockAcquirer> acquirer) {
 
   /** Waits for the lock or permit; returns empty if it stayed busy. */
-  public Optional<Lease> acquire(LockedCall call) throws InterruptedException {
-    FencedMethod fenced = call.method().fenced();
-    if (fenced != null) {
-      fenced.checkCallersTransaction(call.keepsLocks());
-    } else {
-      OpenTransactions.check(call);
-    }
-    return await(call);
-  }
-
-  /** Like {@link #acquire}, for a {@code HoldfastLock}. */
-  public Optional<Lease> acquireForHold(LockedCall call) throws InterruptedException {
-    FencedMethod fenced = call.method().fenced();
-    if (fenced != null) {
-      FencedLease.checkFenceable(fenced);
-    } else {
-      OpenTransactions.check(call);
-    }
-    return await(call);
-  }
-
-  private Optional<Lease> await(LockedCall call) throws InterruptedException {
+  public Optional<Lease> await(LockedCall call) throws InterruptedException {
     PauseWait pause = pauseWait();
     for (; ; Thread.sleep(PauseWait.DELAY_MILLIS)) {
       try {

@@ -4,24 +4,26 @@ import dev.holdfast.LockClient;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.ReleaseSettings;
-import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.declaration.ResultKind;
-import dev.holdfast.spring.held.HeldLocks;
+import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.fence.FencingSupport;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
-import dev.holdfast.spring.support.Caller;
+import dev.holdfast.spring.held.ThreadLocks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Turns an annotated method's invocation, a template call or a {@code lock()} into a {@link
@@ -31,6 +33,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 public final class CallResolver {
   private final ConfigurableListableBeanFactory beans;
   private final LockedMethods methods;
+  private final FencingSupport fencing;
   private final Supplier<LockedSettings> settings;
   private final Supplier<ReleaseSettings> releaseSettings;
   private final Map<String, LockClient> clients = new ConcurrentHashMap<>();
@@ -39,10 +42,12 @@ public final class CallResolver {
   CallResolver(
       ConfigurableListableBeanFactory beans,
       LockedMethods methods,
+      FencingSupport fencing,
       Supplier<LockedSettings> settings,
       Supplier<ReleaseSettings> releaseSettings) {
     this.beans = beans;
     this.methods = methods;
+    this.fencing = fencing;
     this.settings = settings;
     this.releaseSettings = releaseSettings;
   }
@@ -69,31 +74,23 @@ public final class CallResolver {
     return Optional.of(resolve(method, client, names));
   }
 
-  /**
-   * Resolves a call or lock of the template.
-   *
-   * @param propagation that of the work's own transaction; null if it is unknown
-   * @param client null for the only or primary one
-   */
+  /** Also runs the checks that startup runs for an annotation. A null client is the default one. */
   public LockedCall ofTemplate(
-      Caller caller,
-      LockOptions options,
-      @Nullable Integer propagation,
-      @Nullable LockClient client,
-      List<String> names) {
-    if (options.permits() > 0) {
-      LockedMethod.rejectWithPermits(names.size() > 1, "names", caller.place());
+      LockedMethod method, @Nullable LockClient client, List<String> names) {
+    if (method.usesPermits()) {
+      LockedMethod.rejectWithPermits(names.size() > 1, "names", method.methodName());
     }
-    LockedMethod method = methods.templateCall(caller, options, propagation);
-    method.checkMinimumHold(defaultWait());
+    method.checkMinimumHold(defaultWait(), methods.reporter());
     return resolve(method, client == null ? client("") : client, names);
   }
 
-  /** The caller is starting a member of a partition group. */
-  public LockedMethod ofWorker(Caller caller, boolean fenced) {
-    LockOptions.Builder options = new LockOptions.Builder();
-    options.fenced(fenced);
-    return methods.templateCall(caller, options.build(), null);
+  /** Returns the calls of a group's workers, by lock name. Looks the client up at the first. */
+  public Function<String, LockedCall> ofWorker(LockedMethod method) {
+    if (method.options().fenced()) {
+      var _ = fencing.of(method); // Throws now if it is not enabled.
+    }
+    Supplier<LockClient> client = SingletonSupplier.of(() -> client(""));
+    return name -> newCall(method, client.get(), List.of(name));
   }
 
   public Duration defaultWait() {
@@ -102,15 +99,23 @@ public final class CallResolver {
 
   /** Applies the settings. A blocking call also reenters the locks that its thread holds. */
   private LockedCall resolve(LockedMethod method, LockClient client, List<String> names) {
-    Duration wait = method.options().waitFor().orElse(defaultWait());
-    LockedCall call = new LockedCall(method, client, fullNames(names), Map.of(), wait, false);
+    LockedCall call = newCall(method, client, fullNames(names));
     Release defaultRelease = releaseSettings.get().defaultRelease();
     if (method.result() != ResultKind.VALUE) {
-      OpenTransactions.checkAsynchronous(method, defaultRelease);
+      OpenTransactions.checkAsynchronous(call, defaultRelease);
       return call;
     }
     Coroutines.refuseIfHeldByCoroutine(call);
-    return call.within(HeldLocks.find(call), OpenTransactions.keepsLocks(call, defaultRelease));
+    return ThreadLocks.within(call, defaultRelease);
+  }
+
+  private LockedCall newCall(LockedMethod method, LockClient client, List<String> fullNames) {
+    Duration wait = method.options().waitFor().orElse(defaultWait());
+    FencedMethod fenced =
+        method.options().fenced()
+            ? new FencedMethod(method, fencing.of(method), client.store(), wait)
+            : null;
+    return new LockedCall(method, methods.reporter(), fenced, client, fullNames, wait);
   }
 
   public List<String> fullNames(List<String> names) {

@@ -3,7 +3,6 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
-import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Method;
@@ -52,7 +51,7 @@ public final class CoroutineCall {
   }
 
   public boolean failsOnLoss() {
-    return call.options().onLost() != OnLost.LOG;
+    return call.failsOnLoss();
   }
 
   public String methodName() {
@@ -65,7 +64,7 @@ public final class CoroutineCall {
   }
 
   public void onEarlyRelease(String transaction) {
-    call.method().reportInTransaction(Warning.EARLY_REACTIVE_RELEASE, transaction);
+    call.reportInTransaction(Warning.EARLY_REACTIVE_RELEASE, transaction);
   }
 
   public Object target() {

@@ -1,8 +1,7 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.declaration.LockedMethod;
-import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.spring.held.LockId;
 import dev.holdfast.spring.held.LockedCall;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -19,8 +18,7 @@ final class KnownTotals {
   private record Total(int permits, boolean fixed) {
 
     static Total of(LockedCall call) {
-      boolean annotated = !call.method().declaration().equals(LockedMethod.Declaration.NONE);
-      return new Total(call.options().permits(), annotated);
+      return new Total(call.options().permits(), call.method().isAnnotated());
     }
   }
 

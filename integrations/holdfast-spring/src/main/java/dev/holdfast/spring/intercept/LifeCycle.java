@@ -6,9 +6,11 @@ import dev.holdfast.spring.bytecode.KotlinBridge;
 import dev.holdfast.spring.declaration.DeferredWork;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
-import dev.holdfast.spring.fence.FencedMethod;
-import dev.holdfast.spring.held.HeldLocks;
+import dev.holdfast.spring.held.CallRelease;
+import dev.holdfast.spring.held.LockScope;
 import dev.holdfast.spring.held.LockedCall;
+import dev.holdfast.spring.held.OpenTransactions;
+import dev.holdfast.spring.held.ThreadLocks;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
@@ -16,7 +18,6 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,7 @@ import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.support.AopUtils;
 
 /**
- * Runs one invocation between the steps {@link Acquisition}, {@link ThreadScope} and {@link
+ * Runs one invocation between the steps {@link Acquisition}, {@link LockScope} and {@link
  * CallRelease}. They know nothing of the invocation, so they also work without one.
  *
  * <p>{@link #runBlocking} takes these steps on the caller's thread. {@link ReactiveCalls} and
@@ -45,28 +46,27 @@ public record LifeCycle(
     return switch (method.result()) {
       case VALUE -> {
         Object result = runBlocking();
-        DeferredWork.warnIfAsynchronous(result, method.methodName(), method.reporter());
+        DeferredWork.warnIfAsynchronous(result, method.methodName(), call.reporter());
         yield result;
       }
       case MONO, FLUX -> ReactiveCalls.publisher(this);
       case FLOW -> Coroutines.support().lockedFlow(new CoroutineCall(this));
       case SUSPEND -> {
-        HeldLocks.refuseIfHeld(call);
+        ThreadLocks.refuseIfHeld(call);
         yield Coroutines.support().invokeSuspending(new CoroutineCall(this));
       }
       case STAGE -> {
         Coroutines.refuseIfHeldByCoroutine(call);
-        HeldLocks.refuseIfHeld(call);
+        ThreadLocks.refuseIfHeld(call);
         yield runBlocking();
       }
     };
   }
 
   /** Runs a method that returns a value or a future. */
-  @SuppressWarnings("FutureReturnValueIgnored") // The future is returned to the method's caller.
   private @Nullable Object runBlocking() throws Throwable {
     if (call.namesToAcquire().isEmpty()) {
-      return run(null);
+      return run(null, null);
     }
     boolean returnsFuture = call.method().result() == ResultKind.STAGE;
     Lease lease = acquire().orElse(null);
@@ -74,28 +74,17 @@ public record LifeCycle(
       Object busy = onBusy(() -> BusyLocks.notAcquired(call));
       return busy == null && returnsFuture ? CompletableFuture.completedFuture(null) : busy;
     }
-    Object result;
-    try {
-      release.beginBlocking(lease);
-      result = run(lease);
-      if (returnsFuture) {
-        StageCalls.awaitPlainFuture(result);
-      }
-    } catch (Throwable failure) {
-      release.releaseUnlessKept(lease, failure);
-      throw failure;
-    }
-    if (returnsFuture && result instanceof CompletionStage<?> work) {
-      return StageCalls.thenRelease(work, it -> release.releaseAsync(lease, it, Runnable::run));
-    }
-    release.releaseUnlessKept(lease, null);
-    return result;
+    var _ = release.begin(lease);
+    return returnsFuture
+        ? StageCalls.run(() -> run(lease, null), lease, release)
+        : run(lease, release);
   }
 
   /** An interrupt becomes unchecked, unless the method declares it. */
   private Optional<Lease> acquire() throws InterruptedException {
     try {
-      return acquisition.acquire(call);
+      OpenTransactions.check(call);
+      return acquisition.await(call);
     } catch (InterruptedException interrupted) {
       if (Arrays.asList(invocation.getMethod().getExceptionTypes())
           .contains(InterruptedException.class)) {
@@ -137,55 +126,14 @@ public record LifeCycle(
     return bridge == null ? result : bridge.box(result);
   }
 
-  /**
-   * Invokes the method, with its lease as the thread's current one.
-   *
-   * @param acquired null if enclosing calls or transactions hold all of the names
-   */
-  @Nullable Object run(@Nullable Lease acquired) throws Throwable {
-    try (ThreadScope scope = new ThreadScope(call, acquired)) {
+  /** Invokes the method in a {@link LockScope}, whose parameters these are. */
+  @Nullable Object run(@Nullable Lease acquired, @Nullable CallRelease atExit) throws Throwable {
+    try (LockScope scope = new LockScope(call, acquired, atExit)) {
+      scope.keep();
       if (invocation instanceof ProxyMethodInvocation proxied) {
-        proxied.setArguments(
-            call.method().withLease(proxied.getArguments(), scope.hold::exposeLease));
+        proxied.setArguments(call.method().withLease(proxied.getArguments(), scope::exposeLease));
       }
-      Object result = runFenced(scope);
-      scope.checkKept();
-      return result;
+      return scope.run(invocation.getArguments(), invocation::proceed);
     }
-  }
-
-  /**
-   * Wraps the method in one nested fenced call per lease. The leases are sorted by name, so all
-   * callers lock the database rows that store the fencing tokens in the same order, and cannot
-   * deadlock on them.
-   */
-  private @Nullable Object runFenced(ThreadScope scope) throws Throwable {
-    FencedMethod fenced = call.method().fenced();
-    return fenced == null
-        ? invokeMethod(scope)
-        : fenced.run(
-            scope.hold.members(),
-            call.client().store(),
-            call.method().exclusive(),
-            call.waitFor(),
-            call.keepsLocks(),
-            () -> invokeMethod(scope));
-  }
-
-  /**
-   * Reloads the cached entities if requested, then invokes the method. The reload reads from the
-   * database, so in a fenced call it must run under the same token checks as the method.
-   */
-  private @Nullable Object invokeMethod(ThreadScope scope) throws Throwable {
-    LockedEntities entities = scope.useEntities(invocation.getArguments());
-    Object result;
-    try {
-      result = invocation.proceed();
-    } catch (Throwable failure) {
-      entities.afterFailure();
-      throw failure;
-    }
-    entities.afterReturn(result);
-    return result;
   }
 }

@@ -3,6 +3,7 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.ReleaseSettings;
 import dev.holdfast.spring.declaration.LockedMethods;
+import dev.holdfast.spring.fence.FencingSupport;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.shutdown.GuardedCalls;
 import java.util.function.Supplier;
@@ -24,12 +25,13 @@ public final class LockedInterceptor
   public LockedInterceptor(
       ConfigurableListableBeanFactory beans,
       LockedMethods methods,
+      FencingSupport fencing,
       GuardedCalls calls,
       Supplier<LockedSettings> settings,
       Supplier<ReleaseSettings> releaseSettings,
       Supplier<LockAcquirer> acquirer) {
     this.beans = beans;
-    this.resolver = new CallResolver(beans, methods, settings, releaseSettings);
+    this.resolver = new CallResolver(beans, methods, fencing, settings, releaseSettings);
     this.acquisition = new Acquisition(calls, new Semaphores(), acquirer);
   }
 

@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
+import dev.holdfast.spring.held.CallRelease;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.reactive.CallersTransaction;
 import dev.holdfast.spring.reactive.LockedWork;
@@ -65,7 +66,7 @@ final class ReactiveCalls {
             ? CallersTransaction.check(context, method.methodName())
             : null;
     if (transaction != null) {
-      method.reportInTransaction(Warning.EARLY_REACTIVE_RELEASE, transaction);
+      call.reportInTransaction(Warning.EARLY_REACTIVE_RELEASE, transaction);
     }
     // The resource is the request rather than the lease, so that a subscription that is cancelled
     // just as the lock is granted still releases it. It comes from a callable, so that a
@@ -100,7 +101,7 @@ final class ReactiveCalls {
     }
     try {
       release.begin();
-      return invoke(() -> cycle.run(lease));
+      return invoke(() -> cycle.run(lease, null));
     } finally {
       methodReturned.complete(null);
     }

@@ -5,7 +5,7 @@ import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
 import dev.holdfast.Permits;
 import dev.holdfast.PermitsNotSetException;
-import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.spring.held.LockId;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.store.support.Blocking;
 import java.lang.System.Logger;

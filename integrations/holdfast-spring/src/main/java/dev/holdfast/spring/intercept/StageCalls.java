@@ -1,9 +1,12 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.Lease;
+import dev.holdfast.spring.held.CallRelease;
+import dev.holdfast.spring.support.Work;
 import dev.holdfast.store.support.Blocking;
+import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -15,11 +18,29 @@ final class StageCalls {
 
   private StageCalls() {}
 
+  /** Invokes the method, and releases the lease when its work has ended. */
+  static @Nullable Object run(Work method, Lease lease, CallRelease release) throws Throwable {
+    Object result;
+    try {
+      result = method.run();
+      awaitPlainFuture(result);
+    } catch (Throwable failure) {
+      try (AutoCloseable _ = release::release) {
+        throw failure;
+      }
+    }
+    if (result instanceof CompletionStage<?> work) {
+      return thenRelease(work, it -> release.releaseAsync(lease, it, Runnable::run));
+    }
+    release.release();
+    return result;
+  }
+
   /**
    * Blocks until a plain {@code Future} is done. Only an {@code @Async} method may return one, and
    * Spring would block this thread on it anyway.
    */
-  static void awaitPlainFuture(@Nullable Object result) throws InterruptedException {
+  private static void awaitPlainFuture(@Nullable Object result) throws InterruptedException {
     try {
       if (result instanceof Future<?> work && !(result instanceof CompletionStage)) {
         Blocking.get(work);
@@ -35,7 +56,7 @@ final class StageCalls {
    * @param release receives the work's failure. It runs on the thread that completed the work,
    *     which may not be allowed to block
    */
-  static CompletableFuture<@Nullable Object> thenRelease(
+  private static CompletableFuture<@Nullable Object> thenRelease(
       CompletionStage<?> work, Function<@Nullable Throwable, CompletableFuture<Void>> release) {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     var _ =
@@ -44,7 +65,7 @@ final class StageCalls {
               release
                   .apply(failure)
                   .whenComplete((released, problem) ->
-                      complete(result, value, problem == null ? failure : unwrap(problem)));
+                      complete(result, value, problem == null ? failure : Futures.cause(problem)));
         });
     if (work instanceof CompletableFuture<?> future) {
       var unusedCancel =
@@ -66,11 +87,5 @@ final class StageCalls {
     } else {
       result.completeExceptionally(failure);
     }
-  }
-
-  static Throwable unwrap(Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null
-        ? failure.getCause()
-        : failure;
   }
 }

@@ -1,7 +1,6 @@
 package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
@@ -46,10 +45,7 @@ final class BoundContexts {
     List<AfterCall> actions = new ArrayList<>();
     // A bound context has an EntityWatch instead.
     AfterCall unsaved =
-        HIBERNATE_SUPPORTED
-                && endsAtReturn
-                && contexts.isEmpty()
-                && !OpenTransactions.isOpenOrInCallback()
+        HIBERNATE_SUPPORTED && endsAtReturn && contexts.isEmpty() && !ThreadTransaction.isActive()
             ? new UnsavedEntities(methodName, reporter)
             : returned -> {};
     AfterCall afterCall =
@@ -80,6 +76,10 @@ final class BoundContexts {
     EntityWatch watch = new EntityWatch(contexts, onAbandoned);
     writes(watch).forEach(it -> it.begin(watch));
     return watch;
+  }
+
+  static boolean isAnyOpen() {
+    return !contexts(false).isEmpty();
   }
 
   static boolean hasChanges(EntityWatch watch) {
@@ -122,7 +122,7 @@ final class BoundContexts {
 
   /** The open entity managers by their resource keys. Entity listeners may bind further ones. */
   private static Map<Object, EntityManager> contexts(boolean suspendsTransaction) {
-    boolean suspends = suspendsTransaction && OpenTransactions.isOpenOrInCallback();
+    boolean suspends = suspendsTransaction && ThreadTransaction.isActive();
     Map<Object, EntityManager> contexts = new HashMap<>(2);
     for (var resource : TransactionSynchronizationManager.getResourceMap().entrySet()) {
       EntityManager manager = entityManager(resource, suspends);

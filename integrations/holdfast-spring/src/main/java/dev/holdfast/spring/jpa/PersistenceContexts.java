@@ -71,12 +71,22 @@ public final class PersistenceContexts {
       Reporter reporter) {
     // A lock that is tied to a transaction by hand has no annotation to announce it.
     observeIf(() -> true);
-    if (MYBATIS_PRESENT) {
-      MyBatisSessions.clearCaches();
-    }
+    clearSessionCaches();
     return JPA_PRESENT
         ? BoundContexts.refresh(methodName, arguments, suspendsTransaction, endsAtReturn, reporter)
         : returned -> {};
+  }
+
+  /** Whether the calling thread has a persistence context. */
+  public static boolean isAnyOpen() {
+    return JPA_PRESENT && BoundContexts.isAnyOpen();
+  }
+
+  /** The part of {@link #refresh} that needs no persistence context. */
+  public static void clearSessionCaches() {
+    if (MYBATIS_PRESENT) {
+      MyBatisSessions.clearCaches();
+    }
   }
 
   /**

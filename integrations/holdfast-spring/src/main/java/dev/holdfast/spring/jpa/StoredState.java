@@ -1,6 +1,6 @@
 package dev.holdfast.spring.jpa;
 
-import dev.holdfast.spring.held.OpenTransactions;
+import dev.holdfast.spring.support.ThreadTransaction;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityNotFoundException;
 import java.sql.Connection;
@@ -66,7 +66,7 @@ final class StoredState implements AutoCloseable {
     connection = caller.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
     boolean joined = caller.isTransactionInProgress();
     restoreAutoCommit = !joined && connection.getAutoCommit();
-    ownsTransaction = restoreAutoCommit || !(joined || OpenTransactions.isOpenOrInCallback());
+    ownsTransaction = restoreAutoCommit || !(joined || ThreadTransaction.isActive());
     // Share only the connection: a shared transaction would keep this session open until it ends.
     SessionBuilder builder = caller.sessionWithOptions();
     copies =
@@ -87,7 +87,7 @@ final class StoredState implements AutoCloseable {
     var connection = session.getJdbcCoordinator().getLogicalConnection();
     try {
       if (connection.isPhysicallyConnected()
-          && !OpenTransactions.isOpenOrInCallback()
+          && !ThreadTransaction.isActive()
           && connection.getPhysicalConnection().isClosed()) {
         connection.manualDisconnect();
       }

@@ -7,7 +7,7 @@ import dev.holdfast.spring.bytecode.SelfCalls;
 import dev.holdfast.spring.declaration.DeclaredTransactions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
-import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.fence.FencingSupport;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
@@ -52,26 +52,27 @@ record LockedChecks(
   private static final Set<String> INFERRED_DESTROY_METHODS = Set.of("close", "shutdown");
 
   /** Returns the fenced methods of a bean that exists, and whose proxy has passed too. */
-  Collection<FencedMethod> run(LockedMethods methods) {
+  Collection<LockedMethod> run(LockedMethods methods, FencingSupport fencing) {
     Object instance = beans.containsSingleton(beanName) ? beans.getSingleton(beanName) : null;
     Set<String> unfenced = new HashSet<>();
-    Map<String, FencedMethod> fenced = new HashMap<>();
+    Map<String, LockedMethod> fenced = new HashMap<>();
     for (Method method : LockedMethods.annotations(type).keySet()) {
       LockedMethod locked = methods.find(method, type).orElse(null);
       if (locked == null) {
         continue;
       }
-      FencedMethod fencedMethod = locked.fenced();
-      if (fencedMethod == null) {
-        unfenced.add(SelfCalls.signature(method));
+      if (locked.options().fenced()) {
+        var _ = fencing.of(locked); // Throws if a library is missing.
+        fenced.put(SelfCalls.signature(method), locked);
       } else {
-        fenced.put(SelfCalls.signature(method), fencedMethod);
+        unfenced.add(SelfCalls.signature(method));
       }
-      checkModifiers(method, AopUtils.isJdkDynamicProxy(instance), fencedMethod != null);
+      checkModifiers(method, AopUtils.isJdkDynamicProxy(instance), locked.options().fenced());
       checkLifecycle(method);
       checkSchedule(method, locked);
       var settings = beans.getBeanProvider(LockedSettings.class);
-      locked.checkMinimumHold(settings.getIfAvailable(LockedSettings::defaults).defaultWait());
+      locked.checkMinimumHold(
+          settings.getIfAvailable(LockedSettings::defaults).defaultWait(), reporter);
       checkPermits(locked);
       checkReadOnly(method, locked);
     }
@@ -177,7 +178,7 @@ record LockedChecks(
    * run it in each period. An explicit zero suppresses the warning: it declares that the lock
    * should only prevent overlapping runs.
    */
-  private static void checkSchedule(Method method, LockedMethod locked) {
+  private void checkSchedule(Method method, LockedMethod locked) {
     if (locked.options().atLeast().isEmpty()
         && AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class).stream()
             .anyMatch(it ->
@@ -185,16 +186,16 @@ record LockedChecks(
                     || it.fixedDelay() >= 0
                     || !it.fixedRateString().isEmpty()
                     || !it.fixedDelayString().isEmpty())) {
-      locked.report(Warning.SCHEDULE_WITHOUT_MINIMUM_HOLD);
+      reporter.report(Warning.SCHEDULE_WITHOUT_MINIMUM_HOLD, locked.methodName());
     }
   }
 
   /** Only warns, because the method may just read, or write in transactions of their own. */
   private void checkReadOnly(Method method, LockedMethod locked) {
-    if (locked.fenced() != null
+    if (locked.options().fenced()
         && locked.exclusive()
         && DeclaredTransactions.inheritsReadOnly(method, type)) {
-      locked.report(Warning.INHERITED_READ_ONLY);
+      reporter.report(Warning.INHERITED_READ_ONLY, locked.methodName());
     }
   }
 
@@ -218,7 +219,7 @@ record LockedChecks(
   /** A fenced method must not run without its lock, so no setting turns this into a warning. */
   private void refuseOrReport(boolean fenced, Warning bypass, String place, Object... details) {
     if (fenced) {
-      throw FencedMethod.unfenceableError("A method", bypass.format(place, details));
+      throw LockedMethod.unfenceable("A method", bypass.format(place, details));
     }
     reporter.report(bypass, place, details);
   }

@@ -23,7 +23,7 @@ public record Caller(Class<?> type, String method) {
   private static final Pattern FORWARDS =
       Pattern.compile(
           "(java|jdk|kotlin|org\\.springframework)\\..*|dev\\.holdfast\\."
-              + "(engine\\.(lock|lease|multilock)\\.|spring\\.(held|integration)\\.)?[^.]*");
+              + "(engine\\.(lock|lease|multilock)\\.|spring\\.(held|support|integration)\\.)?[^.]*");
 
   /** The classes that have their own rules for transactions. */
   private static final Pattern MANAGES_LOCK =
@@ -46,7 +46,7 @@ public record Caller(Class<?> type, String method) {
   private static final Pattern FORWARDS_TRANSACTION =
       Pattern.compile(
           "(java|org\\.springframework\\.transaction\\.support)\\..*|dev\\.holdfast\\.(guard\\.fence"
-              + "\\..*|spring\\.((intercept|template|fence)\\.[^.]*|HoldfastTemplate\\$Call))");
+              + "\\..*|spring\\.((intercept|template|held|fence)\\.[^.]*|HoldfastTemplate\\$Call))");
 
   /**
    * The application's method that runs the callback of a {@code TransactionTemplate}. Empty if such
@@ -71,11 +71,13 @@ public record Caller(Class<?> type, String method) {
   }
 
   /**
-   * The method that calls the template, or one of its locks. Every acquisition asks, so ask close
-   * to that method: the JDK reads the first frames in a small batch.
+   * The method that calls the template, or one of its locks. Ask close to that method: the JDK
+   * reads the first frames in a small batch.
    */
-  public static Optional<Caller> ofTemplate() {
-    return STACK.walk(frames -> first(frames.skip(1), Caller::isOutsideTemplate));
+  static Caller ofTemplate() {
+    return STACK
+        .walk(frames -> first(frames.skip(2), Caller::isOutsideTemplate))
+        .orElseGet(() -> new Caller(Thread.class, "run"));
   }
 
   private static boolean isOutsideTemplate(String className) {

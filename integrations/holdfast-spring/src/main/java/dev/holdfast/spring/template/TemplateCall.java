@@ -2,7 +2,7 @@ package dev.holdfast.spring.template;
 
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.declaration.LockOptions;
-import dev.holdfast.spring.fence.FencedMethod.Body;
+import dev.holdfast.spring.support.Work;
 import java.lang.reflect.Method;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.List;
@@ -17,14 +17,14 @@ import org.springframework.util.ClassUtils;
  * spring-tx.
  */
 public final class TemplateCall implements MethodInvocation {
-  private static final Method RUN = ClassUtils.getMethod(Body.class, "run");
+  private static final Method RUN = ClassUtils.getMethod(Work.class, "run");
 
   private final Locking locking;
   final List<String> names;
   private final LockOptions.Builder builder = new LockOptions.Builder();
   private @Nullable LockClient client;
   private @Nullable TransactionTemplate transaction;
-  private Body work = () -> null;
+  private Work work = () -> null;
   private boolean ran;
 
   public TemplateCall(Locking locking, List<String> names) {
@@ -47,7 +47,7 @@ public final class TemplateCall implements MethodInvocation {
   /** Runs the work, or else {@code ifBusy} if there is one. Their exceptions pass unchanged. */
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // Both return a T.
   public <T extends @Nullable Object, E extends Throwable> T execute(
-      Body work, @Nullable Body ifBusy) throws E {
+      Work work, @Nullable Work ifBusy) throws E {
     this.work = work;
     builder.skipIfBusy(ifBusy != null);
     try {

@@ -1,7 +1,6 @@
 package dev.holdfast.spring.template;
 
 import dev.holdfast.Lease;
-import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.PartitionGroup;
@@ -9,103 +8,90 @@ import dev.holdfast.PartitionWorker;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
-import dev.holdfast.spring.fence.FencedLease;
-import dev.holdfast.spring.fence.FencedMethod;
-import dev.holdfast.spring.held.CommitsUnderLock;
-import dev.holdfast.spring.held.ExplicitHolds;
-import dev.holdfast.spring.held.FencedHolds;
-import dev.holdfast.spring.held.HeldEntities;
-import dev.holdfast.spring.held.HeldLocks.Grant;
-import dev.holdfast.spring.held.HeldLocks.LockId;
+import dev.holdfast.spring.held.CallRelease;
 import dev.holdfast.spring.held.LockNames;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
+import dev.holdfast.spring.held.OwnHolds;
 import dev.holdfast.spring.intercept.Acquisition;
 import dev.holdfast.spring.intercept.BusyLocks;
-import dev.holdfast.spring.intercept.CallRelease;
 import dev.holdfast.spring.intercept.CallResolver;
 import dev.holdfast.spring.intercept.LifeCycle;
-import dev.holdfast.spring.intercept.ThreadScope;
 import dev.holdfast.spring.partition.LockedWorker;
 import dev.holdfast.spring.report.Warning;
-import dev.holdfast.spring.support.Caller;
-import dev.holdfast.spring.template.TemplatePartitions.Plan;
-import dev.holdfast.store.support.ManagedLease;
+import dev.holdfast.spring.support.Place;
+import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.store.support.SharedThreads;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Gives the template's calls and locks the steps of a {@code @Locked} method. Acquiring a lock is a
- * call whose work adds an {@link ExplicitHolds explicit hold}, which then takes over the release.
+ * call whose only work is to add a {@linkplain OwnHolds hold}.
  */
 public record TemplateLocking(CallResolver resolver, Acquisition acquisition) implements Locking {
-  /**
-   * MySQL's default timeout for a row lock. It outlasts the default TTL of a crashed holder's
-   * session.
-   */
+
+  /** MySQL's default timeout for a row lock. It outlasts a crashed holder's default TTL. */
   private static final Duration MIN_WAIT_IN_TRANSACTION = Duration.ofSeconds(50);
 
-  /** The task of an asynchronous request may still be running when that request times out. */
-  private static final Duration GRACE_AFTER_REQUEST = Duration.ofSeconds(30);
-
-  private static final Caller UNKNOWN_CALLER = new Caller(TemplateCall.class, "execute");
+  private static final Duration FOREVER = ChronoUnit.FOREVER.getDuration();
 
   @Override
   public @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable {
-    Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
-    LockedCall resolved =
-        resolver.ofTemplate(caller, options, call.propagation(), call.client(), call.names);
+    var method = LockedMethod.ofTemplate(Place.ofCaller(), options, call.propagation());
+    LockedCall resolved = resolver.ofTemplate(method, call.client(), call.names);
     return new LifeCycle(resolved, call, acquisition).start();
   }
 
   @Override
   public boolean acquire(TemplateLock lock, Optional<Duration> wait, Optional<Duration> leaseTime)
       throws InterruptedException {
+    LockOptions options = lock.options(wait.orElseGet(this::waitOfUntimedLock), leaseTime);
+    var method = LockedMethod.ofTemplate(Place.ofCaller(), options, null);
     try {
-      if (lock.isFenced()) {
-        FencedHolds.requireAllHeld();
-      }
-      return acquireOrReenter(Caller.ofTemplate().orElse(UNKNOWN_CALLER), lock, wait, leaseTime);
+      return acquireOrReenter(method, lock, wait.isPresent());
     } catch (LockLostException lost) {
-      FencedHolds.onFailedReentry(namesOf(lock), lock);
+      holdsOf(lock).onFailedReentry();
       throw lost;
     }
   }
 
-  private boolean acquireOrReenter(
-      Caller caller, TemplateLock lock, Optional<Duration> wait, Optional<Duration> leaseTime)
+  private boolean acquireOrReenter(LockedMethod method, TemplateLock lock, boolean mayDecline)
       throws InterruptedException {
-    LockOptions options = lock.options(wait.orElseGet(this::waitOfUntimedLock), leaseTime);
-    LockedCall call = resolver.ofTemplate(caller, options, null, null, lock.names());
+    if (lock.isFenced()) {
+      OwnHolds.beforeFencedLock();
+    }
+    LockedCall call = resolver.ofTemplate(method, null, lock.names());
     if (SharedThreads.isCurrent()) {
       String thread = Thread.currentThread().getName();
-      call.method().reporter().report(Warning.SHARED_THREAD, SharedThreads.callingMethod(), thread);
+      call.reporter().report(Warning.SHARED_THREAD, SharedThreads.callingMethod(), thread);
     }
-    Lease lease = null;
+    CallRelease release = null;
     if (!call.namesToAcquire().isEmpty()) {
-      lease = acquisition.acquireForHold(call).orElse(null);
-      if (lease == null && wait.isEmpty()) {
-        throw untimedLockFailure(call);
-      } else if (lease == null) {
+      OpenTransactions.checkHold(call);
+      Lease lease = acquisition.await(call).orElse(null);
+      if (lease == null && mayDecline) {
         return false;
+      } else if (lease == null) {
+        throw untimedLockFailure(call);
       }
+      release = new CallRelease(acquisition.calls(), call).begin(lease);
+      lease.onLost(release::end); // A lost lock may never be unlocked.
     }
+    var holds = new OwnHolds(lock, new LockNames(call.client(), call.names(), method.exclusive()));
     try {
-      holdUntilUnlock(lock, call, lease);
+      holds.add(call, release);
       return true;
     } catch (LockLostException lost) {
-      // If a reentered hold has just expired, the next attempt ends it and acquires the lock. So
-      // there is at most one further attempt per name.
-      if (ExplicitHolds.leasesOf(call.ids()).stream().anyMatch(ExplicitHolds::hasLeaseTimeEnded)) {
-        return acquireOrReenter(caller, lock, wait, leaseTime);
+      // The next attempt ends a hold that has just expired, so there is at most one per name.
+      if (holds.hasExpired()) {
+        return acquireOrReenter(method, lock, mayDecline);
       }
       throw lost;
     }
@@ -115,9 +101,9 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
    * Kept locks can deadlock with each other or with rows, although the code holds one at a time.
    */
   private Duration waitOfUntimedLock() {
-    return OpenTransactions.isOpenOrInCallback()
+    return ThreadTransaction.isActive()
         ? Collections.max(List.of(MIN_WAIT_IN_TRANSACTION, resolver.defaultWait()))
-        : ChronoUnit.FOREVER.getDuration();
+        : FOREVER;
   }
 
   private static LockNotAcquiredException untimedLockFailure(LockedCall call) {
@@ -129,64 +115,6 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
             + " For a longer wait, use tryLock";
     return new LockNotAcquiredException(
         message, busy.lockName(), busy.store(), busy.view().orElse(null));
-  }
-
-  /** Takes the steps of a blocking {@link LifeCycle} that follow the acquisition. */
-  private void holdUntilUnlock(TemplateLock lock, LockedCall call, @Nullable Lease acquired) {
-    if (acquired == null) {
-      addHold(lock, call, null);
-      return;
-    }
-    CallRelease release = new CallRelease(acquisition.calls(), call);
-    try {
-      release.beginBlocking(acquired);
-      acquired.onLost(release::end); // A lost lock may never be unlocked.
-      addHold(lock, call, acquired);
-    } catch (Throwable failure) {
-      release.releaseUnlessKept(acquired, failure);
-      throw failure;
-    }
-    release.handOverToUnlock(acquired);
-  }
-
-  private void addHold(TemplateLock lock, LockedCall call, @Nullable Lease acquired) {
-    for (Lease reentered : call.reentered().values()) {
-      if (reentered instanceof ManagedLease managed) {
-        call.options().lease().ifPresent(managed::extend);
-      }
-    }
-    call.reentered().values().forEach(CommitsUnderLock::requireHeld);
-    try (ThreadScope scope = new ThreadScope(call, acquired)) {
-      // The refresh reads, so the fence must begin first.
-      Map<LockId, Grant> grants = scope.hold.grants();
-      Runnable onAbandoned = afterSkippedUnlock(lock, call, acquired);
-      FencedHolds.add(
-          call,
-          lock,
-          grants,
-          () -> {
-            HeldEntities entities = scope.useEntitiesUntilUnlock(onAbandoned);
-            ExplicitHolds.add(call, grants, entities);
-            return entities;
-          });
-    }
-  }
-
-  /** An unlock that throws can skip the next one. A lock without a lease time would then leak. */
-  @SuppressWarnings("ReferenceEquality") // A thread has no other identity.
-  private Runnable afterSkippedUnlock(
-      TemplateLock lock, LockedCall call, @Nullable Lease acquired) {
-    if (acquired == null || call.options().lease().isPresent()) {
-      return () -> {};
-    }
-    Thread holder = Thread.currentThread();
-    return () -> {
-      if (Thread.currentThread() == holder) {
-        holdsOf(lock).endAll();
-      } else {
-        var _ = acquired.closeAfter(GRACE_AFTER_REQUEST);
-      }
-    };
   }
 
   @Override
@@ -211,7 +139,8 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
 
   @Override
   public long remainTimeToLive(TemplateLock lock) {
-    return holdsOf(lock).remainTimeToLive();
+    Duration remaining = holdsOf(lock).remaining();
+    return remaining.isZero() ? FREE : Math.max(1, remaining.toMillis());
   }
 
   @Override
@@ -225,28 +154,25 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
   }
 
   @Override
-  public Plan plan(TemplatePartitions group, PartitionWorker worker) {
-    Caller caller = Caller.ofTemplate().orElse(UNKNOWN_CALLER);
-    LockedMethod method = resolver.ofWorker(caller, group.isFenced());
+  public TemplatePartitions.Plan plan(TemplatePartitions group, PartitionWorker worker) {
+    var options = new LockOptions.Builder();
+    options.fenced(group.isFenced());
+    // As for lock(), only holdfast.fencing.max-wait limits the fence's waits.
+    options.waitFor(Optional.of(FOREVER));
+    var method = LockedMethod.ofTemplate(Place.ofCaller(), options.build(), null);
+    Function<String, LockedCall> calls = resolver.ofWorker(method);
     String name = resolver.fullName(group.name());
-    Supplier<LockClient> client = SingletonSupplier.of(() -> resolver.client(""));
     Supplier<PartitionGroup> prepared =
         () -> {
-          FencedMethod fenced = method.fenced();
-          if (fenced != null) {
-            FencedLease.prepare(fenced);
-          }
-          return client.get().partitions(name, group.count());
+          LockedCall call = calls.apply(name);
+          Optional.ofNullable(call.fenced()).ifPresent(it -> it.prepareWorkers());
+          return call.client().partitions(name, group.count());
         };
-    return new Plan(name, prepared, new LockedWorker(method, client, worker));
-  }
-
-  private LockNames namesOf(TemplateLock lock) {
-    return new LockNames(
-        resolver.client(""), resolver.fullNames(lock.names()), lock.mode() != Mode.READ);
+    return new TemplatePartitions.Plan(name, prepared, new LockedWorker(calls, worker));
   }
 
   private OwnHolds holdsOf(TemplateLock lock) {
-    return new OwnHolds(lock, namesOf(lock));
+    List<String> names = resolver.fullNames(lock.names());
+    return new OwnHolds(lock, new LockNames(resolver.client(""), names, lock.mode() != Mode.READ));
   }
 }

@@ -3,23 +3,23 @@ package dev.holdfast.spring.template;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
-import dev.holdfast.spi.StoreLease;
-import dev.holdfast.spring.held.ExplicitHolds;
-import dev.holdfast.spring.held.HeldLocks;
-import dev.holdfast.spring.held.HeldLocks.Grant;
-import dev.holdfast.spring.held.HeldLocks.LockId;
-import dev.holdfast.spring.held.KeptLocks;
+import dev.holdfast.spring.Locked.Release;
+import dev.holdfast.spring.declaration.LockOptions;
+import dev.holdfast.spring.declaration.LockedMethod;
+import dev.holdfast.spring.held.CallRelease;
+import dev.holdfast.spring.held.LockScope;
+import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
+import dev.holdfast.spring.held.ThreadLocks;
 import dev.holdfast.spring.jpa.PersistenceContexts;
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.support.Place;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 
-/**
- * Implements {@code Locks.acquireForTransaction}, which hands a lock to the current transaction.
- */
+/** Implements {@code Locks.acquireForTransaction}, as a call that only hands its lock over. */
 public final class TransactionLocks {
 
   private TransactionLocks() {}
@@ -35,24 +35,22 @@ public final class TransactionLocks {
                   + " Reactive transactions are not supported")
               .formatted(name));
     }
-    LockId key = new LockId(client, name, false);
     String place = OpenTransactions.currentName();
-    ExplicitHolds.checkReentry(key, /* fenced= */ false);
-    Grant grant = HeldLocks.find(key, true);
-    if (grant == null) {
-      KeptLocks kept = KeptLocks.ofCurrentTransaction();
-      Lease acquired = lock.acquire(wait);
-      kept.releaseAtEnd(() ->
-          ExplicitHolds.releaseWhenUnlocked(List.of(key), acquired, acquired::close, Lease::close));
-      if (acquired instanceof StoreLease stored) {
-        stored.markThreadOwned();
+    var options = new LockOptions.Builder();
+    options.release(Release.AFTER_TRANSACTION);
+    var method = LockedMethod.ofTemplate(new Place(place, Object.class), options.build(), null);
+    var request = new LockedCall(method, Reporter.LOG_ONLY, null, client, List.of(name), wait);
+    LockedCall call = ThreadLocks.within(request, Release.DEFAULT);
+    Lease acquired = call.reentered().isEmpty() ? lock.acquire(wait) : null;
+    CallRelease release = acquired == null ? null : new CallRelease(null, call).begin(acquired);
+    try (LockScope scope = new LockScope(call, acquired, release)) {
+      scope.keep();
+      if (acquired != null) {
+        OpenTransactions.checkSnapshot(method.place(), OpenTransactions.reporter());
       }
-      grant = new Grant(acquired, true);
-      OpenTransactions.checkSnapshot(place, OpenTransactions.reporter());
+      PersistenceContexts.refresh(place, new Object[0], false, false, OpenTransactions.reporter())
+          .run(true);
+      return call.members(acquired).get(0);
     }
-    KeptLocks.handOver(Map.of(key, grant), true, true);
-    PersistenceContexts.refresh(place, new Object[0], false, false, OpenTransactions.reporter())
-        .run(true);
-    return grant.lease();
   }
 }

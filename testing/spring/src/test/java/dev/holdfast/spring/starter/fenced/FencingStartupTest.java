@@ -195,9 +195,9 @@ class FencingStartupTest {
                   context
                       .getBean(DataSourceTransactionManager.class)
                       .getTransactionExecutionListeners())
-              .as("only the listeners for kept locks")
+              .as("only the listener for kept locks")
               .extracting(it -> it.getClass().getNestHost().getSimpleName())
-              .containsExactly("CompletingTransaction", "CommitListener");
+              .containsExactly("TransactionListener");
         });
     assertThat(tables(jdbc)).isEmpty();
     runner(Unfenced.class)

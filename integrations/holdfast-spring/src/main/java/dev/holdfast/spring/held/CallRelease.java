@@ -1,114 +1,117 @@
-package dev.holdfast.spring.intercept;
+package dev.holdfast.spring.held;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.RevokeMode;
 import dev.holdfast.spi.StoreLease;
-import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.ResultKind;
-import dev.holdfast.spring.held.CommitsUnderLock;
-import dev.holdfast.spring.held.ExplicitHolds;
-import dev.holdfast.spring.held.HeldLocks;
-import dev.holdfast.spring.held.KeptLocks;
-import dev.holdfast.spring.held.LockedCall;
-import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.shutdown.GuardedCalls;
 import dev.holdfast.spring.shutdown.GuardedCalls.RunningCall;
+import dev.holdfast.spring.support.Steps;
+import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.ManagedLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Releases a call's lease, and makes shutdown wait until then. The release may run on another
- * thread than the acquisition.
+ * Releases a call's lease, and makes shutdown wait until then. An asynchronous call's release may
+ * run on another thread than its acquisition.
  */
 public final class CallRelease {
-
   private static final Logger LOGGER = System.getLogger(CallRelease.class.getName());
 
-  private final GuardedCalls calls;
+  /** Null if shutdown does not wait for this call. */
+  private final @Nullable GuardedCalls calls;
+
   private final LockedCall call;
   private volatile @Nullable RunningCall running;
+  private volatile @Nullable Lease lease;
 
-  public CallRelease(GuardedCalls calls, LockedCall call) {
+  /** How many of the lease's locks are in the {@link ThreadLocks}. Confined to that thread. */
+  private int entries;
+
+  public CallRelease(@Nullable GuardedCalls calls, LockedCall call) {
     this.calls = calls;
     this.call = call;
   }
 
   /** Registers the call as in flight, until its release. */
-  void begin() {
-    running = calls.begin(call.method().result() == ResultKind.VALUE);
+  public void begin() {
+    running = calls == null ? null : calls.begin(call.method().result() == ResultKind.VALUE);
   }
 
-  /** Like {@link #begin}. Also tells deadlock reports if the lease stays on this thread. */
-  public void beginBlocking(Lease lease) {
+  /** Like {@link #begin()}. Also tells deadlock reports if the lease stays on this thread. */
+  public CallRelease begin(Lease acquired) {
+    lease = acquired;
     if (call.method().result() == ResultKind.VALUE) {
-      for (Lease member : lease.members()) {
+      for (Lease member : acquired.members()) {
         if (member instanceof StoreLease stored) {
           stored.markThreadOwned();
         }
       }
     }
     begin();
+    return this;
   }
 
-  boolean hasBegun() {
+  public boolean hasBegun() {
     return running != null;
   }
 
-  /** Leaves the release to whichever ends last: the thread's holds, or its transaction. */
-  public void handOverToUnlock(Lease lease) {
-    Runnable whenUnlocked =
-        () ->
-            ExplicitHolds.releaseWhenUnlocked(
-                call.idsToAcquire(), lease, () -> release(lease, null), this::releaseMember);
-    if (!KeptLocks.takeOver(call, lease, whenUnlocked)) {
-      whenUnlocked.run();
-    }
+  Lease lease() {
+    return Objects.requireNonNull(lease);
   }
 
-  /** Releases the lease now, unless a transaction keeps it or the thread has yet to unlock it. */
-  public void releaseUnlessKept(Lease lease, @Nullable Throwable failure) {
-    if (HeldLocks.outlivesCall(call.idsToAcquire())) {
-      handOverToUnlock(lease);
-      return;
-    }
+  void onEntered() {
+    entries++;
+  }
+
+  /** Reports a release at the call's end that precedes the commit of its caller. */
+  void checkEarlyRelease() {
     RunningCall begun = running;
     if (begun != null) {
       OpenTransactions.checkRelease(call, begun.startNanos(), begun.elapsed());
     }
-    release(lease, failure);
   }
 
-  /**
-   * Releases the lease.
-   *
-   * @param failure the method's exception; null if it succeeded
-   */
-  private void release(Lease lease, @Nullable Throwable failure) {
+  /** Releases locks that have left the table. A lease that cannot do that waits for its last. */
+  void onLeft(List<Lease> members) {
+    entries -= members.size();
+    if (entries == 0) {
+      release();
+      return;
+    }
+    try (Steps steps = new Steps()) {
+      for (Lease member : members) {
+        if (member instanceof ManagedLease managed) {
+          steps.run(() -> close(member, managed::closeAlone));
+        }
+      }
+    }
+  }
+
+  /** Releases the whole lease. */
+  public void release() {
     try {
-      lease.close();
-    } catch (RuntimeException releaseFailure) {
-      onReleaseFailure(CommitsUnderLock.explain(releaseFailure, lease), failure);
+      close(lease(), lease()::close);
     } finally {
       end();
     }
   }
 
-  /** Releases one lock of a multi-lock. A lease that cannot do that keeps it until the last. */
-  private void releaseMember(Lease member) {
+  private void close(Lease closing, Runnable close) {
     try {
-      if (member instanceof ManagedLease managed) {
-        managed.closeAlone();
-      }
-    } catch (RuntimeException releaseFailure) {
-      onReleaseFailure(CommitsUnderLock.explain(releaseFailure, member), null);
+      close.run();
+    } catch (RuntimeException failure) {
+      onReleaseFailure(CommitsUnderLock.explain(failure, closing), null);
     }
   }
 
@@ -117,16 +120,16 @@ public final class CallRelease {
    *
    * @param blocking used only if the method never began
    */
-  CompletableFuture<Void> releaseAsync(
+  public CompletableFuture<Void> releaseAsync(
       Lease lease, @Nullable Throwable failure, Executor blocking) {
-    if (!hasBegun() && call.hasMinimumHold()) {
+    if (!hasBegun() && call.method().hasMinimumHold()) {
       return CompletableFuture.runAsync(() -> cancelMinimumHold(lease), blocking);
     }
     return CompletableFuture.completedFuture(lease)
         .thenCompose(Lease::closeAsync)
         .exceptionally(releaseFailure -> {
-          if (!(StageCalls.unwrap(releaseFailure) instanceof RuntimeException cause)) {
-            throw new CompletionException(StageCalls.unwrap(releaseFailure));
+          if (!(Futures.cause(releaseFailure) instanceof RuntimeException cause)) {
+            throw new CompletionException(Futures.cause(releaseFailure));
           }
           onReleaseFailure(cause, failure);
           return null;
@@ -137,7 +140,7 @@ public final class CallRelease {
   /** Stops shutdown from waiting for the call. Idempotent. */
   public void end() {
     RunningCall begun = running;
-    if (begun != null) {
+    if (begun != null && calls != null) {
       calls.end(begun);
     }
   }
@@ -148,7 +151,7 @@ public final class CallRelease {
    */
   private void onReleaseFailure(RuntimeException releaseFailure, @Nullable Throwable failure) {
     boolean lost = releaseFailure instanceof LockLostException;
-    if (releaseFailure instanceof LockLostException loss && call.method().fenced() != null) {
+    if (releaseFailure instanceof LockLostException loss && call.fenced() != null) {
       // Only log the loss. Each commit of a fenced method was checked against the fencing token and
       // is valid, and an exception could make the caller repeat that work.
       LOGGER.log(
@@ -157,8 +160,7 @@ public final class CallRelease {
           call.method().methodName(),
           loss.lockName(),
           loss.reason());
-    } else if (releaseFailure instanceof ReleaseUnknownException
-        || (lost && call.options().onLost() == OnLost.LOG)) {
+    } else if (releaseFailure instanceof ReleaseUnknownException || (lost && !call.failsOnLoss())) {
       // Only log in these two cases. onLost = LOG asks for that. And if the release's outcome is
       // unknown, the lock was still held until the work ended, so the call has not failed.
       LOGGER.log(Level.WARNING, releaseFailure.getMessage());

@@ -1,0 +1,132 @@
+package dev.holdfast.spring.held;
+
+import dev.holdfast.Lease;
+import dev.holdfast.spring.declaration.ResultKind;
+import dev.holdfast.spring.fence.FencedLease;
+import dev.holdfast.store.support.KeepableLease;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** One lock in the table of {@link ThreadLocks}. Confined to that thread. */
+final class HeldLock {
+
+  /** Longer than any healthy transaction, including a Batch chunk, but frees a hung one's locks. */
+  static final Duration KEEP_MAX = Duration.ofMinutes(10);
+
+  final LockId id;
+  final Lease lease;
+
+  /** The mode of the acquisition, which a reentry does not change. */
+  final boolean exclusive;
+
+  /** False for an asynchronous call, which releases its lock when its own work ends. */
+  final boolean keepable;
+
+  /** Null if the table does not release the lease, as for such a call or a partition. */
+  final @Nullable CallRelease release;
+
+  /** The thread's other lease of this lock, while a publisher's method runs with its own. */
+  @Nullable HeldLock hidden;
+
+  /** The running calls that use the lock, and how many of them are fenced. */
+  int calls;
+
+  int fencedCalls;
+
+  /**
+   * The holds from {@code HoldfastLock}, counted by the lock or multi-lock that has taken them,
+   * because those end together after a loss.
+   */
+  final Map<LockNames, Long> holds = new LinkedHashMap<>(2);
+
+  /** How many of the holds belong to a task that is still running, and that task if it is known. */
+  long taskHolds;
+
+  @Nullable Object task;
+
+  /** What must end with the last hold. */
+  final List<LockedEntities> entities = new ArrayList<>(0);
+
+  /** Where the first holds were taken, oldest first. */
+  final List<LockSite> sites = new ArrayList<>(0);
+
+  @Nullable LockSite failedReentry;
+
+  /** The outermost transaction that keeps the lock. */
+  @Nullable LockedTransaction transaction;
+
+  /** Protects the thread's work from the first fenced hold until no code uses the lock. */
+  @Nullable FencedLease fence;
+
+  HeldLock(LockedCall call, String name, Lease lease, @Nullable CallRelease release) {
+    this.id = call.lockId(name);
+    this.lease = lease;
+    this.exclusive = call.method().exclusive();
+    this.keepable = call.method().result() == ResultKind.VALUE;
+    this.release = release;
+  }
+
+  /** The rule for the release. A fence outlasts its holds while work that began under it runs. */
+  boolean isNeeded() {
+    return isInUse() || transaction != null || fence != null;
+  }
+
+  /** Whether the application's code has the lock, and not just a transaction. */
+  boolean isInUse() {
+    return calls > 0 || !holds.isEmpty();
+  }
+
+  boolean isOnlyKept() {
+    return transaction != null && !isInUse();
+  }
+
+  /** Whether a fence reports the lock's loss, with an exception of its own. */
+  boolean isFenced() {
+    return fence != null || fencedCalls > 0;
+  }
+
+  boolean hasFencedHold() {
+    return fence != null && taskHolds > 0;
+  }
+
+  /** Whether it has lost holds that end without an unlock. Fenced ones never do. */
+  boolean hasLostPlainHolds() {
+    return !holds.isEmpty() && !hasFencedHold() && !lease.isHeld();
+  }
+
+  long holdCount(boolean exclusiveHolds) {
+    long count = 0;
+    for (Map.Entry<LockNames, Long> hold : holds.entrySet()) {
+      count += hold.getKey().exclusive() == exclusiveHolds ? hold.getValue() : 0;
+    }
+    return count;
+  }
+
+  /** Ends a hold of these names if there is one, and otherwise the newest in their mode. */
+  void removeHold(LockNames names) {
+    LockNames found = names;
+    if (!holds.containsKey(names)) {
+      for (LockNames other : holds.keySet()) {
+        found = other.exclusive() == names.exclusive() ? other : found;
+      }
+    }
+    holds.computeIfPresent(found, (_, count) -> count > 1 ? count - 1 : null);
+    taskHolds = Math.max(0, taskHolds - 1);
+  }
+
+  /** Whether the end of the holds would discard changes of entities. */
+  boolean hasChanges() {
+    return entities.stream().anyMatch(LockedEntities::hasChanges);
+  }
+
+  /** A lease time limits the application's use of a lock, and not the wait for the commit. */
+  void extendIfOnlyKept(Duration time) {
+    if (isOnlyKept() && lease instanceof KeepableLease keepable) {
+      keepable.keepFor(time);
+    }
+  }
+}

@@ -1,0 +1,249 @@
+package dev.holdfast.spring.held;
+
+import dev.holdfast.Lease;
+import dev.holdfast.spring.Locked.OnLost;
+import dev.holdfast.spring.declaration.LockOptions;
+import dev.holdfast.spring.declaration.ResultKind;
+import dev.holdfast.spring.fence.CallScope;
+import dev.holdfast.spring.fence.FencedLease;
+import dev.holdfast.spring.fence.FencedMethod;
+import dev.holdfast.spring.fence.TransactionProtection;
+import dev.holdfast.spring.support.Lists;
+import dev.holdfast.spring.support.Steps;
+import dev.holdfast.spring.support.Work;
+import dev.holdfast.store.support.KeepableLease;
+import dev.holdfast.store.support.ManagedLease;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A running call's use of its locks. It enters them into the {@link ThreadLocks}, so that nested
+ * calls reenter them, hands them to the transaction, and runs the work under their protection.
+ * Confined to the calling thread.
+ */
+public final class LockScope implements AutoCloseable {
+  final ThreadLocks table = ThreadLocks.current();
+  final @Nullable LockScope outer = table.scope;
+  final LockedCall call;
+
+  /** Sorted by name. */
+  final List<HeldLock> locks;
+
+  private final Lease lease;
+  private final @Nullable CallRelease release;
+  private final boolean beginsProtection;
+  private final @Nullable InterruptOnLoss interrupt;
+
+  /** Those whose release would report a loss too late, or never. */
+  private final List<Lease> checkedAtReturn = new ArrayList<>(0);
+
+  /**
+   * Enters the locks.
+   *
+   * @param acquired null if the thread already holds all of the names
+   * @param release takes the lease when nothing needs it; null if the caller releases it
+   */
+  public LockScope(LockedCall call, @Nullable Lease acquired, @Nullable CallRelease release) {
+    this.call = call;
+    this.release = release;
+    List<Lease> members = call.members(acquired);
+    lease =
+        acquired != null && call.reentered().isEmpty()
+            ? acquired
+            : CombinedLease.of(call.name(), members);
+    interrupt = call.options().onLost() == OnLost.INTERRUPT ? new InterruptOnLoss() : null;
+    locks = new ArrayList<>(members.size());
+    boolean stale = false;
+    for (int i = 0; i < members.size(); i++) {
+      String name = call.names().get(i);
+      HeldLock lock = table.enter(call, name, members.get(i), release);
+      stale |= beginsProtection(lock);
+      use(lock, call.reentered().containsKey(name));
+      locks.add(lock);
+    }
+    // A publisher's method may run on any thread, whose persistence context is not the caller's.
+    ResultKind result = call.method().result();
+    beginsProtection = stale && (result == ResultKind.VALUE || result == ResultKind.STAGE);
+    table.scope = this;
+    table.bind();
+  }
+
+  /**
+   * Whether cached entities may be stale. Code that has left the lock to a transaction may not have
+   * reloaded them, and an earlier holder can commit until the token is recorded.
+   */
+  private boolean beginsProtection(HeldLock lock) {
+    return !lock.isInUse()
+        || (call.fenced() != null && !table.fence().covers(lock.lease, call.method().exclusive()));
+  }
+
+  private void use(HeldLock lock, boolean reentered) {
+    LockOptions options = call.options();
+    Duration time = options.lease().orElse(HeldLock.KEEP_MAX);
+    if (lock.lease instanceof KeepableLease keepable) {
+      if (options.hardLimit()) {
+        keepable.limitKeeping(reentered ? time : Duration.ZERO);
+      } else if (!reentered && !call.failsOnLoss() && !options.fenced()) {
+        // Its transaction commits without the lock, so the code may rely on the expiry.
+        keepable.limitKeeping(Duration.ZERO);
+      }
+    }
+    // Without the transaction, this call would have got a new lease with its own time.
+    lock.extendIfOnlyKept(time);
+    // A lease that an enclosing call uses is left to that call's own policy.
+    if (interrupt != null && lock.calls == 0) {
+      lock.lease.onLost(interrupt::onLost);
+    }
+    lock.calls++;
+    lock.fencedCalls += options.fenced() ? 1 : 0;
+  }
+
+  /** Hands the locks to the transaction if the call asks for that. Throws if a kept one is lost. */
+  public void keep() {
+    LockedTransaction transaction = call.keepsLocks() ? LockedTransaction.of(table) : null;
+    List<Lease> required = new ArrayList<>(0);
+    for (HeldLock lock : locks) {
+      if (transaction != null) {
+        transaction.keep(lock, call.failsOnLoss());
+      }
+      if (call.failsOnLoss() && lock.transaction != null && !lock.isFenced()) {
+        required.add(lock.lease);
+      } else if (call.failsOnLoss() && !lock.holds.isEmpty() && call.fenced() == null) {
+        checkedAtReturn.add(lock.lease);
+      }
+    }
+    checkedAtReturn.addAll(required);
+    required.forEach(CommitsUnderLock::requireHeld);
+  }
+
+  /** Returns the lease for the application, which may close it on any thread. */
+  public Lease exposeLease() {
+    for (HeldLock lock : locks) {
+      if (lock.lease instanceof ManagedLease managed) {
+        managed.markExposed();
+      }
+    }
+    return lease;
+  }
+
+  /** Runs a method or a template call. The arguments may be entities. */
+  public @Nullable Object run(@Nullable Object[] arguments, Work work) throws Throwable {
+    // The refresh reads from the database, so it needs the same fence as the work.
+    Work refreshed = beginsProtection ? () -> LockedEntities.around(this, arguments, work) : work;
+    FencedMethod fenced = call.fenced();
+    Object result =
+        fenced == null
+            ? refreshed.run()
+            : new CallScope(table.fence(), fenced)
+                .run(leases(), table.joinable(), call.keepsLocks(), refreshed);
+    checkedAtReturn.forEach(CommitsUnderLock::requireHeld);
+    return result;
+  }
+
+  /** Runs a partition's worker. Its transactions are fenced like those under a hold. */
+  public void runWorker(FencedLease.Worker worker) throws Exception {
+    if (fence().isEmpty()) {
+      worker.run();
+    } else {
+      Objects.requireNonNull(locks.get(0).fence).runWorker(worker);
+    }
+  }
+
+  /** Whether the thread's statements fail, because this or a nested lock was rejected. */
+  public boolean isRejected() {
+    return table.fence().isRejected();
+  }
+
+  /** Adds a hold of each lock, which lasts beyond this scope, until the unlock. */
+  void hold(LockNames names, Object lockObject, Runnable onAbandoned) {
+    var _ = fence();
+    LockedEntities entities = beginsProtection ? LockedEntities.ofHold(this, onAbandoned) : null;
+    Object task = Task.current();
+    LockSite site = null;
+    for (HeldLock lock : locks) {
+      lock.holds.merge(names, 1L, Long::sum);
+      if (lock.taskHolds++ == 0) {
+        lock.task = task;
+        lock.sites.clear();
+        lock.failedReentry = null;
+        table.heldByTasks.add(lock);
+      }
+      if (lock.fence != null && lock.taskHolds <= 64) {
+        site = site == null ? new LockSite(lockObject) : site;
+        lock.sites.add(site);
+      }
+      if (entities != null) {
+        entities.addTo(lock);
+      }
+      table.losses.markObserved(lock.id);
+    }
+  }
+
+  /** Fences the thread with those of a fenced call's locks that do not fence it yet. */
+  private List<HeldLock> fence() {
+    FencedMethod fenced = call.fenced();
+    if (fenced == null || fenced.isInTestTransaction()) {
+      return List.of();
+    }
+    List<HeldLock> added = new ArrayList<>(locks.size());
+    TransactionProtection open = table.joinable();
+    for (HeldLock lock : locks) {
+      if (lock.fence == null) {
+        FencedLease fence =
+            new FencedLease(table.fence(), fenced, lock.lease, lock.exclusive, open);
+        lock.fence = fence;
+        added.add(lock);
+        fence.prepare();
+      }
+    }
+    return added;
+  }
+
+  List<Lease> leases() {
+    return Lists.map(locks, it -> it.lease);
+  }
+
+  /** Leaves the locks, which releases those that nothing else needs. */
+  @Override
+  public void close() {
+    table.scope = outer;
+    if (interrupt != null) {
+      interrupt.end();
+    }
+    for (HeldLock lock : locks) {
+      lock.calls--;
+      lock.fencedCalls -= call.options().fenced() ? 1 : 0;
+    }
+    try (Steps steps = new Steps()) {
+      if (release != null) {
+        steps.run(() -> beforeLeaving(release));
+      }
+      steps.run(() -> table.leave(locks));
+    }
+  }
+
+  /** A transaction that keeps one of the locks that the call has acquired keeps all of them. */
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
+  private void beforeLeaving(CallRelease own) {
+    LockedTransaction owner = null;
+    boolean needed = false;
+    for (HeldLock lock : locks) {
+      if (lock.release == own) {
+        needed |= lock.isNeeded();
+        owner = lock.transaction == null ? owner : lock.transaction.orIfOuter(owner);
+      }
+    }
+    if (owner != null && !call.keepsLocks()) {
+      for (HeldLock lock : locks) {
+        if (lock.release == own) {
+          owner.keep(lock, call.failsOnLoss() && call.fenced() == null);
+        }
+      }
+    } else if (!needed) {
+      own.checkEarlyRelease();
+    }
+  }
+}

@@ -1,0 +1,158 @@
+package dev.holdfast.spring.held;
+
+import dev.holdfast.LockLostException;
+import dev.holdfast.spring.support.Steps;
+import dev.holdfast.spring.support.ThreadTransaction;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Ends the holds that no unlock will end. Code may let a lease time run out, or skip the unlock
+ * after a loss, and the hold would then burden a pooled thread. Confined to the table's thread.
+ */
+record LostHolds(ThreadLocks table) {
+  private static final Logger LOGGER = System.getLogger(LostHolds.class.getName());
+
+  /** A thread with more locks than this evicts lost ones. */
+  private static final int EVICTION_THRESHOLD = 64;
+
+  /**
+   * Ends the holds of a lost lock, so that the caller acquires it again instead of reentering it.
+   *
+   * @throws LockLostException once, unless the lease time has run out and no change is discarded. A
+   *     fenced call or hold keeps failing: with a new token, it could store what was read before
+   */
+  void beforeReentry(LockId id, boolean fenced) {
+    HeldLock lock = table.locks.get(id);
+    if (lock != null) {
+      requireFenceHeld(lock);
+    }
+    if (lock != null && lock.hasLostPlainHolds()) {
+      boolean expected = isExpected(lock) && !lock.hasChanges();
+      if (expected) {
+        lock.entities.forEach(LockedEntities::stopWatching);
+      }
+      endOnUse(lock);
+      if (!expected && !fenced) {
+        throw RecentLosses.failureOfUnlock(lock);
+      }
+    }
+    if (fenced && (lock == null || lock.holds.isEmpty())) {
+      table.losses.checkFencedCall(id);
+    }
+  }
+
+  /** Throws if the oldest fenced hold is lost, so that a thread that never unlocks adds no more. */
+  void beforeFencedLock() {
+    for (HeldLock lock : table.heldByTasks) {
+      if (lock.fence != null) {
+        requireFenceHeld(lock);
+        return;
+      }
+    }
+  }
+
+  private static void requireFenceHeld(HeldLock lock) {
+    if (lock.hasFencedHold() && !lock.lease.isHeld()) {
+      throw RecentLosses.failureOfFence(lock);
+    }
+  }
+
+  /** The lock may be that of an earlier task, which never meant to unlock. */
+  private static boolean isExpected(HeldLock lock) {
+    return lock.taskHolds == 0 || CommitsUnderLock.hasLeaseTimeEnded(lock.lease);
+  }
+
+  /** Ends the unfenced holds of the lost locks. The thread may then skip its unlock. */
+  void observe(LockNames names) {
+    for (String name : names.names()) {
+      HeldLock lock = table.locks.get(names.id(name));
+      if (lock != null && lock.hasLostPlainHolds()) {
+        endOnUse(lock);
+      }
+      table.losses.markObserved(names.id(name));
+    }
+  }
+
+  /** Also prevents the commit, as the unlock would have. */
+  void endOnUse(HeldLock lock) {
+    if (ThreadTransaction.isOpen() && !isExpected(lock) && lock.fence == null) {
+      LockedTransaction.of(table).requireAtCommit(lock);
+    }
+    end(lock);
+  }
+
+  /** Ends the lock's holds, and those of other locks that were taken together with them. */
+  private void end(HeldLock lost) {
+    Set<HeldLock> affected = new LinkedHashSet<>();
+    for (LockNames names : List.copyOf(lost.holds.keySet())) {
+      for (String name : names.names()) {
+        HeldLock member = table.locks.get(names.id(name));
+        Long count = member == null ? null : member.holds.remove(names);
+        if (member != null && count != null) {
+          table.losses.add(member, lost, /* observed= */ member.taskHolds == 0);
+          member.taskHolds = Math.max(0, member.taskHolds - count);
+          affected.add(member);
+        }
+      }
+    }
+    try {
+      afterUnlock(List.copyOf(affected));
+    } catch (RuntimeException failure) {
+      LOGGER.log(Level.DEBUG, "A release after a loss has failed", failure);
+    }
+  }
+
+  /** Called when holds of these locks have ended. Throws if that discards an unsaved change. */
+  void afterUnlock(List<HeldLock> unlocked) {
+    try (Steps steps = new Steps()) {
+      for (HeldLock lock : unlocked) {
+        if (lock.taskHolds == 0) {
+          table.heldByTasks.remove(lock);
+        }
+        for (LockedEntities entities : lock.entities) {
+          steps.run(() -> entities.afterUnlock(lock));
+        }
+        if (lock.holds.isEmpty()) {
+          lock.entities.clear();
+        }
+      }
+      steps.run(() -> table.leave(unlocked));
+    }
+  }
+
+  /** Checks two locks for each new hold, so that lost holds cannot accumulate. */
+  void evict() {
+    for (int i = 0; i < 2 && table.locks.size() > EVICTION_THRESHOLD; i++) {
+      HeldLock oldest = table.locks.firstEntry().getValue();
+      table.locks.putLast(oldest.id, oldest);
+      if (oldest.hasLostPlainHolds()
+          && oldest.lease.lossReason().isPresent()
+          && !oldest.hasChanges()) {
+        oldest.entities.forEach(LockedEntities::stopWatching);
+        end(oldest);
+      }
+    }
+  }
+
+  /** The task's code has ended. A lock that is still valid stays held, but without its fence. */
+  @SuppressWarnings("ReferenceEquality") // A request has no other identity.
+  void endTask(Object task) {
+    List<HeldLock> abandoned =
+        table.heldByTasks.stream().filter(it -> it.task == task && it.fence != null).toList();
+    for (HeldLock lock : abandoned) {
+      lock.taskHolds = 0;
+      lock.task = null;
+      table.heldByTasks.remove(lock);
+    }
+    try {
+      table.settle(abandoned, Runnable::run);
+    } catch (RuntimeException failure) {
+      // An exception would skip the request's other destruction callbacks.
+      LOGGER.log(Level.WARNING, "A request has ended without unlocking a fenced lock", failure);
+    }
+  }
+}

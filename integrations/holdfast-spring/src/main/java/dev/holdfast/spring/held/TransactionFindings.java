@@ -1,0 +1,52 @@
+package dev.holdfast.spring.held;
+
+import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.report.Reporter.Finding;
+import dev.holdfast.spring.support.ThreadTransaction;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the releases in one transaction, to report them if it commits. A release never throws
+ * the failure itself, which could keep its caller from releasing another lock. Confined to the
+ * transaction's thread.
+ */
+final class TransactionFindings {
+  final Reporter reporter;
+  private final Set<Finding> findings = new LinkedHashSet<>();
+  private String name = "";
+  private @Nullable Long resumedNanos;
+
+  TransactionFindings(Reporter reporter) {
+    this.reporter = reporter;
+  }
+
+  /** Work that suspends the transaction under the lock, as REQUIRES_NEW does, commits by itself. */
+  static void onRelease(Reporter reporter, long acquiredNanos, Finding finding) {
+    LockedTransaction transaction = LockedTransaction.of(ThreadLocks.current());
+    TransactionFindings all = transaction.findings(reporter);
+    if (transaction.mayStillCommit()
+        && (all.resumedNanos == null || all.resumedNanos - acquiredNanos <= 0)) {
+      all.add(finding);
+    }
+  }
+
+  void add(Finding finding) {
+    if (name.isEmpty()) {
+      name = ThreadTransaction.name();
+    }
+    findings.add(finding);
+  }
+
+  void onResume() {
+    resumedNanos = System.nanoTime();
+  }
+
+  /** After the commit, this also logs the releases in other callbacks that ran before it. */
+  void report(boolean committed) {
+    if (!findings.isEmpty()) {
+      reporter.reportAtCommit(name, findings, committed);
+    }
+  }
+}
