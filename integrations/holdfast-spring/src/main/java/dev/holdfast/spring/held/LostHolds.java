@@ -99,10 +99,17 @@ record LostHolds(ThreadLocks table) {
         }
       }
     }
+    quietly(List.copyOf(affected));
+  }
+
+  /** No code awaits the outcome, and an exception would skip a request's other callbacks. */
+  private void quietly(List<HeldLock> ended) {
     try {
-      afterUnlock(List.copyOf(affected));
+      afterUnlock(ended);
+    } catch (LockLostException lost) {
+      LOGGER.log(Level.DEBUG, "A release after a loss has failed", lost);
     } catch (RuntimeException failure) {
-      LOGGER.log(Level.DEBUG, "A release after a loss has failed", failure);
+      LOGGER.log(Level.WARNING, "A hold has ended without its unlock", failure);
     }
   }
 
@@ -111,6 +118,7 @@ record LostHolds(ThreadLocks table) {
     try (Steps steps = new Steps()) {
       for (HeldLock lock : unlocked) {
         if (lock.taskHolds == 0) {
+          lock.task = null;
           table.heldByTasks.remove(lock);
         }
         for (LockedEntities entities : lock.entities) {
@@ -138,21 +146,16 @@ record LostHolds(ThreadLocks table) {
     }
   }
 
-  /** The task's code has ended. A lock that is still valid stays held, but without its fence. */
-  @SuppressWarnings("ReferenceEquality") // A request has no other identity.
+  /** Ends a task's lost holds. A lock that is still valid stays held, but without its fence. */
+  @SuppressWarnings("ReferenceEquality") // A task has no other identity.
   void endTask(Object task) {
-    List<HeldLock> abandoned =
-        table.heldByTasks.stream().filter(it -> it.task == task && it.fence != null).toList();
-    for (HeldLock lock : abandoned) {
+    table.losses.markAllObserved(task);
+    for (HeldLock lock : table.heldByTasks.stream().filter(it -> it.task == task).toList()) {
       lock.taskHolds = 0;
-      lock.task = null;
-      table.heldByTasks.remove(lock);
-    }
-    try {
-      table.settle(abandoned, Runnable::run);
-    } catch (RuntimeException failure) {
-      // An exception would skip the request's other destruction callbacks.
-      LOGGER.log(Level.WARNING, "A request has ended without unlocking a fenced lock", failure);
+      if (CommitsUnderLock.isKnownLost(lock.lease)) {
+        end(lock);
+      }
+      quietly(List.of(lock));
     }
   }
 }

@@ -20,22 +20,32 @@ final class RecentLosses {
       ". Its fenced calls fail until it unlocks. If the lock is from an earlier task, that code lacks"
           + " an unlock() in a finally block";
 
-  /** {@code observed} tells whether the thread has locked or queried the lock since. */
-  private record Loss(LockId lost, Lease lease, boolean observed) {}
+  /**
+   * It is observed once the thread has locked or queried the lock, or the hold's task has ended.
+   */
+  private record Loss(LockId lost, Lease lease, @Nullable Object task, boolean observed) {
+    Loss asObserved() {
+      return new Loss(lost, lease, null, true);
+    }
+  }
 
   /** Oldest first. */
   private final SequencedMap<LockId, Loss> losses = new LinkedHashMap<>();
 
   /** Records that the loss of a lock has ended a hold, which may be that of another one. */
   void add(HeldLock ended, HeldLock lost, boolean observed) {
-    losses.putLast(ended.id, new Loss(lost.id, lost.lease, observed));
+    losses.putLast(ended.id, new Loss(lost.id, lost.lease, observed ? null : ended.task, observed));
     if (losses.size() > MAX) {
       losses.pollFirstEntry();
     }
   }
 
   void markObserved(LockId id) {
-    losses.computeIfPresent(id, (_, loss) -> new Loss(loss.lost, loss.lease, true));
+    losses.computeIfPresent(id, (_, loss) -> loss.asObserved());
+  }
+
+  void markAllObserved(Object task) {
+    losses.replaceAll((_, loss) -> task.equals(loss.task) ? loss.asObserved() : loss);
   }
 
   void forget(LockId id) {

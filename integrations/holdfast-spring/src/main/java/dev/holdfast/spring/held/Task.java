@@ -3,18 +3,34 @@ package dev.holdfast.spring.held;
 import dev.holdfast.spring.support.WebRequests;
 import org.jspecify.annotations.Nullable;
 
-/** Identifies the unit of work that a thread is running. */
-final class Task {
+/**
+ * A unit of work that Spring runs on a pooled thread, such as a request or a scheduled job. Its end
+ * shows that the code which took the remaining holds is gone. Confined to that thread.
+ */
+public final class Task implements AutoCloseable {
+  private static final ThreadLocal<@Nullable Task> CURRENT = new ThreadLocal<>();
+
+  private final @Nullable Task outer = CURRENT.get();
+
   private Task() {}
 
-  /** The thread's web request, if any. Its end ends the fences of its holds. */
+  public static Task begin() {
+    Task task = new Task();
+    CURRENT.set(task);
+    return task;
+  }
+
+  /** Identifies the thread's task or web request; null if it runs neither. */
   static @Nullable Object current() {
-    Object request = WebRequests.current();
-    if (request != null) {
-      // Tasks on other threads may share the request. Their holds are not this thread's.
-      WebRequests.atEnd(request, Task.class.getName(), () -> end(request));
-    }
-    return request;
+    Task task = CURRENT.get();
+    // Tasks on other threads may share a request. Their holds are not in this thread's table.
+    return task != null ? task : WebRequests.atEnd(Task.class.getName(), Task::end);
+  }
+
+  @Override
+  public void close() {
+    CURRENT.set(outer);
+    end(this);
   }
 
   private static void end(Object task) {

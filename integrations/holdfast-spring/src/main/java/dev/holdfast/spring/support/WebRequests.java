@@ -1,5 +1,6 @@
 package dev.holdfast.spring.support;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.context.request.RequestAttributes;
 import org.springframework.web.context.request.RequestContextHolder;
@@ -11,17 +12,19 @@ public final class WebRequests {
 
   private WebRequests() {}
 
-  /** Identifies the request; null if there is none. */
-  public static @Nullable Object current() {
-    return SPRING_WEB_PRESENT ? RequestContextHolder.getRequestAttributes() : null;
-  }
-
   /**
-   * Runs the action when Spring ends the request, on the thread that ends it. It replaces the
-   * request's earlier action of that name.
+   * Passes the request to the action when Spring ends it, on the thread that ends it. This replaces
+   * the request's earlier action of that name.
+   *
+   * @return the request; null if there is none
    */
-  public static void atEnd(Object request, String name, Runnable action) {
-    ((RequestAttributes) request)
-        .registerDestructionCallback(name, action, RequestAttributes.SCOPE_REQUEST);
+  public static @Nullable Object atEnd(String name, Consumer<Object> action) {
+    RequestAttributes request =
+        SPRING_WEB_PRESENT ? RequestContextHolder.getRequestAttributes() : null;
+    if (request != null) {
+      request.registerDestructionCallback(
+          name, () -> action.accept(request), RequestAttributes.SCOPE_REQUEST);
+    }
+    return request;
   }
 }
