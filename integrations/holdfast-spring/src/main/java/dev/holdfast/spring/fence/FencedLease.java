@@ -144,6 +144,12 @@ public final class FencedLease {
     }
   }
 
+  /** Fences the thread again after the {@link #end}, for code that cannot unlock. */
+  public void resume() {
+    subject = Subject.METHOD;
+    thread.add(this, method.setup());
+  }
+
   /** Fails every statement until the end. */
   RuntimeException refuse(String reason) {
     return call.rejectAsUnfenceable(reason, null);

@@ -74,6 +74,12 @@ public final class TransactionProtection {
     return open && call != null && call.covers(lease);
   }
 
+  /** Whether the commit checks this lease. */
+  public boolean covers(Lease lease) {
+    MethodCall call = lastJoinedOr(pin.call());
+    return call != null && call.covers(lease);
+  }
+
   void rollBack() {
     if (begun != null && !begun.status.isCompleted()) {
       begun.manager.transactionManager.rollback(begun.status);
@@ -160,7 +166,7 @@ public final class TransactionProtection {
     }
     // A lock that is newer than the suspension cannot join this transaction, nor refresh it.
     for (FencedLease fenced : thread.leases) {
-      if (open && !hasBegunUnder(fenced.lease) && findJoined(fenced.lease, false) == null) {
+      if (open && !covers(fenced.lease)) {
         refusal = fenced.refuse(SUSPENDED_MESSAGE);
       }
     }
@@ -210,7 +216,6 @@ public final class TransactionProtection {
     }
   }
 
-  /** The completion callbacks must not be fenced by a lock that is about to be released. */
   public void end() {
     if (open) {
       open = false;

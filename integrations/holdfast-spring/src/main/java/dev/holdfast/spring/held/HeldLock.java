@@ -51,16 +51,19 @@ final class HeldLock {
   /** What must end with the last hold. */
   final List<LockedEntities> entities = new ArrayList<>(0);
 
-  /** Where the first holds were taken, oldest first. */
-  final List<LockSite> sites = new ArrayList<>(0);
+  /** The objects that took the task's first hold, and whose reentry has last failed, if any has. */
+  @Nullable Object firstLock;
 
-  @Nullable LockSite failedReentry;
+  @Nullable Object failedLock;
 
   /** The outermost transaction that keeps the lock. */
   @Nullable LockedTransaction transaction;
 
   /** Protects the thread's work from the first fenced hold until no code uses the lock. */
   @Nullable FencedLease fence;
+
+  /** The last one that has ended. It also protects the callbacks of the transaction's commit. */
+  @Nullable FencedLease endedFence;
 
   HeldLock(LockedCall call, String name, Lease lease, @Nullable CallRelease release) {
     this.id = call.lockId(name);
@@ -116,6 +119,19 @@ final class HeldLock {
     }
     holds.computeIfPresent(found, (_, count) -> count > 1 ? count - 1 : null);
     taskHolds = Math.max(0, taskHolds - 1);
+  }
+
+  /**
+   * Whether an unlock through this object must leave the last fenced hold alone. Code that locks
+   * inside its {@code try} block also unlocks after a failed reentry. If the object does not show
+   * whose unlock this is, the end of the task ends the hold.
+   */
+  @SuppressWarnings("ReferenceEquality") // The locks of one name are equal.
+  boolean ignoresUnlock(Object lock) {
+    if (failedLock == null || fence == null || taskHolds != 1) {
+      return false;
+    }
+    return (lock == firstLock) == (lock == failedLock) ? task != null : lock == failedLock;
   }
 
   /** Whether the end of the holds would discard changes of entities. */

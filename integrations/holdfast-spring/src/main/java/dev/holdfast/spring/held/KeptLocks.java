@@ -2,6 +2,7 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
+import dev.holdfast.spring.fence.TransactionProtection;
 import dev.holdfast.store.support.LeaseTimes;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -81,6 +82,20 @@ final class KeptLocks {
   /** The commit's callbacks run before the release, but may wait for a lock's next holder. */
   void afterCommit() {
     owned().forEach(it -> it.extendIfOnlyKept(Duration.ZERO));
+  }
+
+  /** Fences the after-commit callbacks with the unlocked locks that have fenced the transaction. */
+  void resumeFences(TransactionProtection protection) {
+    for (HeldLock lock : owned()) {
+      if (lock.fence == null && lock.endedFence != null && protection.covers(lock.lease)) {
+        lock.fence = lock.endedFence;
+        lock.fence.resume();
+      }
+    }
+  }
+
+  void endFences() {
+    table.settle(owned(), Runnable::run);
   }
 
   @SuppressWarnings("ReferenceEquality") // Compares identities.

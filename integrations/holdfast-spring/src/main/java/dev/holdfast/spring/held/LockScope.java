@@ -10,6 +10,7 @@ import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.TransactionProtection;
 import dev.holdfast.spring.support.Lists;
 import dev.holdfast.spring.support.Steps;
+import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.spring.support.Work;
 import dev.holdfast.store.support.KeepableLease;
 import dev.holdfast.store.support.ManagedLease;
@@ -134,11 +135,16 @@ public final class LockScope implements AutoCloseable {
     // The refresh reads from the database, so it needs the same fence as the work.
     Work refreshed = beginsProtection ? () -> LockedEntities.around(this, arguments, work) : work;
     FencedMethod fenced = call.fenced();
+    TransactionProtection open = fenced == null ? null : table.joinable();
+    if (fenced != null && open == null && beginsProtection && ThreadTransaction.isOpen()) {
+      // A commit callback is fenced already, but JPA would still drop the changes.
+      fenced.checkCallersTransaction(null, call.keepsLocks());
+    }
     Object result =
         fenced == null
             ? refreshed.run()
             : new CallScope(table.fence(), fenced)
-                .run(leases(), table.joinable(), call.keepsLocks(), refreshed);
+                .run(leases(), open, call.keepsLocks(), refreshed);
     checkedAtReturn.forEach(CommitsUnderLock::requireHeld);
     return result;
   }
@@ -162,18 +168,14 @@ public final class LockScope implements AutoCloseable {
     var _ = fence();
     LockedEntities entities = beginsProtection ? LockedEntities.ofHold(this, onAbandoned) : null;
     Object task = Task.current();
-    LockSite site = null;
+
     for (HeldLock lock : locks) {
       lock.holds.merge(names, 1L, Long::sum);
       if (lock.taskHolds++ == 0) {
         lock.task = task;
-        lock.sites.clear();
-        lock.failedReentry = null;
+        lock.firstLock = lockObject;
+        lock.failedLock = null;
         table.heldByTasks.add(lock);
-      }
-      if (lock.fence != null && lock.taskHolds <= 64) {
-        site = site == null ? new LockSite(lockObject) : site;
-        lock.sites.add(site);
       }
       if (entities != null) {
         entities.addTo(lock);

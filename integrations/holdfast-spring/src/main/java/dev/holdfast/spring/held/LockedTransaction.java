@@ -6,6 +6,7 @@ import dev.holdfast.spring.fence.TransactionProtection;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
@@ -286,6 +287,9 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
     }
     if (protection != null) {
       protection.end();
+      if (kept != null) {
+        kept.resumeFences(protection);
+      }
     }
   }
 
@@ -298,7 +302,9 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
     phase = Phase.COMPLETED;
     try {
       if (protection != null) {
+        // The later callbacks must not be fenced by a lock that is about to be released.
         protection.end();
+        Optional.ofNullable(kept).ifPresent(KeptLocks::endFences);
       }
     } finally {
       if (status == null) {

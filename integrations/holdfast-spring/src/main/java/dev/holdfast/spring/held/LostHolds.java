@@ -152,7 +152,8 @@ record LostHolds(ThreadLocks table) {
     table.losses.markAllObserved(task);
     for (HeldLock lock : table.heldByTasks.stream().filter(it -> it.task == task).toList()) {
       lock.taskHolds = 0;
-      if (CommitsUnderLock.isKnownLost(lock.lease)) {
+      // After a failed reentry, the hold may have outlasted its unlock.
+      if (lock.failedLock != null || CommitsUnderLock.isKnownLost(lock.lease)) {
         end(lock);
       }
       quietly(List.of(lock));

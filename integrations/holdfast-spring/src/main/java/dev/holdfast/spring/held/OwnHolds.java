@@ -122,18 +122,8 @@ public final class OwnHolds {
 
   /** Called if an acquisition has failed because of a loss. */
   public void onFailedReentry() {
-    LockSite site = new LockSite(lockObject);
-    held().stream().filter(HeldLock::hasFencedHold).forEach(it -> it.failedReentry = site);
-  }
 
-  /** Code that locks inside its {@code try} block runs its {@code finally} block all the same. */
-  private boolean belongsToFailedReentry(HeldLock lock) {
-    LockSite failed = lock.failedReentry;
-    if (failed == null || !lock.hasFencedHold()) {
-      return false;
-    }
-    LockSite caller = new LockSite(lockObject);
-    return lock.sites.stream().limit(lock.taskHolds).allMatch(it -> caller.isCloserTo(failed, it));
+    held().stream().filter(HeldLock::hasFencedHold).forEach(it -> it.failedLock = lockObject);
   }
 
   public void unlock() {
@@ -141,7 +131,7 @@ public final class OwnHolds {
     if (!isComplete(held)) {
       throw failureOfUnlock(held);
     }
-    if (any(held, this::belongsToFailedReentry)) {
+    if (any(held, it -> it.ignoresUnlock(lockObject))) {
       throw RecentLosses.failureOfFence(held.get(0));
     }
     endHold(held);
@@ -204,7 +194,7 @@ public final class OwnHolds {
   /** A false result counts as the unlock of a fenced hold, which the code now skips. */
   public boolean isHeld() {
     List<HeldLock> held = held();
-    if (any(held, this::belongsToFailedReentry)) {
+    if (any(held, it -> it.ignoresUnlock(lockObject))) {
       return false;
     }
     if (isComplete(held) && any(held, it -> it.hasFencedHold() && !it.lease.isHeld())) {

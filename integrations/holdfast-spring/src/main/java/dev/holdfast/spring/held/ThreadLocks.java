@@ -183,6 +183,7 @@ public final class ThreadLocks {
             && lock.calls + lock.taskHolds == 0
             && ended.tryEnd(() -> settle(List.of(lock), reporting))) {
           lock.fence = null;
+          lock.endedFence = ended;
           steps.run(ended::end);
         }
       }

@@ -108,18 +108,6 @@ public record Caller(Class<?> type, String method) {
     return find(owner::equals).isPresent();
   }
 
-  /** Compares two stacks from the start of the thread, up to a method or line that differs. */
-  public static int sharedFrames(Throwable first, Throwable second) {
-    StackTraceElement[] one = first.getStackTrace();
-    StackTraceElement[] other = second.getStackTrace();
-    int shared = 0;
-    while (shared < Math.min(one.length, other.length)
-        && one[one.length - 1 - shared].equals(other[other.length - 1 - shared])) {
-      shared++;
-    }
-    return shared;
-  }
-
   /** Whether a thread has called {@code System.exit}. */
   public static boolean isExiting(Thread thread) {
     return Stream.of(thread.getStackTrace())

@@ -238,6 +238,26 @@ abstract class FencedLockContract extends FencedLockFixture {
   }
 
   @Test
+  void commitCallback_isFenced_afterTheUnlock() {
+    Runnable late = afterCommit(steps(losing("a"), transaction(deposit)));
+    Runnable timely = afterCommit(transaction(deposit));
+
+    assertStores(1, failing(PartialCommitException.class, transaction(under("a", deposit), late)));
+    assertStores(
+        1,
+        locking("a"),
+        failing(PartialCommitException.class, transaction(deposit, unlocking("a"), late)));
+    assertStores(3, transaction(under("a", deposit), under("b"), timely, timely));
+  }
+
+  @Test
+  void fencedCall_inAFencedCommitCallback_doesNotJoinTheCompletedTransaction() {
+    Runnable call = () -> lock("a").fenced().run(LockFixture::mustNotRun);
+
+    failing(LockedDeclarationException.class, transaction(under("a"), afterCommit(call))).run();
+  }
+
+  @Test
   void lockInACommitCallback_fencesItsOwnTransaction() {
     assertStores(2, transaction(deposit, afterCommit(under("a", transaction(deposit)))));
     assertRolledBack(transaction(afterCommit(under("a", transaction(deposit, overtaking("a"))))));

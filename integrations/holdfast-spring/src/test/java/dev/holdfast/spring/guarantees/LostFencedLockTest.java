@@ -35,12 +35,53 @@ class LostFencedLockTest extends FencedLockFixture {
     };
   }
 
-  private void lockThroughADeeperHelper() {
+  private void lockAndUnlockThroughNewObjects() {
     try {
-      steps(steps(locking("a"))).run();
+      fenced("a").lock();
     } finally {
       get("a").unlock();
     }
+  }
+
+  @Test
+  void failedReentry_whoseUnlockIsAmbiguous_leavesTheTaskFenced() {
+    HoldfastLock shared = fenced("a");
+    Runnable sameObject = failing(LockLostException.class, lockingInsideTry(shared));
+    Runnable newObjects = failing(LockLostException.class, this::lockAndUnlockThroughNewObjects);
+
+    for (Runnable reentry : List.of(sameObject, newObjects)) {
+      assertStores(0, () -> request(under(shared, losing("a"), reentry, reentry, rejected)));
+      assertStores(1, () -> request(under(shared, transaction(this::deposit))));
+    }
+  }
+
+  @Test
+  void failedReentry_beforeItsTry_leavesAThreadWithoutTasksUsable() {
+    steps(locking("a"), losing("a"), failing(LockLostException.class, locking("a"))).run();
+
+    assertThat(get("a").isHeldByCurrentThread()).isFalse();
+    assertStores(1, transaction(this::deposit));
+  }
+
+  @Test
+  void validHold_whoseUnlockWasAmbiguous_isReleasedWithItsTask() {
+    HoldfastLock shared = fenced("b");
+    Runnable reentry = failing(LockLostException.class, lockingInsideTry(shared));
+
+    request(under("a", under(shared, losing("a"), reentry)));
+
+    free("b").run();
+  }
+
+  @Test
+  void innerFencedHold_fencesTheRestOfTheOuterOne() {
+    assertStores(0, under(get("a"), under("a", this::read), losing("a"), rejected));
+    assertStores(1, under(get("a"), under("a"), transaction(this::deposit)));
+    assertStores(
+        0,
+        failing(
+            RuntimeException.class,
+            () -> lock("a").run(steps(under("a"), losing("a"), transaction(this::deposit)))));
   }
 
   /** As with an aspect's {@code @After} advice, whose stack is nearer to the work than the lock. */
@@ -99,7 +140,6 @@ class LostFencedLockTest extends FencedLockFixture {
             under("a", LockFixture::mustNotRun),
             lockingInsideTry(fenced("a")),
             lockingInsideTry(get("a")),
-            this::lockThroughADeeperHelper,
             under("b", LockFixture::mustNotRun),
             () -> lock("a").run(LockFixture::mustNotRun),
             () -> lock("a").fenced().run(LockFixture::mustNotRun));
