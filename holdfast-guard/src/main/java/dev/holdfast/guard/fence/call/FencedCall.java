@@ -307,7 +307,7 @@ public abstract class FencedCall extends Claim {
   }
 
   /** Why this call was rejected, if it was. */
-  protected final @Nullable RuntimeException rejection() {
+  public final @Nullable RuntimeException rejection() {
     return rejection;
   }
 
@@ -355,6 +355,9 @@ public abstract class FencedCall extends Claim {
 
   /** Records the tokens elsewhere, before a read through the transaction of the call's caller. */
   protected abstract void recordBeside(TrackedConnection callers) throws SQLException;
+
+  /** Throws if the call must not use the connection's transaction. */
+  protected void beforeStatement(TrackedConnection connection) throws SQLException {}
 
   /** Called if a commit of writes has thrown. It has been counted in {@link #outcome}. */
   protected void commitFailed(Exception failure) {}

@@ -41,6 +41,7 @@ public final class StatementAdmission {
       transaction().checks.beforeSchemaSwitch();
     } else if (call != null && !next.isSetting()) {
       call.requireActiveLeases();
+      call.beforeStatement(connection);
     }
     if (connection.target.getAutoCommit()) {
       connection.loan.sendPostponed();

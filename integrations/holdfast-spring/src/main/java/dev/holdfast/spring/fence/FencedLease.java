@@ -2,7 +2,10 @@ package dev.holdfast.spring.fence;
 
 import dev.holdfast.Lease;
 import dev.holdfast.spring.fence.MethodCall.Subject;
+import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.support.Steps;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +32,8 @@ public final class FencedLease {
   /** The open transaction that the call has joined, if any. */
   private @Nullable TransactionProtection joined;
 
+  private Runnable undoJoin = () -> {};
+  private final List<Exclusion> exclusions = new ArrayList<>(0);
   private Subject subject = Subject.HOLD;
 
   /**
@@ -56,17 +61,48 @@ public final class FencedLease {
       call = Objects.requireNonNull((MethodCall) outer.callChain.find(lease, exclusive));
     } else if (open == null) {
       call = newCall(outer);
+    } else if (open.reasonNotToJoin(method) instanceof String reason) {
+      call = newCall(outer);
+      exclude(open, reason);
     } else {
-      open.requireJoinable(method);
       call = newCall(open.lastJoinedOr(outer));
-      var _ = open.join(call);
+      undoJoin = open.join(call);
       joined = open;
     }
     thread.add(this, method.setup());
   }
 
   public void prepare() {
+    call.throwIfRejected();
     call.prepareManagers();
+  }
+
+  /** Leaves the caller's transaction as it was before the lock. No work may have run since. */
+  public void withdraw() {
+    undoJoin.run();
+    joined = null;
+  }
+
+  void exclude(TransactionProtection transaction, String reason) {
+    if (exclusions.stream().noneMatch(it -> it.transaction().equals(transaction))) {
+      var exclusion =
+          new Exclusion(this, transaction, reason, PersistenceContexts.watchTransaction());
+      exclusions.add(exclusion);
+      thread.exclusions.add(exclusion);
+      transaction.exclusions.add(exclusion);
+      // This finds a provider whose changes Holdfast cannot see.
+      var _ = exclusion.checkEntities();
+    }
+  }
+
+  /** Whether the lock could not join a transaction, whose entities it must leave alone. */
+  public boolean excludesCaller() {
+    return !exclusions.isEmpty();
+  }
+
+  /** Why the thread's statements fail because of this lease, if they do. */
+  public @Nullable RuntimeException rejection() {
+    return call.rejection();
   }
 
   private MethodCall newCall(@Nullable MethodCall outer) {
@@ -132,6 +168,12 @@ public final class FencedLease {
   /** Ends what the call has left open outside Spring's transactions. */
   public void end() {
     try (Steps steps = new Steps()) {
+      for (Exclusion exclusion : exclusions) {
+        thread.exclusions.remove(exclusion);
+        exclusion.transaction().exclusions.remove(exclusion);
+        steps.run(exclusion::end);
+      }
+      exclusions.clear();
       steps.run(() -> thread.remove(this));
       call.markReturned();
       boolean held = lease.isHeld();

@@ -108,6 +108,19 @@ final class MethodCall extends FencedCall {
   }
 
   @Override
+  protected void beforeStatement(TrackedConnection connection) throws SQLException {
+    for (Exclusion exclusion : thread.exclusions) {
+      exclusion.beforeStatement(connection);
+    }
+  }
+
+  @Override
+  public RuntimeException reject(RuntimeException cause) {
+    thread.markFailed();
+    return super.reject(cause);
+  }
+
+  @Override
   protected boolean manages(TrackedConnection connection) throws SQLException {
     if (ThreadTransaction.isOpen()) {
       for (TransactionProtection open : thread.transactions) {

@@ -65,6 +65,8 @@ public final class ThreadFence implements Supplier<@Nullable FencedCall> {
   /** The open transactions that have begun under a call or that one has joined, innermost first. */
   final Deque<TransactionProtection> transactions = new ArrayDeque<>(2);
 
+  final Set<Exclusion> exclusions = new LinkedHashSet<>(0);
+
   /** What a transaction that is beginning has unbound. */
   final Map<TransactionExecution, BoundConnection> displaced = new HashMap<>(0);
 
@@ -72,6 +74,9 @@ public final class ThreadFence implements Supplier<@Nullable FencedCall> {
   private Fencing.@Nullable Setup setup;
   private @Nullable MethodCall last;
   private boolean outdated;
+
+  /** Whether the code under the leases has got an exception because of a lock. */
+  private boolean failed;
 
   /** The last call of the chain; null if the thread is not fenced. */
   @Override
@@ -122,10 +127,19 @@ public final class ThreadFence implements Supplier<@Nullable FencedCall> {
 
   void remove(FencedLease lease) {
     leases.remove(lease);
+    failed &= !leases.isEmpty();
     onChange();
     while (leases.isEmpty() && !unbinding.isEmpty()) {
       unbinding.pop().run();
     }
+  }
+
+  public void markFailed() {
+    failed = !leases.isEmpty();
+  }
+
+  public boolean hasFailed() {
+    return failed;
   }
 
   /** Whether the thread's statements already check this lease's token. */

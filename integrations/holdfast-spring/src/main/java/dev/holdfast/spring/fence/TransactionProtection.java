@@ -2,12 +2,17 @@ package dev.holdfast.spring.fence;
 
 import dev.holdfast.Lease;
 import dev.holdfast.guard.fence.call.FencedTransaction;
+import dev.holdfast.guard.fence.call.TrackedConnection;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 
@@ -25,7 +30,7 @@ public final class TransactionProtection {
   /** A transaction that a listener has seen begin under a call. */
   record Begun(FencedManager manager, DefaultTransactionStatus status, MethodCall call) {}
 
-  private record Bound(FencedManager manager, FencedConnection connection) {}
+  private record Bound(FencedManager manager, @Nullable FencedConnection connection) {}
 
   private final ThreadFence thread;
   private final ThreadFence.Pin pin;
@@ -38,7 +43,13 @@ public final class TransactionProtection {
   /** Its call chain includes the calls that have joined earlier. */
   @Nullable MethodCall lastJoined;
 
-  private @Nullable Bound joinable;
+  /** The leases that could not join. */
+  final Set<Exclusion> exclusions = new LinkedHashSet<>(0);
+
+  /** The connections that the transaction runs on. Null until a lock asks. */
+  private @Nullable List<Bound> bound;
+
+  private boolean suspended;
   private @Nullable RuntimeException refusal;
   private boolean open = true;
 
@@ -95,41 +106,69 @@ public final class TransactionProtection {
   }
 
   /** Throws unless a call with a new lock can {@link #join} this transaction safely. */
-  public void requireJoinable(FencedMethod method) {
+  void requireJoinable(FencedMethod method) {
     String reason = reasonNotToJoin(method);
     if (reason != null) {
       throw method.unfenceable(reason);
     }
   }
 
-  private @Nullable String reasonNotToJoin(FencedMethod method) {
+  @Nullable String reasonNotToJoin(FencedMethod method) {
+    if (!exclusions.isEmpty()) {
+      return exclusions.iterator().next().reason();
+    }
     try {
-      if (lastJoined == null || joinable == null) {
-        joinable = findConnection(method);
+      List<Bound> all = bound(method.setup());
+      if (all.size() != 1) {
+        return "its caller must be in the transaction of exactly one JDBC or JPA transaction manager."
+            + " Acquire the lock around the caller's transactions";
       }
-      return Snapshots.reasonNotToJoin(joinable.connection);
+      return all.get(0).connection instanceof FencedConnection observed
+          ? Snapshots.reasonNotToJoin(observed)
+          : "its caller's transaction uses a data source that has no proxy, so it may have read stale"
+              + " data unnoticed. "
+              + method.setup().proxyAdvice().of(all.get(0).manager.source);
     } catch (SQLException error) {
       throw Fencing.translate("Inspect the caller's transaction", error);
     }
   }
 
-  private static Bound findConnection(FencedMethod method) throws SQLException {
-    List<FencedManager> active = new ArrayList<>(method.setup().managers());
-    active.removeIf(manager -> !manager.isInTransaction());
-    if (active.stream().map(manager -> manager.source).distinct().count() != 1) {
-      throw method.unfenceable(
-          "its caller must be in the transaction of exactly one JDBC or JPA transaction manager."
-              + " Acquire the lock around the caller's transactions");
+  private List<Bound> bound(Fencing.Setup setup) throws SQLException {
+    if (bound == null) {
+      Map<DataSource, Bound> found = new LinkedHashMap<>();
+      for (FencedManager manager : setup.managers()) {
+        if (!found.containsKey(manager.source) && manager.isInTransaction()) {
+          found.put(manager.source, new Bound(manager, manager.observedConnection()));
+        }
+      }
+      bound = List.copyOf(found.values());
     }
-    FencedManager manager = active.get(0);
-    FencedConnection connection = manager.observedConnection();
-    if (connection == null) {
-      throw method.unfenceable(
-          "its caller's transaction uses a data source that has no proxy, so it may have read stale"
-              + " data unnoticed. "
-              + method.setup().proxyAdvice().of(manager.source));
+    return bound;
+  }
+
+  /**
+   * Whether a statement on this connection is the work of this transaction, and of no inner one.
+   */
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
+  boolean runsOn(TrackedConnection used) throws SQLException {
+    // A manager that Holdfast cannot fence, such as that of JTA, may use any connection.
+    if (bound == null || bound.isEmpty()) {
+      return open && !suspended;
     }
-    return new Bound(manager, connection);
+    for (Bound it : bound) {
+      if (open
+          && it.connection != null
+          && it.connection.tracked() == used
+          && it.manager.observedConnection() == it.connection) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  RuntimeException refuse(RuntimeException failure) {
+    refusal = failure;
+    return failure;
   }
 
   /** Makes the commit check the call's token too. Returns the step that undoes this. */
@@ -149,11 +188,28 @@ public final class TransactionProtection {
   }
 
   private FencedTransaction joinedTransaction() throws SQLException {
-    return Objects.requireNonNull(joinable).connection.resolve().transaction();
+    return Objects.requireNonNull(joinable().connection).resolve().transaction();
+  }
+
+  private Bound joinable() {
+    return Objects.requireNonNull(bound).get(0);
+  }
+
+  /** Waits for an earlier holder's commit now, while the lock can still be withdrawn. */
+  public void proveJoined() {
+    if (lastJoined != null && exclusions.isEmpty()) {
+      Fencing.run("Record the fencing token", () -> joinedTransaction().proveJoined());
+    }
+  }
+
+  public void onSuspend() {
+    exclusions.forEach(Exclusion::checkEntities);
+    suspended = true;
   }
 
   /** The flag tells whether work has run meanwhile that was in no transaction of its own. */
   public void onResume(boolean afterUnseenWork) {
+    suspended = false;
     if (afterUnseenWork && begun != null && begun.manager.proxyBypassable) {
       // Spring offers no hook for binding a fenced connection before such work runs.
       begun.call.markMayHaveCommitted();
@@ -167,13 +223,14 @@ public final class TransactionProtection {
     // A lock that is newer than the suspension cannot join this transaction, nor refresh it.
     for (FencedLease fenced : thread.leases) {
       if (open && !covers(fenced.lease)) {
-        refusal = fenced.refuse(SUSPENDED_MESSAGE);
+        fenced.exclude(this, SUSPENDED_MESSAGE);
       }
     }
   }
 
   /** JPA may have postponed its writes until after the unlock. */
   public void throwIfRefused() {
+    exclusions.forEach(Exclusion::checkEntities);
     if (refusal != null) {
       throw refusal;
     }
@@ -181,10 +238,10 @@ public final class TransactionProtection {
 
   /** Checks the leases, and the tokens too where the proxy's own check would not do. */
   public void checkCommit(DefaultTransactionStatus status) {
-    if (lastJoined != null && joinable != null) {
+    if (lastJoined != null) {
       lastJoined.requireLeases();
       // The proxy would check them during the commit, but JPA would then wrap the exception.
-      joinable.manager.flushAndCheck(status, () -> joinedTransaction().checks.beforeCommit());
+      joinable().manager.flushAndCheck(status, () -> joinedTransaction().checks.beforeCommit());
     }
     if (begun != null) {
       begun.call.requireLeases();

@@ -109,6 +109,15 @@ final class HeldLock {
     return count;
   }
 
+  void addHold(LockNames names, Object lock, @Nullable Object running) {
+    holds.merge(names, 1L, Long::sum);
+    if (taskHolds++ == 0) {
+      task = running;
+      firstLock = lock;
+      failedLock = null;
+    }
+  }
+
   /** Ends a hold of these names if there is one, and otherwise the newest in their mode. */
   void removeHold(LockNames names) {
     LockNames found = names;

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.held;
 
 import dev.holdfast.Lease;
+import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.ResultKind;
@@ -17,7 +18,6 @@ import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +40,9 @@ public final class LockScope implements AutoCloseable {
 
   /** Those whose release would report a loss too late, or never. */
   private final List<Lease> checkedAtReturn = new ArrayList<>(0);
+
+  /** Whether {@link #hold} has failed because the lease ended, or an earlier holder blocks it. */
+  boolean unusable;
 
   /**
    * Enters the locks.
@@ -151,10 +154,12 @@ public final class LockScope implements AutoCloseable {
 
   /** Runs a partition's worker. Its transactions are fenced like those under a hold. */
   public void runWorker(FencedLease.Worker worker) throws Exception {
-    if (fence().isEmpty()) {
+    List<FencedLease> fences = new ArrayList<>(1);
+    fence(fences);
+    if (fences.isEmpty()) {
       worker.run();
     } else {
-      Objects.requireNonNull(locks.get(0).fence).runWorker(worker);
+      fences.get(0).runWorker(worker);
     }
   }
 
@@ -165,43 +170,51 @@ public final class LockScope implements AutoCloseable {
 
   /** Adds a hold of each lock, which lasts beyond this scope, until the unlock. */
   void hold(LockNames names, Object lockObject, Runnable onAbandoned) {
-    var _ = fence();
-    LockedEntities entities = beginsProtection ? LockedEntities.ofHold(this, onAbandoned) : null;
-    Object task = Task.current();
-
-    for (HeldLock lock : locks) {
-      lock.holds.merge(names, 1L, Long::sum);
-      if (lock.taskHolds++ == 0) {
-        lock.task = task;
-        lock.firstLock = lockObject;
-        lock.failedLock = null;
-        table.heldByTasks.add(lock);
+    List<FencedLease> fences = new ArrayList<>(0);
+    LockedEntities entities;
+    try {
+      fence(fences);
+      boolean excluded = !fences.isEmpty() && fences.getLast().excludesCaller();
+      entities = beginsProtection ? LockedEntities.ofHold(this, excluded, onAbandoned) : null;
+      if (call.keepsLocks()) {
+        locks.forEach(it -> CommitsUnderLock.requireHeld(it.lease));
       }
+    } catch (RuntimeException failure) {
+      fences.reversed().forEach(FencedLease::withdraw);
+      unusable =
+          (release != null && !release.lease().isHeld())
+              || fences.stream().anyMatch(it -> it.rejection() instanceof LockNotAcquiredException);
+      throw failure;
+    }
+    keep();
+    Object task = Task.current();
+    for (HeldLock lock : locks) {
+      lock.addHold(names, lockObject, task);
+      table.heldByTasks.add(lock);
+      table.losses.markObserved(lock.id);
       if (entities != null) {
         entities.addTo(lock);
       }
-      table.losses.markObserved(lock.id);
     }
   }
 
   /** Fences the thread with those of a fenced call's locks that do not fence it yet. */
-  private List<HeldLock> fence() {
+  private void fence(List<FencedLease> added) {
     FencedMethod fenced = call.fenced();
     if (fenced == null || fenced.isInTestTransaction()) {
-      return List.of();
+      return;
     }
-    List<HeldLock> added = new ArrayList<>(locks.size());
     TransactionProtection open = table.joinable();
     for (HeldLock lock : locks) {
       if (lock.fence == null) {
-        FencedLease fence =
-            new FencedLease(table.fence(), fenced, lock.lease, lock.exclusive, open);
-        lock.fence = fence;
-        added.add(lock);
-        fence.prepare();
+        lock.fence = new FencedLease(table.fence(), fenced, lock.lease, lock.exclusive, open);
+        added.add(lock.fence);
+        lock.fence.prepare();
       }
     }
-    return added;
+    if (open != null && release != null) {
+      open.proveJoined();
+    }
   }
 
   List<Lease> leases() {

@@ -35,11 +35,15 @@ final class LockedEntities {
   private int locks;
 
   private LockedEntities(
-      LockScope scope, @Nullable Object[] arguments, boolean endsAtReturn, Runnable onAbandoned) {
+      LockScope scope,
+      @Nullable Object[] arguments,
+      boolean suspends,
+      boolean endsAtReturn,
+      Runnable onAbandoned) {
     call = scope.call;
     leases = scope.leases();
     table = scope.table;
-    boolean suspends = call.method().suspendsTransaction();
+
     AfterCall refreshed =
         call.options().refreshEntities()
             ? PersistenceContexts.refresh(
@@ -54,7 +58,9 @@ final class LockedEntities {
   static @Nullable Object around(LockScope scope, @Nullable Object[] arguments, Work work)
       throws Throwable {
     boolean endsAtReturn = scope.call.method().result() == ResultKind.VALUE;
-    LockedEntities entities = new LockedEntities(scope, arguments, endsAtReturn, () -> {});
+    LockedEntities entities =
+        new LockedEntities(
+            scope, arguments, scope.call.method().suspendsTransaction(), endsAtReturn, () -> {});
     boolean succeeded = false;
     try {
       Object result;
@@ -88,12 +94,15 @@ final class LockedEntities {
    *
    * @param onAbandoned see {@link PersistenceContexts#watch}
    */
-  static @Nullable LockedEntities ofHold(LockScope scope, Runnable onAbandoned) {
+  static @Nullable LockedEntities ofHold(
+      LockScope scope, boolean excludesCaller, Runnable onAbandoned) {
     if (!PersistenceContexts.isAnyOpen()) {
       PersistenceContexts.clearSessionCaches();
       return null;
     }
-    var entities = new LockedEntities(scope, new Object[0], /* endsAtReturn= */ false, onAbandoned);
+    var entities =
+        new LockedEntities(
+            scope, new Object[0], excludesCaller, /* endsAtReturn= */ false, onAbandoned);
     entities.endRefresh = new SoftReference<>(entities.endRefresh.get())::get;
     return entities;
   }

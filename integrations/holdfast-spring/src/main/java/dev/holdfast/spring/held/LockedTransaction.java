@@ -207,6 +207,9 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
 
   @Override
   public void suspend() {
+    if (protection != null) {
+      protection.onSuspend();
+    }
     suspended = true;
     sawInnerTransaction = false;
   }

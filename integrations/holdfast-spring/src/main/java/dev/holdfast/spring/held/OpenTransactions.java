@@ -5,7 +5,6 @@ import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.Snapshots;
-import dev.holdfast.spring.fence.TransactionProtection;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Reporter.Finding;
 import dev.holdfast.spring.report.Warning;
@@ -54,10 +53,6 @@ public final class OpenTransactions {
       check(call);
     } else if (!fenced.isInTestTransaction()) {
       fenced.requireProxies();
-      TransactionProtection open = ThreadLocks.current().joinable();
-      if (open != null) {
-        open.requireJoinable(fenced);
-      }
     }
   }
 

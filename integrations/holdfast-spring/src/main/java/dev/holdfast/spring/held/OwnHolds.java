@@ -74,21 +74,29 @@ public final class OwnHolds {
    * Adds a hold of each of the call's locks.
    *
    * @param release that of the lease which the call has acquired, if any
+   * @param mayDecline whether to return false, instead of throwing, if that lease is unusable
    */
-  public void add(LockedCall call, @Nullable CallRelease release) {
+  public boolean add(LockedCall call, @Nullable CallRelease release, boolean mayDecline) {
     Lease acquired = release == null ? null : release.lease();
-    try (LockScope scope = new LockScope(call, acquired, release)) {
+    LockScope scope = new LockScope(call, acquired, release);
+    try (scope) {
       for (Lease reentered : call.reentered().values()) {
         if (reentered instanceof ManagedLease managed) {
           call.options().lease().ifPresent(managed::extend);
         }
       }
       call.reentered().values().forEach(CommitsUnderLock::requireHeld);
-      scope.keep();
       boolean mayLeak = acquired != null && call.options().lease().isEmpty();
       scope.hold(names, lockObject, mayLeak ? afterSkippedUnlock(acquired) : () -> {});
-      new LostHolds(scope.table).evict();
+    } catch (RuntimeException failure) {
+      if (!mayDecline || !scope.unusable) {
+        throw failure;
+      }
+      LOGGER.log(Level.WARNING, "tryLock returns false: {0}", failure.getMessage());
+      return false;
     }
+    new LostHolds(scope.table).evict();
+    return true;
   }
 
   /** An unlock that throws can skip the next one. A lock without a lease time would then leak. */
@@ -124,6 +132,9 @@ public final class OwnHolds {
   public void onFailedReentry() {
 
     held().stream().filter(HeldLock::hasFencedHold).forEach(it -> it.failedLock = lockObject);
+    if (table.fence != null) {
+      table.fence.markFailed();
+    }
   }
 
   public void unlock() {
@@ -132,9 +143,17 @@ public final class OwnHolds {
       throw failureOfUnlock(held);
     }
     if (any(held, it -> it.ignoresUnlock(lockObject))) {
-      throw RecentLosses.failureOfFence(held.get(0));
+      return;
     }
-    endHold(held);
+    boolean quiet = mustNotThrow(held);
+    try {
+      endHold(held);
+    } catch (RuntimeException failure) {
+      if (!quiet) {
+        throw failure;
+      }
+      LOGGER.log(Level.DEBUG, "The unlock of a fenced lock has failed", failure);
+    }
   }
 
   private IllegalMonitorStateException failureOfUnlock(List<HeldLock> held) {
@@ -164,8 +183,7 @@ public final class OwnHolds {
         held.forEach(it -> transaction.keep(it, /* required= */ true));
       }
       for (HeldLock lock : held) {
-        // An exception could skip the unlock of other fenced locks, and disable the thread.
-        if (!lock.lease.isHeld() && !(lock.hasFencedHold() && hasOtherFencedHold(held))) {
+        if (!lock.lease.isHeld()) {
           throw RecentLosses.failureOfUnlock(lock);
         }
       }
@@ -174,11 +192,19 @@ public final class OwnHolds {
     }
   }
 
-  private boolean hasOtherFencedHold(List<HeldLock> held) {
+  /**
+   * Whether an exception from a {@code finally} block would replace the one that a fence has
+   * thrown, or skip the unlock of another fenced lock. The release then logs the loss.
+   */
+  private boolean mustNotThrow(List<HeldLock> held) {
+    if (!any(held, it -> it.fence != null && !it.lease.isHeld())) {
+      return any(held, it -> it.fence != null && it.fence.rejection() != null);
+    }
     Set<HeldLock> own = Set.copyOf(held);
-    return table.heldByTasks.stream()
-        .anyMatch(
-            it -> it.fence != null && (!own.contains(it) || it.holdCount(!names.exclusive()) > 0));
+    return table.fence().hasFailed()
+        || table.heldByTasks.stream()
+            .anyMatch(it ->
+                it.fence != null && (!own.contains(it) || it.holdCount(!names.exclusive()) > 0));
   }
 
   private void remove(List<HeldLock> held) {
@@ -191,6 +217,17 @@ public final class OwnHolds {
     lost.afterUnlock(held);
   }
 
+  private void removeLost(List<HeldLock> held) {
+    held.stream()
+        .filter(it -> !it.lease.isHeld())
+        .forEach(it -> table.losses.add(it, it, /* observed= */ true));
+    try {
+      remove(held);
+    } catch (LockLostException expected) {
+      // The release of an unfenced outer hold reports the loss.
+    }
+  }
+
   /** A false result counts as the unlock of a fenced hold, which the code now skips. */
   public boolean isHeld() {
     List<HeldLock> held = held();
@@ -198,10 +235,7 @@ public final class OwnHolds {
       return false;
     }
     if (isComplete(held) && any(held, it -> it.hasFencedHold() && !it.lease.isHeld())) {
-      held.stream()
-          .filter(it -> !it.lease.isHeld())
-          .forEach(it -> table.losses.add(it, it, /* observed= */ true));
-      remove(held);
+      removeLost(held);
       lost.observe(names);
       return false;
     }
@@ -264,7 +298,7 @@ public final class OwnHolds {
       if (own) {
         endHold(held);
       } else {
-        remove(held);
+        removeLost(held);
       }
     }
     // After its own release, revoke no successor, nor a lease that its transaction still needs.

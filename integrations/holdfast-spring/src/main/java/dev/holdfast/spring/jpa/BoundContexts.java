@@ -68,12 +68,23 @@ final class BoundContexts {
   }
 
   static @Nullable EntityWatch watch(boolean suspendsTransaction, Runnable onAbandoned) {
-    Collection<EntityManager> contexts = contexts(suspendsTransaction).values();
+    return begin(
+        contexts(suspendsTransaction).values(), /* includesTransaction= */ false, onAbandoned);
+  }
+
+  static @Nullable EntityWatch watchTransaction() {
+    Map<Object, EntityManager> contexts = contexts(false);
+    contexts.keySet().removeAll(contexts(true).keySet());
+    return begin(contexts.values(), /* includesTransaction= */ true, () -> {});
+  }
+
+  private static @Nullable EntityWatch begin(
+      Collection<EntityManager> contexts, boolean includesTransaction, Runnable onAbandoned) {
     if (contexts.isEmpty()) {
       return null;
     }
     PersistenceContexts.observeIf(() -> true);
-    EntityWatch watch = new EntityWatch(contexts, onAbandoned);
+    EntityWatch watch = new EntityWatch(contexts, includesTransaction, onAbandoned);
     writes(watch).forEach(it -> it.begin(watch));
     return watch;
   }
@@ -105,7 +116,7 @@ final class BoundContexts {
     writes(watch).forEach(it -> it.end(watch));
   }
 
-  private static Stream<EntityManager> watched(EntityWatch watch) {
+  static Stream<EntityManager> watched(EntityWatch watch) {
     return contexts(false).values().stream().filter(watch::covers);
   }
 
@@ -114,7 +125,7 @@ final class BoundContexts {
   }
 
   /** Null for an unsupported provider. */
-  private static @Nullable SessionWrites writes(EntityManager manager) {
+  static @Nullable SessionWrites writes(EntityManager manager) {
     return HIBERNATE_SUPPORTED && manager.getDelegate() instanceof SessionImplementor session
         ? SessionRefresh.of(session).writes
         : null;

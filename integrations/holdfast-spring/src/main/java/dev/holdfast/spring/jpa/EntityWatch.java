@@ -16,9 +16,24 @@ public final class EntityWatch {
   private final List<WeakReference<Object>> managers;
   private final Runnable onAbandoned;
 
-  EntityWatch(Collection<?> managers, Runnable onAbandoned) {
+  /** Whether it also finds the changes that an open transaction would flush. */
+  final boolean includesTransaction;
+
+  EntityWatch(Collection<?> managers, boolean includesTransaction, Runnable onAbandoned) {
     this.managers = managers.stream().map(WeakReference<Object>::new).toList();
+    this.includesTransaction = includesTransaction;
     this.onAbandoned = onAbandoned;
+  }
+
+  /** Whether the thread is using one of the contexts, and not that of an inner transaction. */
+  public boolean isBound() {
+    return BoundContexts.watched(this).findAny().isPresent();
+  }
+
+  /** Like {@link #hasChanges}, but also true if the JPA provider cannot tell. */
+  public boolean mayHaveChanges() {
+    return hasChanges()
+        || BoundContexts.watched(this).anyMatch(it -> BoundContexts.writes(it) == null);
   }
 
   /** Whether {@link #discard} may find a change. Runs no SQL. */

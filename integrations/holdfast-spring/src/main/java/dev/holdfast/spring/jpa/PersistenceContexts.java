@@ -101,6 +101,11 @@ public final class PersistenceContexts {
     return JPA_PRESENT ? BoundContexts.watch(suspendsTransaction, onAbandoned) : null;
   }
 
+  /** Watches the contexts of the thread's transaction, also for changes that it would flush. */
+  public static @Nullable EntityWatch watchTransaction() {
+    return JPA_PRESENT ? BoundContexts.watchTransaction() : null;
+  }
+
   static boolean isPresent(String className) {
     return ClassUtils.isPresent(className, PersistenceContexts.class.getClassLoader());
   }

@@ -55,7 +55,7 @@ final class SessionWrites implements SessionEventListener {
 
   void begin(EntityWatch watch) {
     if (latest == null || watches.size() < MAX_BASELINES) {
-      latest = baseline();
+      latest = baseline(watch);
     }
     watches.put(watch, latest);
   }
@@ -94,7 +94,9 @@ final class SessionWrites implements SessionEventListener {
 
   boolean hasChanges(EntityWatch watch) {
     Baseline baseline = watches.get(watch);
-    return baseline != null && !isLeftToTransaction() && describe(touched(), baseline) != null;
+    return baseline != null
+        && (watch.includesTransaction || !isLeftToTransaction())
+        && describe(touched(), baseline) != null;
   }
 
   /**
@@ -184,10 +186,12 @@ final class SessionWrites implements SessionEventListener {
             || !TransactionSynchronizationManager.isCurrentTransactionReadOnly());
   }
 
-  private Baseline baseline() {
+  private Baseline baseline(EntityWatch watch) {
     // The transaction's flush or rollback will replace the baseline.
     Map<EntityEntry, Pending> pending =
-        isLeftToTransaction() ? new WeakHashMap<>(2) : pendingByEntry();
+        isLeftToTransaction() && !watch.includesTransaction
+            ? new WeakHashMap<>(2)
+            : pendingByEntry();
     int actions = actions();
     return new Baseline(pending, actions, !pending.isEmpty() || actions > 0);
   }

@@ -86,8 +86,7 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
     }
     var holds = new OwnHolds(lock, new LockNames(call.client(), call.names(), method.exclusive()));
     try {
-      holds.add(call, release);
-      return true;
+      return holds.add(call, release, mayDecline);
     } catch (LockLostException lost) {
       // The next attempt ends a hold that has just expired, so there is at most one per name.
       if (holds.hasExpired()) {

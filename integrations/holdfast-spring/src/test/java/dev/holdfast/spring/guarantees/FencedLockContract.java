@@ -2,6 +2,9 @@ package dev.holdfast.spring.guarantees;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.springframework.transaction.TransactionDefinition.ISOLATION_DEFAULT;
+import static org.springframework.transaction.TransactionDefinition.ISOLATION_REPEATABLE_READ;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.guard.jdbc.JdbcGuard;
@@ -20,7 +23,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -263,17 +265,51 @@ abstract class FencedLockContract extends FencedLockFixture {
     assertRolledBack(transaction(afterCommit(under("a", transaction(deposit, overtaking("a"))))));
   }
 
-  @Test
-  void oldSnapshot_isRefused_beforeTheLockIsAcquired() {
-    TransactionTemplate repeatable = template(Propagation.REQUIRED);
-    repeatable.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
-    Runnable late = steps(this::read, under("a", LockFixture::mustNotRun));
+  /** A transaction that has queried, and that no fenced lock can join. */
+  Runnable unjoinable(boolean readOnly, Runnable... steps) {
+    TransactionTemplate caller = template(Propagation.REQUIRED);
+    caller.setReadOnly(readOnly);
+    caller.setIsolationLevel(readOnly ? ISOLATION_DEFAULT : ISOLATION_REPEATABLE_READ);
+    return () -> caller.executeWithoutResult(_ -> steps(this::read, steps(steps)).run());
+  }
 
-    assertThatThrownBy(() -> repeatable.executeWithoutResult(it -> late.run()))
-        .isInstanceOf(LockedDeclarationException.class)
-        .hasMessageContaining("READ_COMMITTED");
-    assertStores(1, () -> repeatable.executeWithoutResult(it -> under("a", deposit).run()));
+  @Test
+  void workOnAnOldSnapshot_isRefused() {
+    Runnable query = () -> jdbc.queryForObject(BALANCE, Integer.class);
+    Runnable swallowed = () -> catchThrowable(under("a", deposit)::run);
+
+    for (Runnable work :
+        List.of(deposit, query, steps(deposit, transaction()), steps(transaction(), deposit))) {
+      assertThatThrownBy(unjoinable(false, under("a", work))::run)
+          .isInstanceOf(LockedDeclarationException.class)
+          .hasMessageContaining("READ_COMMITTED");
+    }
+    failing(LockedDeclarationException.class, unjoinable(true, under("a", query))).run();
+    catchThrowable(unjoinable(false, swallowed)::run);
+    failing(LockedDeclarationException.class, steps(unjoinable(false, locking("a"), deposit)))
+        .run();
+    get("a").unlock();
+
+    assertThat(committed()).isZero();
     assertStores(1, transaction(this::read, under("a", deposit)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callerThatDoesNoWorkUnderTheLock_isNotRefused(boolean readOnly) {
+    Runnable aspect = under("a", transaction(deposit));
+    Runnable query = () -> jdbc.queryForObject(BALANCE, Integer.class);
+
+    assertStores(2, unjoinable(readOnly, aspect, query, aspect, query));
+    assertRolledBack(unjoinable(readOnly, under("a", transaction(deposit, overtaking("a")))));
+  }
+
+  @Test
+  void callersSuspendedTransaction_isNotRefused_ifItDoesNoWorkUnderTheLock() {
+    Runnable work =
+        steps(transaction(locking("a")), transaction(deposit), transaction(unlocking("a")));
+
+    assertStores(2, transaction(work, deposit));
   }
 
   @ParameterizedTest

@@ -128,6 +128,39 @@ class FencedLockTest {
     }
 
     @Test
+    void openViewOfAnExcludedCaller_isNotUsedUnderTheLock_afterItsTransaction() {
+      Runnable work = steps(unjoinable(false, locking("a")), transaction(deposit));
+
+      Runnable refused = () -> assertThatThrownBy(work::run).hasMessageContaining("READ_COMMITTED");
+
+      assertStores(0, () -> inView(refused, unlocking("a"), transaction()));
+    }
+
+    @Test
+    void changeFromBeforeTheLock_isNoWorkUnderIt() {
+      assertStores(1, unjoinable(false, deposit, under("a", transaction())));
+    }
+
+    @Test
+    void leaseThatEndsDuringTheRefresh_makesTryLockFalse_andTheCallerCommits() {
+      Runnable attempt =
+          () -> {
+            interceptions.onNext(
+                "prepareStatement",
+                call -> {
+                  lose("a");
+                  return call.proceed();
+                });
+            assertThat(fenced("a").tryLock()).isFalse();
+          };
+
+      assertStores(1, transaction(this::read, attempt, deposit));
+      assertStores(1, () -> inView(this::read, transaction(attempt, deposit)));
+      assertStores(1, () -> inView(this::read, attempt, transaction(deposit)));
+      assertStores(2, transaction(under("b", deposit), attempt, under("a", deposit)));
+    }
+
+    @Test
     void unchangedEntity_staysManagedAfterALoss() {
       inView(() -> {
         Account account = account();

@@ -227,8 +227,33 @@ class LostFencedLockTest extends FencedLockFixture {
     steps(locking("a"), locking("b"), losing("a"), losing("b")).run();
 
     unlocking("b").run();
-    rejected.run();
     failing(LockLostException.class, unlocking("a")).run();
+  }
+
+  @Test
+  void unlockInFinally_keepsTheFirstException() {
+    Runnable statement = steps(losing("a"), this::depositWithSql);
+    Runnable reentry = steps(losing("a"), locking("a"));
+
+    assertRolledBack(unlockingAfter(locking("a"), statement));
+    assertRolledBack(unlockingAfter(locking("a"), transaction(this::deposit, losing("a"))));
+    assertRolledBack(transaction(unlockingAfter(locking("a"), statement)));
+    assertRolledBack(unlockingAfter(get("a")::lock, unlockingAfter(locking("a"), statement)));
+    assertThatThrownBy(unlockingAfter(locking("a"), reentry)::run)
+        .hasMessageContaining("no new fencing token");
+    // The next loss is a new one.
+    failing(LockLostException.class, unlockingAfter(locking("a"), losing("a"))).run();
+  }
+
+  private Runnable unlockingAfter(Runnable lock, Runnable work) {
+    return () -> {
+      lock.run();
+      try {
+        work.run();
+      } finally {
+        get("a").unlock();
+      }
+    };
   }
 
   @Test
@@ -240,7 +265,7 @@ class LostFencedLockTest extends FencedLockFixture {
     }
 
     rejected.run();
-    failing(LockLostException.class, unlocking("a")).run();
+    unlocking("a").run();
   }
 
   private void forgetToUnlock() {
