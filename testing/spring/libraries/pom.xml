@@ -15,7 +15,7 @@
   <artifactId>libraries</artifactId>
 
   <name>Holdfast with data access libraries</name>
-  <description>Tests fencing with dynamic-datasource, Spring Batch, Quartz, Kafka, ShardingSphere, Seata, jOOQ, Jdbi and JTA, and locks on event loops; not published</description>
+  <description>Tests fencing with dynamic-datasource, Spring Batch, Quartz, Kafka, JMS, ShardingSphere, Seata, jOOQ, Jdbi and JTA, and locks on event loops; not published</description>
 
   <properties>
     <automatic.module.name>dev.holdfast.verification.libraries</automatic.module.name>
@@ -305,6 +305,17 @@
     <dependency>
       <groupId>org.springframework.kafka</groupId>
       <artifactId>spring-kafka-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- A JMS listener, and an embedded broker. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-jms</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.artemis</groupId>
+      <artifactId>artemis-jakarta-server</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

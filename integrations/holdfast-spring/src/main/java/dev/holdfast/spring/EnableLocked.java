@@ -1,5 +1,6 @@
 package dev.holdfast.spring;
 
+import dev.holdfast.spring.task.TaskSupport;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -19,5 +20,10 @@ import org.springframework.context.annotation.Import;
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
-@Import({AutoProxyRegistrar.class, LockedConfiguration.class, ReactiveSupport.class})
+@Import({
+  AutoProxyRegistrar.class,
+  LockedConfiguration.class,
+  ReactiveSupport.class,
+  TaskSupport.class
+})
 public @interface EnableLocked {}

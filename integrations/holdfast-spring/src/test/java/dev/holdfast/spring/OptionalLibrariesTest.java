@@ -14,7 +14,7 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.util.ClassUtils;
 
 /**
- * Tests that {@code @Locked} works without the optional transaction, JPA, MyBatis and Reactor
+ * Tests that {@code @Locked} works without the optional transaction, JPA, MyBatis, web and Reactor
  * libraries. Uses a separate class loader, because Spring's {@code FilteredClassLoader} does not
  * hide classes from JVM linking.
  */
@@ -55,7 +55,8 @@ class OptionalLibrariesTest {
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       File file = new File(entry);
       if (!file.getName()
-          .matches("(spring-(tx|jdbc|orm)|jakarta.persistence|hibernate|mybatis|reactor)-.*")) {
+          .matches(
+              "(spring-(tx|jdbc|orm|web|webmvc)|jakarta.persistence|hibernate|mybatis|reactor)-.*")) {
         requiredClassPath.add(file.toURI().toURL());
       }
     }

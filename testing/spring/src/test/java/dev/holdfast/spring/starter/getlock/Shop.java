@@ -137,7 +137,7 @@ final class Shop implements AutoCloseable {
             "dev\\.holdfast\\..*|.*\\.(Aop|PropertyPlaceholder|ConfigurationProperties|DataSource"
                 + "|DataSourceTransactionManager|Transaction|TransactionManagerCustomization"
                 + "|DispatcherServlet|WebMvc|ServletWebServerFactory|TomcatServletWebServer"
-                + "|EmbeddedWebServerFactoryCustomizer"
+                + "|EmbeddedWebServerFactoryCustomizer|TaskExecution|TaskScheduling"
                 + (access == Access.JPA ? "|HibernateJpa" : "")
                 + ")AutoConfiguration");
     return ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
