@@ -147,22 +147,17 @@ class FencedLockProgramsTest {
     assertThat(own).as(description).allMatch(it -> shop.holdfast.getLock(it).getHoldCount() == 0);
   }
 
-  /** MyBatis wraps the exceptions of its statements. */
   private void requireExpected(Throwable failure, String description) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      Class<?> type = cause.getClass();
-      if (EXPECTED_FAILURES.stream().anyMatch(it -> it.isAssignableFrom(type))
-          || isKnownRefusal(cause)) {
-        return;
-      }
-    }
-    if (failure != null) {
+    if (failure != null
+        && EXPECTED_FAILURES.stream().noneMatch(it -> it.isInstance(failure))
+        && !isKnownRefusal(failure)) {
       throw new AssertionError(description, failure);
     }
   }
 
   /** Both need a lock that follows its transaction's first statement. */
-  private boolean isKnownRefusal(Throwable failure) {
+  private boolean isKnownRefusal(Throwable thrown) {
+    Throwable failure = Shop.withoutJpaWrapper(thrown);
     return failure instanceof LockedDeclarationException
         && (failure.getMessage().contains("writes in a second transaction")
             || (database == Database.MYSQL && failure.getMessage().contains("snapshot")));

@@ -4,6 +4,7 @@ import static dev.holdfast.spring.starter.getlock.Threads.fromFourThreads;
 import static dev.holdfast.spring.starter.getlock.Threads.onAnotherThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spring.LockedDeclarationException;
@@ -122,9 +123,8 @@ class FencedLockRefusalsTest {
             () -> Order.TRANSACTION_IN_LOCK.run(shop, id, () -> shop.sell(id)),
             () -> shop.sellUnderLock(id));
     for (ThrowingCallable sale : sales) {
-      // JPA and MyBatis wrap the failure of a statement.
-      assertThatThrownBy(sale)
-          .hasStackTraceContaining(LockedDeclarationException.class.getName())
+      assertThat(Shop.withoutJpaWrapper(catchThrowable(sale)))
+          .isInstanceOf(LockedDeclarationException.class)
           .hasMessageContainingAll(remedy);
       assertThat(shop.stored(id)).isZero();
       assertThat(shop.holdfast.getLock(id).isLocked()).isFalse();

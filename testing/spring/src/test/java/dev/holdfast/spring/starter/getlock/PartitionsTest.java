@@ -19,14 +19,12 @@ import dev.holdfast.testing.CiCases;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
@@ -87,14 +85,10 @@ class PartitionsTest {
                       successorSold.await();
                     }));
             staleSold.complete(true);
+          } catch (FencedRollbackException rejected) {
+            staleSold.complete(false);
           } catch (RuntimeException failure) {
-            // MyBatis wraps the rejection of a statement.
-            if (Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
-                .anyMatch(FencedRollbackException.class::isInstance)) {
-              staleSold.complete(false);
-            } else {
-              staleSold.completeExceptionally(failure);
-            }
+            staleSold.completeExceptionally(failure);
           }
         };
     Partitions stalled = group(first, id, fenced).stopTimeout(TIMEOUT).start(stale);

@@ -32,6 +32,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -267,6 +268,11 @@ final class Shop implements AutoCloseable {
     } finally {
       TransactionSynchronizationManager.unbindResource(factory);
     }
+  }
+
+  /** Spring's JPA support translates a refusal, because it is an IllegalStateException. */
+  static Throwable withoutJpaWrapper(Throwable failure) {
+    return failure instanceof InvalidDataAccessApiUsageException ? failure.getCause() : failure;
   }
 
   static void run(ThrowingCallable work) {

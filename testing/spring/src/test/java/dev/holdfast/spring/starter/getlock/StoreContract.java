@@ -209,10 +209,8 @@ abstract class StoreContract {
       onAnotherThread(() -> shop.withLock(next, () -> shop.transaction(() -> shop.sell(id))));
 
       ThrowingCallable write = () -> shop.bean(Shop.Products.class).store(id, 10);
-      // MyBatis wraps the failure of a statement.
-      String rollback = FencedRollbackException.class.getName();
-      assertThatThrownBy(() -> shop.transaction(write)).hasStackTraceContaining(rollback);
-      assertThatThrownBy(write).hasStackTraceContaining(rollback);
+      assertThatThrownBy(() -> shop.transaction(write)).isInstanceOf(FencedRollbackException.class);
+      assertThatThrownBy(write).isInstanceOf(FencedRollbackException.class);
     } finally {
       if (lock.isHeldByCurrentThread()) {
         lock.unlock();
