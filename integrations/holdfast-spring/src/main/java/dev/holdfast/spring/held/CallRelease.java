@@ -8,12 +8,12 @@ import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.shutdown.GuardedCalls;
 import dev.holdfast.spring.shutdown.GuardedCalls.RunningCall;
-import dev.holdfast.spring.support.Steps;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.ManagedLease;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -82,20 +82,29 @@ public final class CallRelease {
     }
   }
 
-  /** Releases locks that have left the table. A lease that cannot do that waits for its last. */
-  void onLeft(List<Lease> members) {
+  /**
+   * Starts to release locks that have left the table. A lease that cannot release some of its locks
+   * waits for its last.
+   *
+   * @param together whether other releases start too, so that the store can batch them
+   * @return the steps that await the releases, and throw their failures
+   */
+  List<Runnable> onLeft(List<Lease> members, boolean together) {
     entries -= members.size();
     if (entries == 0) {
-      release();
-      return;
+      Lease all = lease();
+      Runnable close =
+          together && all instanceof ManagedLease one ? one.startBlockingClose() : all::close;
+      return List.of(() -> close(all, close), this::end);
     }
-    try (Steps steps = new Steps()) {
-      for (Lease member : members) {
-        if (member instanceof ManagedLease managed) {
-          steps.run(() -> close(member, managed::closeAlone));
-        }
+    List<Runnable> waits = new ArrayList<>();
+    for (Lease member : members) {
+      if (member instanceof ManagedLease managed) {
+        Runnable close = managed.startBlockingClose();
+        waits.add(() -> close(member, close));
       }
     }
+    return waits;
   }
 
   /** Releases the whole lease. */

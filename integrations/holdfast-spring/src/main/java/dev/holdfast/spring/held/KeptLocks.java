@@ -3,6 +3,7 @@ package dev.holdfast.spring.held;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.fence.TransactionProtection;
+import dev.holdfast.store.support.KeepableLease;
 import dev.holdfast.store.support.LeaseTimes;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -79,9 +80,13 @@ final class KeptLocks {
     }
   }
 
-  /** The commit's callbacks run before the release, but may wait for a lock's next holder. */
+  /** Ends the extensions, because the commit's callbacks may wait for a lock's next holder. */
   void afterCommit() {
-    owned().forEach(it -> it.extendIfOnlyKept(Duration.ZERO));
+    for (HeldLock lock : owned()) {
+      if (lock.isOnlyKept() && lock.lease instanceof KeepableLease keepable) {
+        keepable.expectExpiry();
+      }
+    }
   }
 
   /** Fences the after-commit callbacks with the unlocked locks that have fenced the transaction. */

@@ -194,8 +194,10 @@ public final class ThreadLocks {
         }
       }
       bind();
-      freed.forEach(
-          (release, members) -> steps.run(() -> reporting.accept(() -> release.onLeft(members))));
+      List<Runnable> waits = new ArrayList<>(2);
+      freed.forEach((release, members) ->
+          steps.run(() -> waits.addAll(release.onLeft(members, freed.size() > 1))));
+      waits.forEach(wait -> steps.run(() -> reporting.accept(wait)));
     }
   }
 

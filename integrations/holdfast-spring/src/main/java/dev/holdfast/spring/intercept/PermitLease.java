@@ -79,6 +79,13 @@ record PermitLease(Permits permit, long acquiredNanos)
   }
 
   @Override
+  public void expectExpiry() {
+    if (permit instanceof KeepableLease keepable) {
+      keepable.expectExpiry();
+    }
+  }
+
+  @Override
   public Optional<Duration> expiredLeaseTime() {
     return permit instanceof KeepableLease keepable
         ? keepable.expiredLeaseTime()

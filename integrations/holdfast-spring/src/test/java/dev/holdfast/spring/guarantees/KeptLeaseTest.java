@@ -11,6 +11,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
+import dev.holdfast.testing.LogCapture;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.time.Duration;
@@ -181,6 +182,16 @@ class KeptLeaseTest extends GetLockFixture {
 
     assertCommits(
         afterCommit(steps(pass(6), free("a"))), use(form, this::deposit), inner, pass(60));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"getLock", "fenced lock", "multi", "template", "permit"})
+  void expiryAfterTheCommit_isNoLoss(String form) {
+    try (LogCapture log = LogCapture.of("dev.holdfast")) {
+      assertCommits(afterCommit(pass(6)), use(form, this::deposit));
+
+      assertThat(log.messages()).noneMatch(it -> it.contains("lost"));
+    }
   }
 
   @Test
