@@ -151,6 +151,16 @@ public final class CallQueue {
     }
   }
 
+  /** When the store last responded to a call of this queue. */
+  public long lastResponseNanos() {
+    mutex.lock();
+    try {
+      return lastResponseNanos;
+    } finally {
+      mutex.unlock();
+    }
+  }
+
   /**
    * Sends all queued and future calls immediately. Used when the client closes: the limit exists to
    * keep session renewals from being delayed, and a closing client no longer needs them.

@@ -15,7 +15,6 @@ import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.Request;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreLease;
-import dev.holdfast.spi.TimeSource;
 import dev.holdfast.spi.Token;
 import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;
@@ -313,10 +312,9 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
     if (!closeByCaller()) {
       return () -> {};
     }
-    TimeSource time = client.context().time();
-    long untilNanos = time.nanos() + LeaseRelease.TIMEOUT_NANOS;
+    long startNanos = client.nanos();
     CompletableFuture<ReleaseOutcome> release = lease.queue().release(lease);
-    return () -> LeaseRelease.await(client, lease, release, untilNanos - time.nanos());
+    return () -> LeaseRelease.awaitOneOfMany(client, lease, release, startNanos);
   }
 
   /**

@@ -60,6 +60,31 @@ public final class LeaseRelease {
   }
 
   /**
+   * Like {@link #await}, for a release that has started together with others. Its time limit counts
+   * from when it is sent, because the others may keep a slow but healthy store busy for longer.
+   */
+  static void awaitOneOfMany(
+      LeaseServices client,
+      EngineLease lease,
+      CompletableFuture<ReleaseOutcome> release,
+      long startNanos) {
+    if (BackgroundRelease.takeOver(client, lease, release)) {
+      return;
+    }
+    long fromNanos = startNanos;
+    while (lease.lossReason() == null
+        && !awaitConfirmation(client, lease, release, fromNanos + TIMEOUT_NANOS - client.nanos())) {
+      long queuedUntilNanos = lease.releaseQueuedUntilNanos(startNanos);
+      if (queuedUntilNanos - fromNanos <= 0) {
+        await(client, lease, release, /* timeoutNanos= */ 0);
+        return;
+      }
+      fromNanos = queuedUntilNanos;
+    }
+    await(client, lease, release, fromNanos + TIMEOUT_NANOS - client.nanos());
+  }
+
+  /**
    * Releases a handle's lease without blocking, with the outcomes of {@link #await}. The result
    * completes on an engine thread.
    */

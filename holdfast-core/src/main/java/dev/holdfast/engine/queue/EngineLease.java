@@ -228,6 +228,14 @@ public final class EngineLease {
     return queue().read(request::releaseState).failure();
   }
 
+  /**
+   * Until when a release has only waited for its turn, behind calls to which the store responded.
+   * No later than its start if it did not wait, or if the store has been silent since.
+   */
+  public long releaseQueuedUntilNanos(long startNanos) {
+    return queue().read(() -> request.releaseState().queuedUntilNanos(startNanos));
+  }
+
   /** Runs an action when the lease is lost, or immediately if it already is. */
   public void onLost(Runnable listener, Callbacks callbacks) {
     queue()
@@ -481,8 +489,8 @@ public final class EngineLease {
   }
 
   /**
-   * Returns false if the lease has expired as expected, which is reported as a release. Called under
-   * the queue's mutex.
+   * Returns false if the lease has expired as expected, which is reported as a release. Called
+   * under the queue's mutex.
    */
   boolean lose(LossReason reason, Effects effects) {
     boolean revoked = reason == LossReason.REVOKED || reason == LossReason.REVOKED_BY_FORCE;

@@ -38,6 +38,9 @@ final class ReleaseState {
   // The lease, if it has a lease time and was valid when its latest release started.
   private @Nullable EngineLease releasedInTime;
   private int attempts;
+  // Written when the first attempt leaves the call queue, without the mutex: the time first.
+  private volatile long firstSentNanos;
+  private volatile boolean firstSent;
   private boolean serverProcessChanged;
 
   ReleaseState(LocalQueue queue, StoreRequest request) {
@@ -130,6 +133,25 @@ final class ReleaseState {
     }
     CompletableFuture<?> ready = minimumHold.beforeRelease(effects);
     return () -> ready.thenCompose(_ -> request.submit(Priority.LEASE, this::call));
+  }
+
+  boolean hasAttempts() {
+    return attempts > 0;
+  }
+
+  /** Needs no mutex. */
+  void onFirstAttemptSent(long sentNanos) {
+    firstSentNanos = sentNanos;
+    firstSent = true;
+  }
+
+  /** See {@link EngineLease#releaseQueuedUntilNanos}. */
+  long queuedUntilNanos(long startNanos) {
+    long respondedNanos = queue.client().flowControl(queue.resource()).calls().lastResponseNanos();
+    if (firstSent) {
+      return firstSentNanos - respondedNanos < 0 ? firstSentNanos : respondedNanos;
+    }
+    return attempts == 1 && !request.failing() ? respondedNanos : startNanos;
   }
 
   private CompletionStage<ReleaseAnswer> call() {

@@ -442,8 +442,20 @@ final class StoreRequest extends RequestDriver {
   private void sendRelease(Effects effects) {
     Call call = everGranted ? Call.RELEASE : Call.CANCEL;
     boolean usesSlot = !releaseState().hasMinimumHold();
-    var release = releaseState().nextCall(effects);
-    send(call, usesSlot, sentNanos -> release.get(), this::onReleased, effects);
+    ReleaseState releasing = releaseState();
+    boolean first = !releasing.hasAttempts();
+    var release = releasing.nextCall(effects);
+    send(
+        call,
+        usesSlot,
+        sentNanos -> {
+          if (first) {
+            releasing.onFirstAttemptSent(sentNanos);
+          }
+          return release.get();
+        },
+        this::onReleased,
+        effects);
   }
 
   /**

@@ -39,7 +39,8 @@ public interface ManagedLease extends KeepableLease {
 
   /**
    * Starts {@link #closeAlone} without blocking, so that many releases can be in flight together.
-   * Returns a task that awaits the release, and throws what {@code closeAlone} would.
+   * Returns a task that awaits the release, and throws what {@code closeAlone} would. Its time
+   * limit does not count the wait behind other calls, as long as the store responds to those.
    */
   Runnable startBlockingClose();
 }
