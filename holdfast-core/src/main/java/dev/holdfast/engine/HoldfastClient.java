@@ -36,6 +36,7 @@ import dev.holdfast.engine.multilock.MultiLock;
 import dev.holdfast.engine.partition.EngineGroup;
 import dev.holdfast.engine.partition.Members;
 import dev.holdfast.engine.queue.EngineLease;
+import dev.holdfast.engine.queue.ExtensionTimer;
 import dev.holdfast.engine.queue.GrantCache;
 import dev.holdfast.engine.queue.LeakDetector;
 import dev.holdfast.engine.queue.LocalQueue;
@@ -102,6 +103,7 @@ final class HoldfastClient
   private final RetryLoops retryLoops;
   private final AsyncReleases asyncReleases;
   private final GrantCache grantCache = new GrantCache();
+  private final ExtensionTimer extensionTimer;
   private final StoreHealth storeHealth;
   private final LockOptions defaultLockOptions;
   private final ClientLifecycle lifecycle;
@@ -112,6 +114,7 @@ final class HoldfastClient
   HoldfastClient(ClientComponents components) {
     this.components = components;
     this.context = components.context();
+    extensionTimer = new ExtensionTimer(context.time(), context.scheduler());
     this.backlog = new Backlog(components.options().maxBacklog(), store());
     this.latches = new LatchRegistry(this, new Backlog(components.options().maxBacklog(), store()));
     this.retryLoops = new RetryLoops(context.time());
@@ -411,6 +414,11 @@ final class HoldfastClient
   @Override
   public GrantCache grantCache() {
     return grantCache;
+  }
+
+  @Override
+  public ExtensionTimer extensionTimer() {
+    return extensionTimer;
   }
 
   @Override

@@ -10,17 +10,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Repeats a {@link LeaseExtension} whenever a third of the lease time is left, until a target time.
- * No extension exceeds the lease time, so a holder that stops still loses the lock within it.
+ * It may be a tenth of the lease time early, to join other leases in a round of the {@link
+ * ExtensionTimer}. No extension exceeds the lease time, so a holder that stops still loses the lock
+ * within it.
  *
  * <p>Guarded by the queue's mutex. The timer starts each extension, and a store or timer thread
  * handles its result. None of them blocks.
  */
 public final class LeaseKeeper {
 
-  /** Limits the load to about 15 calls a second for each lease. */
+  /** Limits the load to at most 18 extensions a second for each lease. */
   private static final Duration LEASE_TIME_MIN = Duration.ofMillis(100);
 
   private static final int LEAD_DIVISOR = 3;
+  private static final int EARLY_DIVISOR = 10;
   private static final int RETRY_DIVISOR = 10;
 
   /** Twice the clock margin, by which the last extension falls short of the target. */
@@ -109,12 +112,14 @@ public final class LeaseKeeper {
     cancel();
     long nowNanos = client.nanos();
     if (!extending && extensionNanos(nowNanos) > 0) {
-      long delayNanos = Math.max(delayNanosMin, untilDueNanos(nowNanos));
+      long untilDueNanos = untilDueNanos(nowNanos);
       timer =
           client
-              .context()
-              .scheduler()
-              .schedule(() -> lease.queue().transition(this::onTimer), delayNanos);
+              .extensionTimer()
+              .schedule(
+                  () -> lease.queue().transition(this::onTimer),
+                  Math.max(delayNanosMin, untilDueNanos - leaseNanos / EARLY_DIVISOR),
+                  Math.max(delayNanosMin, untilDueNanos));
     }
   }
 
@@ -122,7 +127,7 @@ public final class LeaseKeeper {
     long nowNanos = client.nanos();
     long nanos = extensionNanos(nowNanos);
     // A cancelled timer may still run, and a reentry may have moved the deadline.
-    if (extending || nanos == 0 || untilDueNanos(nowNanos) > 0) {
+    if (extending || nanos == 0 || untilDueNanos(nowNanos) > leaseNanos / EARLY_DIVISOR) {
       schedule(0);
     } else {
       extending = true;

@@ -12,6 +12,8 @@ public interface QueueServices extends SessionServices {
 
   GrantCache grantCache();
 
+  ExtensionTimer extensionTimer();
+
   /** Whether a thread is interrupted when it loses a lock that it owns. */
   boolean interruptOnLoss();
 

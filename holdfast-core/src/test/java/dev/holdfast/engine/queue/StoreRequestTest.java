@@ -360,6 +360,11 @@ class StoreRequestTest {
     }
 
     @Override
+    public ExtensionTimer extensionTimer() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public StoreHealth storeHealth() {
       return new StoreHealth(context);
     }

@@ -107,7 +107,10 @@ abstract class SafetyFixture {
     resultOf(created.connect().toCompletableFuture());
     EngineContext context =
         new EngineContext(
-            created, time, time, new Callbacks(/* executor= */ null, executor, time, List.of(listener)));
+            created,
+            time,
+            time,
+            new Callbacks(/* executor= */ null, executor, time, List.of(listener)));
     LockClient connected =
         InterceptedClients.client(context, ofSeconds(30), asyncRelease, List.of());
     clients.add(connected);

@@ -6,9 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.store.support.CallBurst;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.testing.proxy.AfterDrop;
 import dev.holdfast.testing.proxy.MessageMatcher;
@@ -16,6 +18,7 @@ import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
@@ -26,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A session combines its concurrent acquires and releases into one script call (a batch). */
+/** A session combines its concurrent acquires and releases, or extensions, into batches. */
 class BatchingTest {
   private RedisServer server;
   private RawRedis raw;
@@ -65,6 +68,25 @@ class BatchingTest {
     assertThat(raw.commandStats())
         .as("ten batches plus the initial blocking call")
         .containsEntry("evalsha", 11L);
+  }
+
+  @Test
+  void extensionsOfABurst_areSentInBoundedBatches_apartFromOtherCalls() throws Exception {
+    assertGranted(acquire(peer, 128));
+    raw.resetStats();
+    List<CompletionStage<HoldAnswer>> replies = new ArrayList<>();
+    CallBurst.run(() -> {
+      peer.session().release(Peer.lock("n0"), new RequestId("r0"));
+      for (int i = 0; i < 128; i++) {
+        RequestId id = new RequestId("r" + i);
+        replies.add(peer.session().extendLeaseTime(Peer.lock("n" + i), id, Duration.ofHours(1)));
+      }
+    });
+    for (int i = 0; i < 128; i++) {
+      assertThat(Peer.get(replies.get(i)))
+          .isEqualTo(i == 0 ? HoldAnswer.NOT_HOLDING : HoldAnswer.STORED);
+    }
+    assertThat(raw.commandStats()).containsEntry("evalsha", 3L);
   }
 
   @Test

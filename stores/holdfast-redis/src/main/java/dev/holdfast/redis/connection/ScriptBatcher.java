@@ -5,6 +5,7 @@ import dev.holdfast.redis.error.ScriptFailedException;
 import dev.holdfast.redis.script.LockCallBatch;
 import dev.holdfast.redis.script.Script;
 import dev.holdfast.redis.script.ScriptRunner;
+import dev.holdfast.store.support.CallBurst;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -17,8 +18,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Sends the script calls of a shard connection in order. The network thread drains a queue of
- * calls, and combines consecutive acquires and releases into one batch. No call waits for a timer
- * or an earlier reply.
+ * calls, and combines consecutive acquires and releases, or consecutive extensions, into one batch.
+ * No call waits for a timer or an earlier reply; those of a {@link CallBurst} wait for its end.
  *
  * <p>Any thread may add to the queue; {@code drainScheduled} ensures that only one drain runs at a
  * time. The drain runs on the connection's event loop, which has to perform every write anyway.
@@ -34,6 +35,8 @@ final class ScriptBatcher implements ScriptRunner {
   private final Executor eventLoop;
   private final Queue<QueuedCall> queue = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  // One instance, so that a burst runs it once.
+  private final Runnable flush = this::scheduleDrain;
 
   // False until the first batchable call. Until then the queue is empty, so calls can bypass it
   // without being reordered.
@@ -75,7 +78,7 @@ final class ScriptBatcher implements ScriptRunner {
     }
     StringCall call = new StringCall(script, keys, arguments, new CompletableFuture<>());
     queue.add(call);
-    scheduleDrain();
+    CallBurst.flush(flush);
     return call.reply();
   }
 
@@ -136,7 +139,7 @@ final class ScriptBatcher implements ScriptRunner {
     calls.add(first);
     while (calls.size() < LockCallBatch.MAX_OPERATIONS
         && queue.peek() instanceof StringCall next
-        && LockCallBatch.supports(next.script())
+        && LockCallBatch.combines(first.script(), next.script())
         && LockCallBatch.haveSameSession(first.arguments(), next.arguments())) {
       queue.remove();
       calls.add(next);
@@ -144,7 +147,7 @@ final class ScriptBatcher implements ScriptRunner {
     if (calls.size() < BATCH_MIN) {
       calls.forEach(call -> call.sendUnbatched(unbatchedRunner));
     } else {
-      LockCallBatch batch = new LockCallBatch();
+      LockCallBatch batch = new LockCallBatch(first.script());
       calls.forEach(call -> batch.add(call.keys(), call.arguments()));
       batch
           .call(unbatchedRunner)

@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Combines acquire and release calls into one call of {@code batch-locks-1.lua}. Not thread-safe.
+ * Combines acquire and release calls into one call of {@code batch-locks-1.lua}, or extensions into
+ * one of {@code batch-extensions-1.lua}. Not thread-safe.
  */
 public final class LockCallBatch {
   /**
@@ -20,17 +21,29 @@ public final class LockCallBatch {
    */
   private static final int COMMON_ARGUMENTS = 2;
 
+  private final boolean extensions;
   private final List<String> keys = new ArrayList<>();
   private final List<String> arguments = new ArrayList<>();
-  // One digit per call: the number of its own arguments. Sent after the common arguments.
+  // One digit per call: the number of its own arguments. Sent after the common arguments, except
+  // for extensions, which all have the same number.
   private final StringBuilder argumentCounts = new StringBuilder();
 
-  /** Starts an empty batch. */
-  public LockCallBatch() {}
+  /** Starts an empty batch, for calls of a supported script and of those that combine with it. */
+  public LockCallBatch(Script script) {
+    extensions = script == Script.EXTEND_LEASE_TIME;
+  }
 
   /** Whether calls of a script can be batched. */
   public static boolean supports(Script script) {
-    return script == Script.REQUEST_LOCK || script == Script.RELEASE_LOCK;
+    return script == Script.REQUEST_LOCK
+        || script == Script.RELEASE_LOCK
+        || script == Script.EXTEND_LEASE_TIME;
+  }
+
+  /** Whether a call of {@code next} can be in the batch of a supported call of {@code first}. */
+  public static boolean combines(Script first, Script next) {
+    return supports(next)
+        && (first == Script.EXTEND_LEASE_TIME) == (next == Script.EXTEND_LEASE_TIME);
   }
 
   /** Whether the arguments of two supported calls name the same session and epoch. */
@@ -42,7 +55,7 @@ public final class LockCallBatch {
   public void add(String[] callKeys, String[] callArguments) {
     if (keys.isEmpty()) {
       keys.add(callKeys[0]);
-      arguments.addAll(List.of(callArguments[0], callArguments[1], ""));
+      arguments.addAll(List.of(callArguments[0], callArguments[1]));
     }
     for (int i = 1; i < callKeys.length; i++) {
       keys.add(callKeys[i]);
@@ -54,12 +67,16 @@ public final class LockCallBatch {
   }
 
   /**
-   * Sends the batch and returns the replies in order. A call whose reply is empty or missing must
-   * be resent separately.
+   * Sends the batch, once, and returns the replies in order. A call whose reply is empty or missing
+   * must be resent separately.
    */
   public CompletionStage<List<String>> call(ScriptRunner runner) {
-    arguments.set(COMMON_ARGUMENTS, argumentCounts.toString());
+    if (!extensions) {
+      arguments.add(COMMON_ARGUMENTS, argumentCounts.toString());
+    }
     return runner.runForList(
-        Script.BATCH_LOCKS, keys.toArray(String[]::new), arguments.toArray(String[]::new));
+        extensions ? Script.BATCH_EXTENSIONS : Script.BATCH_LOCKS,
+        keys.toArray(String[]::new),
+        arguments.toArray(String[]::new));
   }
 }

@@ -29,25 +29,4 @@ local rejected = checkCaller(shard, epoch)
 if rejected then
   return rejected
 end
-local lock = loadLock(shard, record, nil, waiters, holders, redis.call('GET', record))
-local holder, bound = heldBy(lock, request), leaseBound(shard, lease)
-if holder then
-  -- Redis allows this write when it is out of memory, and then those that follow.
-  redis.call('PERSIST', record)
-  if tonumber(holder.bound) < tonumber(bound) then
-    holder.bound = bound
-    writeHolder(record, holder)
-  end
-  return 'stored'
-end
-
-local sharer = readRequest(lock, request)
-if not sharer or not sharer.live then
-  return 'not-holding'
-end
-if tonumber(sharer.bound) < tonumber(bound) then
-  sharer.bound, sharer.expiry = bound, leaseExpiry(liveSession(shard, sharer.session), bound)
-  redis.call('PERSIST', sessions)
-  writeSharer(lock, request, sharer)
-end
-return 'stored'
+return extendLease(shard, record, waiters, holders, request, lease)

@@ -60,6 +60,32 @@ local function writeSharer(lock, request, sharer)
     encodeSharer(sharer.session, sharer.sequence, sharer.units, sharer.bound, sharer.about))
 end
 
+-- Moves the end of a holder's lease time later. Returns the reply of extend-lock.
+local function extendLease(shard, record, waiters, holders, request, lease)
+  local lock = loadLock(shard, record, nil, waiters, holders, redis.call('GET', record))
+  local holder, bound = heldBy(lock, request), leaseBound(shard, lease)
+  if holder then
+    -- Redis allows this write when it is out of memory, and then those that follow.
+    redis.call('PERSIST', record)
+    if tonumber(holder.bound) < tonumber(bound) then
+      holder.bound = bound
+      writeHolder(record, holder)
+    end
+    return 'stored'
+  end
+
+  local sharer = readRequest(lock, request)
+  if not sharer or not sharer.live then
+    return 'not-holding'
+  end
+  if tonumber(sharer.bound) < tonumber(bound) then
+    sharer.bound, sharer.expiry = bound, leaseExpiry(liveSession(shard, sharer.session), bound)
+    redis.call('PERSIST', shard.sessions)
+    writeSharer(lock, request, sharer)
+  end
+  return 'stored'
+end
+
 local function removeSharer(lock, request, sharer)
   redis.call('ZREM', lock.holders, request)
   redis.call('HDEL', lock.waiters, request)

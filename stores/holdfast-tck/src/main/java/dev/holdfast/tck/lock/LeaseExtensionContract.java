@@ -10,6 +10,7 @@ import dev.holdfast.LockClient;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.RequestId;
+import dev.holdfast.store.support.KeepableLease;
 import dev.holdfast.tck.Capability;
 import dev.holdfast.tck.Needs;
 import dev.holdfast.tck.fault.CallType;
@@ -18,6 +19,7 @@ import dev.holdfast.tck.fault.FaultyNetwork;
 import dev.holdfast.tck.fixture.ContractExtension;
 import dev.holdfast.tck.fixture.ContractFixture;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -26,7 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reentry with a lease time. */
+/** Extensions of a lease time, by a reentry or for a transaction. */
 @ExtendWith(ContractExtension.class)
 final class LeaseExtensionContract {
 
@@ -60,6 +62,29 @@ final class LeaseExtensionContract {
             .toCompletableFuture()
             .get();
     assertThat(answer).isEqualTo(HoldAnswer.NOT_HOLDING);
+  }
+
+  @Test
+  @Tag("slow")
+  void keptLeases_areExtendedTogether_andExpireTogetherOnceThatEnds() throws Exception {
+    // Opens the session, which must not use up a lease.
+    client.lock(name).acquire(LONG).close();
+    List<Lease> leases = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      Lease lease = client.lock(name + "-" + i).leaseTime(OUTER).acquire(LONG);
+      ((KeepableLease) lease).keepFor(LONG);
+      leases.add(lease);
+    }
+    assertThat(other.lock(name + "-7").tryLock(PAST_OUTER)).isFalse();
+    for (Lease lease : leases) {
+      assertThat(lease.isHeld()).isTrue();
+      assertThat(other.lock(lease.name()).tryLock()).isFalse();
+    }
+    leases.forEach(lease -> ((KeepableLease) lease).expectExpiry());
+    for (Lease lease : leases) {
+      other.lock(lease.name()).acquire(LONG).close();
+      assertThat(lease.isHeld()).isFalse();
+    }
   }
 
   @Test

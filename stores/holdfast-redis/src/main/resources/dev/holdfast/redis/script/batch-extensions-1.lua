@@ -1,0 +1,38 @@
+--[[
+Runs several calls of extend-lock in order, with one session check and one reading of the clock.
+
+KEYS[1] sessions   the shard's session table
+Further ones       three for each operation: record, waiters, holders
+
+ARGV[1] session    the caller's session
+ARGV[2] epoch      number of the caller's connection, 1 or more
+Further ones       two for each operation: request, lease
+
+Returns a list: the replies in order. An operation whose reply is empty or missing must be sent on
+        its own, which also reports its error, if any
+
+Complexity  O(n) with n operations; each O(log m) with m sharers
+Tested by   BatchExtensionsScriptTest
+Keeps       S3, as extend-lock does. An error affects only its operation.
+Twice       The times count from the second call.
+]]
+local sessions = KEYS[1]
+local session, epoch = ARGV[1], ARGV[2]
+
+local shard = readShard(sessions, session)
+if checkCaller(shard, epoch) then
+  return {}
+end
+
+local function extend(k)
+  local record, waiters, holders = unpack(KEYS, 3 * k - 1, 3 * k + 1)
+  local request, lease = unpack(ARGV, 2 * k + 1, 2 * k + 2)
+  return extendLease(shard, record, waiters, holders, request, lease)
+end
+
+local replies = {}
+for k = 1, (#KEYS - 1) / 3 do
+  local ok, reply = pcall(extend, k)
+  replies[k] = ok and reply or ''
+end
+return replies
