@@ -97,8 +97,22 @@ public interface EntryStore {
   /** Checks up to 100 entries, and returns those that no longer exist. */
   CompletableFuture<List<QueueEntry>> missing(List<QueueEntry> entries, long deadlineNanos);
 
-  /** Replaces an entry's value in place; false if the entry has changed or is gone. */
-  CompletableFuture<Boolean> update(QueueEntry entry, EntryValue value, long deadlineNanos);
+  /**
+   * Replaces an entry's value in place. Returns the entry with its new value and version; empty if
+   * it has changed or is gone.
+   */
+  CompletableFuture<Optional<QueueEntry>> update(
+      QueueEntry entry, EntryValue value, long deadlineNanos);
+
+  /**
+   * Updates several entries without minimum holds in one transaction. Each has its new value, and
+   * the version that it must still have. Returns them in order with their new versions, or an empty
+   * list if one has changed or is gone, or if they do not fit in a transaction.
+   */
+  default CompletableFuture<List<QueueEntry>> updateAll(
+      List<QueueEntry> changed, long deadlineNanos) {
+    return CompletableFuture.completedFuture(List.of());
+  }
 
   /**
    * Deletes an entry of any session, even if its value has changed. Never deletes a newer entry

@@ -56,6 +56,7 @@ public abstract class OrderedSession implements StoreSession {
   private final PendingRevocations revocations;
   private final LeaseExpiry expiry;
   private final LeaseExtensions extensions;
+  private final EntryUpdates updates;
   private final GrantSequences sequences;
 
   /**
@@ -76,6 +77,7 @@ public abstract class OrderedSession implements StoreSession {
     CallLimiter backgroundCalls = new CallLimiter();
     this.expiry = new LeaseExpiry(store, context.scheduler(), backgroundCalls);
     this.extensions = new LeaseExtensions(this, expiry);
+    this.updates = new EntryUpdates(store);
     this.sequences = new GrantSequences(this, backgroundCalls);
     this.waiters = new GrantTracker(store, context, table, sequences, events, backgroundCalls);
   }
@@ -218,7 +220,7 @@ public abstract class OrderedSession implements StoreSession {
   final CompletableFuture<Optional<QueueEntry>> updateHolderValue(
       ResourceId resource, RequestId id, UnaryOperator<EntryValue> change) {
     return updateHolderValue(
-        resource, id, change, grantedEntry(id), ATTEMPTS_MAX, store.deadline());
+        resource, id, change, table.latestGrantedEntry(id), ATTEMPTS_MAX, store.deadline());
   }
 
   private CompletableFuture<Optional<QueueEntry>> updateHolderValue(
@@ -239,12 +241,14 @@ public abstract class OrderedSession implements StoreSession {
                 : updateHolderValue(resource, id, change, read, attemptsLeft - 1, deadlineNanos);
     return lastKnownEntry
         .filter(needsChange)
-        .map(entry -> store.update(entry, change.apply(entry.value()), deadlineNanos))
-        .orElseGet(() -> completedFuture(false))
-        .thenCompose(written ->
-            written
-                ? completedFuture(lastKnownEntry)
-                : readHolderEntry(resource, id, deadlineNanos).thenCompose(retry));
+        .map(entry -> updates.update(entry, change.apply(entry.value()), deadlineNanos))
+        .orElseGet(() -> completedFuture(Optional.empty()))
+        .thenCompose(written -> {
+          written.ifPresent(table::onUpdated);
+          return written.isPresent()
+              ? completedFuture(lastKnownEntry)
+              : readHolderEntry(resource, id, deadlineNanos).thenCompose(retry);
+        });
   }
 
   /** Returns a request's cached entry from the time of its grant; empty if it was not granted. */

@@ -27,6 +27,16 @@ public record QueueEntry(
     return new QueueEntry(id, key, session, 0, 0, new EntryValue(id, units, 0, UNKNOWN_REQUESTER));
   }
 
+  /** Returns a copy with another value. */
+  public QueueEntry withValue(EntryValue newValue) {
+    return new QueueEntry(id, key, session, sequence, version, newValue);
+  }
+
+  /** Returns a copy with another version. */
+  public QueueEntry withVersion(long newVersion) {
+    return new QueueEntry(id, key, session, sequence, newVersion, value);
+  }
+
   /** Whether the sequence, version and value were read. */
   public boolean isLoaded() {
     return sequence != 0;

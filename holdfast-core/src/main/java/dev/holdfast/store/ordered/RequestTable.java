@@ -11,7 +11,11 @@ import java.util.concurrent.ConcurrentHashMap;
  * granted entry stays granted, even if a delayed read still shows it as waiting. Thread-safe.
  */
 final class RequestTable {
-  private record TrackedRequest(QueueEntry entry, boolean granted) {}
+  private record TrackedRequest(QueueEntry entry, boolean granted, QueueEntry latest) {
+    TrackedRequest(QueueEntry entry, boolean granted) {
+      this(entry, granted, entry);
+    }
+  }
 
   private final Map<RequestId, TrackedRequest> requests = new ConcurrentHashMap<>();
 
@@ -23,6 +27,22 @@ final class RequestTable {
     return Optional.ofNullable(requests.get(id))
         .filter(TrackedRequest::granted)
         .map(TrackedRequest::entry);
+  }
+
+  /** A holder's entry as last updated. It may be outdated, so only a conditional write uses it. */
+  Optional<QueueEntry> latestGrantedEntry(RequestId id) {
+    return Optional.ofNullable(requests.get(id))
+        .filter(TrackedRequest::granted)
+        .map(TrackedRequest::latest);
+  }
+
+  void onUpdated(QueueEntry written) {
+    requests.computeIfPresent(
+        written.id(),
+        (_, existing) ->
+            existing.entry().isSame(written)
+                ? new TrackedRequest(existing.entry(), existing.granted(), written)
+                : existing);
   }
 
   Set<RequestId> ids() {

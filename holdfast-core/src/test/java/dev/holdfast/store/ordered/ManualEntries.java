@@ -92,8 +92,10 @@ final class ManualEntries implements EntryStore {
   }
 
   @Override
-  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue value, long deadlineNanos) {
-    return call(() -> replace(entry, value));
+  public CompletableFuture<Optional<QueueEntry>> update(
+      QueueEntry entry, EntryValue value, long deadlineNanos) {
+    return call(() ->
+        replace(entry, value) ? Optional.ofNullable(entries.get(entry.id())) : Optional.empty());
   }
 
   @Override

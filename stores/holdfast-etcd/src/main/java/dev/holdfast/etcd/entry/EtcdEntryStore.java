@@ -278,21 +278,37 @@ public final class EtcdEntryStore implements EntryStore {
   }
 
   @Override
-  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue value, long deadlineNanos) {
-    return applyIfUnchanged(
-        entry, Op.put(entry.key(), value.format(), entry.session()), deadlineNanos);
+  public CompletableFuture<Optional<QueueEntry>> update(
+      QueueEntry entry, EntryValue value, long deadlineNanos) {
+    return updateAll(List.of(entry.withValue(value)), deadlineNanos)
+        .thenApply(written -> written.stream().findFirst());
+  }
+
+  @Override
+  public CompletableFuture<List<QueueEntry>> updateAll(
+      List<QueueEntry> changed, long deadlineNanos) {
+    List<Compare> conditions = changed.stream().map(EtcdEntryStore::unchanged).toList();
+    List<Op> puts =
+        changed.stream()
+            .map(entry -> Op.put(entry.key(), entry.value().format(), entry.session()))
+            .toList();
+    return rpcClient
+        .callWithRetry(Rpcs.txn(conditions, puts, List.of()), deadlineNanos)
+        .thenApply(result ->
+            result.succeeded()
+                ? changed.stream().map(entry -> entry.withVersion(result.revision())).toList()
+                : List.of());
   }
 
   @Override
   public CompletableFuture<Boolean> deleteIfUnchanged(QueueEntry entry, long deadlineNanos) {
-    return applyIfUnchanged(entry, Op.delete(entry.key()), deadlineNanos);
+    return rpcClient
+        .callWithRetry(Rpcs.onlyIf(unchanged(entry), Op.delete(entry.key())), deadlineNanos)
+        .thenApply(TxnResult::succeeded);
   }
 
-  private CompletableFuture<Boolean> applyIfUnchanged(QueueEntry entry, Op op, long deadlineNanos) {
-    return rpcClient
-        .callWithRetry(
-            Rpcs.onlyIf(Compare.modifiedAt(entry.key(), entry.version()), op), deadlineNanos)
-        .thenApply(TxnResult::succeeded);
+  private static Compare unchanged(QueueEntry entry) {
+    return Compare.modifiedAt(entry.key(), entry.version());
   }
 
   @Override

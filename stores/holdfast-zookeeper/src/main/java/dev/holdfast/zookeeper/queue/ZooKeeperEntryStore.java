@@ -1,5 +1,6 @@
 package dev.holdfast.zookeeper.queue;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -33,6 +34,9 @@ import org.apache.zookeeper.Op;
  * rejects its requests from the old one.
  */
 public final class ZooKeeperEntryStore implements EntryStore {
+  /** More than a write's headers, in a request, its reply or the server's log. */
+  private static final long WRITE_OVERHEAD_BYTES = 128;
+
   private final SessionCalls calls;
   private final NodeBudget budget;
   private final QueueWatches watches;
@@ -190,15 +194,45 @@ public final class ZooKeeperEntryStore implements EntryStore {
   }
 
   @Override
-  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue value, long deadlineNanos) {
+  public CompletableFuture<Optional<QueueEntry>> update(
+      QueueEntry entry, EntryValue value, long deadlineNanos) {
     beforeUpdate(entry.id());
-    return entry.value().minimumHold().isPresent()
-        ? MinimumHolds.rewrite(calls, entry, value, deadlineNanos)
-        : calls
-            .multi(
-                List.of(SessionCalls.set(entry.key(), value.format(), (int) entry.version())),
-                deadlineNanos)
-            .thenApply(MultiResult::ok);
+    QueueEntry changed = entry.withValue(value);
+    CompletableFuture<Boolean> written =
+        entry.value().minimumHold().isPresent()
+            ? MinimumHolds.rewrite(calls, entry, value, deadlineNanos)
+            : calls.multi(List.of(write(changed)), deadlineNanos).thenApply(MultiResult::ok);
+    return written.thenApply(ok -> ok ? Optional.of(afterWrite(changed)) : Optional.empty());
+  }
+
+  @Override
+  public CompletableFuture<List<QueueEntry>> updateAll(
+      List<QueueEntry> changed, long deadlineNanos) {
+    // The server closes the connection if a request is too large.
+    if (changed.stream().mapToLong(this::writeBytes).sum() > calls.options().maxBuffer()) {
+      return completedFuture(List.of());
+    }
+    changed.forEach(entry -> beforeUpdate(entry.id()));
+    return calls
+        .multi(changed.stream().map(ZooKeeperEntryStore::write).toList(), deadlineNanos)
+        .thenApply(result ->
+            result.ok()
+                ? changed.stream().map(ZooKeeperEntryStore::afterWrite).toList()
+                : List.of());
+  }
+
+  private long writeBytes(QueueEntry entry) {
+    String text = calls.options().chroot() + entry.key() + entry.value().format();
+    return text.getBytes(UTF_8).length + WRITE_OVERHEAD_BYTES;
+  }
+
+  private static Op write(QueueEntry changed) {
+    return SessionCalls.set(changed.key(), changed.value().format(), (int) changed.version());
+  }
+
+  /** A node's version counts its writes. */
+  private static QueueEntry afterWrite(QueueEntry changed) {
+    return changed.withVersion(changed.version() + 1);
   }
 
   @Override

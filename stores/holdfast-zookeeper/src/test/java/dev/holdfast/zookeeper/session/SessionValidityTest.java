@@ -137,7 +137,7 @@ class SessionValidityTest extends ServerFixture {
     QueueEntry seen = session.grantedEntry(HELD).orElseThrow();
     TestSession.await(session.settle(LOCK, HELD, TTL));
 
-    assertThat(TestSession.await(entries.update(seen, seen.value(), entries.deadline()))).isFalse();
+    assertThat(TestSession.await(entries.update(seen, seen.value(), entries.deadline()))).isEmpty();
     assertThat(TestSession.await(entries.deleteIfUnchanged(seen, entries.deadline()))).isFalse();
     assertThat(children(path("k"))).hasSize(1);
   }

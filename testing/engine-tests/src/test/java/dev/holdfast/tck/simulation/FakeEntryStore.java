@@ -134,20 +134,33 @@ final class FakeEntryStore implements EntryStore {
   }
 
   @Override
-  public CompletableFuture<Boolean> update(QueueEntry entry, EntryValue text, long deadlineNanos) {
-    return ifUnchanged(
-        entry,
+  public CompletableFuture<Optional<QueueEntry>> update(
+      QueueEntry entry, EntryValue value, long deadlineNanos) {
+    return updateAll(List.of(entry.withValue(value)), deadlineNanos)
+        .thenApply(written -> written.stream().findFirst());
+  }
+
+  @Override
+  public CompletableFuture<List<QueueEntry>> updateAll(
+      List<QueueEntry> changed, long deadlineNanos) {
+    return call(
         deadlineNanos,
-        resource ->
-            server.put(
-                resource,
-                new QueueEntry(
-                    entry.id(),
-                    entry.key(),
-                    entry.session(),
-                    entry.sequence(),
-                    server.nextRevision(),
-                    text)));
+        () ->
+            changed.stream().allMatch(this::hasVersion)
+                ? changed.stream().map(this::write).toList()
+                : List.of());
+  }
+
+  private boolean hasVersion(QueueEntry entry) {
+    return server.resourceOf(entry).stream()
+        .flatMap(resource -> server.entries(resource).values().stream())
+        .anyMatch(stored -> stored.isSame(entry) && stored.version() == entry.version());
+  }
+
+  private QueueEntry write(QueueEntry changed) {
+    QueueEntry written = changed.withVersion(server.nextRevision());
+    server.put(server.resourceOf(changed).orElseThrow(), written);
+    return written;
   }
 
   @Override
