@@ -47,6 +47,24 @@ public final class H2Dialect extends SqlDialect {
     batch.update(insert.formatted(table), 1, ifChanged, key, token);
   }
 
+  /** Does not notice a row whose insertion is uncommitted. */
+  @Override
+  public RowLock probeRow(SqlRunner runner, String table, Object key, Duration maxWait)
+      throws SQLException {
+    try (SqlSavepoint _ = SqlSavepoint.set(runner.connection())) {
+      runner.run(batch -> {
+        batch.limitLockWait(maxWait);
+        batch.query("SELECT 1 FROM " + table + " WHERE resource = ? FOR UPDATE", _ -> {}, key);
+      });
+    }
+    return RowLock.FREE;
+  }
+
+  @Override
+  public @Nullable String tableId(String table) {
+    return table.contains(".") ? null : sql.location();
+  }
+
   @Override
   public PruningSql pruning() {
     return PruningSql.H2;

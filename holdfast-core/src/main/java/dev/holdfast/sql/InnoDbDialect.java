@@ -36,6 +36,11 @@ abstract class InnoDbDialect extends SqlDialect {
   /** A lock wait timeout, a cancelled statement, max_statement_time and max_execution_time. */
   private static final Set<Integer> TIMEOUTS = Set.of(1205, 1317, 1969, 3024);
 
+  /** MariaDB reports a refusal to wait as a timeout. */
+  private static final Set<Integer> REFUSALS_TO_WAIT = Set.of(1205, 3572);
+
+  static final String ROLLS_BACK_ON_TIMEOUT = "@@innodb_rollback_on_timeout";
+
   private final List<String> idleTimeouts;
 
   InnoDbDialect(List<String> idleTimeouts, Trait... further) {
@@ -91,6 +96,28 @@ abstract class InnoDbDialect extends SqlDialect {
         token,
         token,
         token);
+  }
+
+  @Override
+  public RowLock probeRow(SqlRunner runner, String table, Object key, Duration maxWait)
+      throws SQLException {
+    try {
+      runner.row("SELECT 1 " + probe(table) + " NOWAIT", key, key);
+      return RowLock.FREE;
+    } catch (SQLException error) {
+      if (REFUSALS_TO_WAIT.contains(error.getErrorCode())) {
+        return RowLock.HELD;
+      }
+      throw error;
+    }
+  }
+
+  /**
+   * A rollback to a savepoint releases no row lock, but a row that does not match is unlocked at
+   * once. That fails after a wait, and for a row that is selected by an equal key.
+   */
+  static String probe(String table) {
+    return "FROM " + table + " WHERE resource >= ? AND resource <= ? AND checks < 0 FOR UPDATE";
   }
 
   @Override
@@ -196,6 +223,11 @@ abstract class InnoDbDialect extends SqlDialect {
   public boolean mayHaveRolledBack(SQLException error) {
     // A lock wait timeout does with innodb_rollback_on_timeout. 1206 is a full lock table.
     return isConflict(error) || error.getErrorCode() == 1205 || error.getErrorCode() == 1206;
+  }
+
+  @Override
+  public boolean survives(SqlRunner runner, SQLException timeout) throws SQLException {
+    return !mayHaveRolledBack(timeout) || !runner.ask("SELECT " + ROLLS_BACK_ON_TIMEOUT);
   }
 
   @Override

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,31 @@ public final class MariadbDialect extends InnoDbDialect {
       batch.query("CHECKSUM TABLE " + table + " QUICK", row -> {});
     }
     return batch.isPipelined();
+  }
+
+  /** A refusal to wait counts as a timeout here, which may roll the transaction back. */
+  @Override
+  public RowLock probeRow(SqlRunner runner, String table, Object key, Duration maxWait)
+      throws SQLException {
+    // The handler keeps the driver from logging each refusal. A block cannot use NOWAIT.
+    String block =
+        ("SET STATEMENT innodb_lock_wait_timeout = 0 FOR"
+                + " BEGIN NOT ATOMIC DECLARE answer INT DEFAULT -1;"
+                + " DECLARE CONTINUE HANDLER FOR 1205 SET answer = 1;"
+                + " IF NOT %s THEN SELECT COUNT(*) INTO answer %s; END IF; SELECT answer; END")
+            .formatted(ROLLS_BACK_ON_TIMEOUT, probe(table));
+    AtomicLong answer = new AtomicLong(-1);
+    runner.run(batch -> {
+      if (batch.isPipelined()) {
+        batch.query(block, row -> answer.set(row[0]), key, key);
+      }
+    });
+    if (answer.get() >= 0) {
+      return answer.get() == 0 ? RowLock.FREE : RowLock.HELD;
+    }
+    return runner.ask("SELECT " + ROLLS_BACK_ON_TIMEOUT)
+        ? RowLock.UNKNOWN
+        : super.probeRow(runner, table, key, maxWait);
   }
 
   @Override

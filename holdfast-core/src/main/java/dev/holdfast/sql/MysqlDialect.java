@@ -25,7 +25,7 @@ public final class MysqlDialect extends InnoDbDialect {
           "(?i)maxPerformance|enableQueryTimeouts=(false|no)|queryTimeoutKillsConnection=(true|yes)");
 
   private MysqlDialect() {
-    super(List.of("wait_timeout"), Trait.NO_SNAPSHOT_CONFLICTS, Trait.SEATA_PASSES_LOCK_ROWS);
+    super(List.of("wait_timeout"), Trait.SEATA_PASSES_LOCK_ROWS);
   }
 
   /** A replica that repeats statements would test the requirement again, and fail. */

@@ -98,6 +98,11 @@ public final class PostgresqlDialect extends SqlDialect implements KeptTransacti
   }
 
   @Override
+  public String tableId(String table) {
+    return onPrimary("SELECT to_regclass('" + table + "')::oid::bigint");
+  }
+
+  @Override
   String lockRowClause(SqlBatch batch) {
     // A waiter that joins the queue changes the row too, which would fail FOR SHARE above READ
     // COMMITTED. That stronger lock is as safe, and wrappers that parse SQL know it.
@@ -305,6 +310,19 @@ public final class PostgresqlDialect extends SqlDialect implements KeptTransacti
   @Override
   public boolean isMissingTable(SQLException error) {
     return "42P01".equals(error.getSQLState());
+  }
+
+  /** Only if the statement ran in a savepoint. */
+  @Override
+  public boolean survives(SqlRunner runner, SQLException timeout) throws SQLException {
+    try {
+      return runner.ask(onPrimary("SELECT 1"));
+    } catch (SQLException error) {
+      if (isAborted(error)) {
+        return false;
+      }
+      throw error;
+    }
   }
 
   @Override

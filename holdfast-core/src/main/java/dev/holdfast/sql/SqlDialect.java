@@ -42,6 +42,15 @@ public abstract class SqlDialect {
       @Nullable String hasWritten,
       @Nullable String serverIdentity) {}
 
+  /** The answer of {@link #probeRow}. */
+  public enum RowLock {
+    /** No other transaction had locked the row at some moment during the call. */
+    FREE,
+    HELD,
+    /** The server cannot tell without harm to the transaction. */
+    UNKNOWN
+  }
+
   /** The supported databases, for messages. */
   public static final String NAMES = "PostgreSQL, MariaDB, MySQL, H2 and SQLite";
 
@@ -141,6 +150,22 @@ public abstract class SqlDialect {
       String requirement,
       Runnable ifChanged) {
     throw new UnsupportedOperationException("Needs a claimQuery");
+  }
+
+  /**
+   * Finds out whether another transaction has locked a guard row, and keeps no lock on it. The
+   * transaction must be at READ COMMITTED. A {@link KeptTransactionSql} has its own statements.
+   *
+   * @param maxWait the limit, if the database waits for the row instead of answering {@code HELD}
+   */
+  public RowLock probeRow(SqlRunner runner, String table, Object key, Duration maxWait)
+      throws SQLException {
+    return RowLock.UNKNOWN;
+  }
+
+  /** A query whose answer differs between the tables that this name can mean in one database. */
+  public @Nullable String tableId(String table) {
+    return null;
   }
 
   /** Statements that keep each key's row with the highest rank, and add the primary key. */
@@ -309,6 +334,11 @@ public abstract class SqlDialect {
   /** Whether the next statement may silently begin a new transaction. */
   public boolean mayHaveRolledBack(SQLException error) {
     return !has(Trait.ERRORS_ABORT) && isConflict(error);
+  }
+
+  /** Whether the open transaction has all its work after this lock timeout, and can continue. */
+  public boolean survives(SqlRunner runner, SQLException timeout) throws SQLException {
+    return true;
   }
 
   /** Whether {@link #raiseToken} failed because another transaction has inserted the row first. */

@@ -44,8 +44,6 @@ public enum Trait {
   TRACELESS_SHARE_LOCKS,
   /** A transaction does not fail if a wait for a row lock outdates its snapshot. */
   LOCKS_IGNORE_SNAPSHOT,
-  /** No transaction ever fails because of its snapshot. */
-  NO_SNAPSHOT_CONFLICTS,
   /** Storing a token takes two statements, between which another transaction can store it. */
   RACY_UPSERT,
   /** There is no lock timeout by default. */

@@ -51,16 +51,18 @@ final class FrameworkCall extends FencedCall {
   SqlAction visitPrimary = () -> {};
 
   FrameworkCall(Lease lease, Duration maxWait, Fencer fencer, CallClock clock, FencedCall outer) {
-    super(
-        "A method",
-        lease,
-        "the store",
-        ((StoreLease) lease).isExclusive(),
-        maxWait,
-        fencer,
-        clock,
-        outer,
-        outer);
+    this(lease, ((StoreLease) lease).isExclusive(), maxWait, fencer, clock, outer, outer);
+  }
+
+  FrameworkCall(
+      Lease lease,
+      boolean exclusive,
+      Duration maxWait,
+      Fencer fencer,
+      CallClock clock,
+      FencedCall outer,
+      FencedCall related) {
+    super("A method", lease, "the store", exclusive, maxWait, fencer, clock, outer, related);
   }
 
   void run(SqlAction method) throws SQLException {

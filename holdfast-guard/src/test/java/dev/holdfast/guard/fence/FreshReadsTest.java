@@ -228,6 +228,8 @@ class FreshReadsTest extends FenceFixture {
       callers.setAutoCommit(false);
       Savepoint early = callers.setSavepoint("early");
       call().join(callers, () -> read(callers));
+      // The check before a schema switch stores the token.
+      execute(callers, "SET LOCAL search_path = " + ledger.schema(), Ledger.BALANCE);
       if (inSql) {
         execute(callers, "ROLLBACK TO early");
       } else {

@@ -136,6 +136,7 @@ class LeaseCheckTest extends FenceFixture {
   @CsvSource({
     "H2, 0, true",
     "POSTGRESQL, 0, false",
+    "POSTGRESQL, 1, false",
     "POSTGRESQL_LOCK_ROW, 0, false",
     "POSTGRESQL_LOCK_ROW, 1, false"
   })
@@ -149,9 +150,6 @@ class LeaseCheckTest extends FenceFixture {
       first.join(callers, () -> deposit(callers));
       new FrameworkCall(second, maxWait, fencer, clock, first)
           .join(callers, () -> deposit(callers));
-      if (setup.store.hasGuardTable()) {
-        assertThat(ledger.keepsSuccessorOut(second)).isTrue();
-      }
       lose(List.of(lease, second).get(lost), clientKnows);
 
       assertRolledBack(callers::commit);

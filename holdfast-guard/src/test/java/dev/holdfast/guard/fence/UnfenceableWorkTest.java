@@ -253,6 +253,8 @@ class UnfenceableWorkTest extends FenceFixture {
                       callers,
                       () -> {
                         read(callers);
+                        // The check before a schema switch locks the guard row.
+                        execute(callers, "SET LOCAL search_path = " + ledger.schema());
                         use(pool, FenceFixture::read);
                         use(pool, FenceFixture::deposit);
                       }));

@@ -1,5 +1,6 @@
 package dev.holdfast.guard.fence.call;
 
+import dev.holdfast.Lease;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.Trait;
 import java.sql.Connection;
@@ -97,6 +98,18 @@ public final class CallConnections {
     return previousResultLost;
   }
 
+  /** The call with this lease and mode that has joined one of the open transactions, if any. */
+  @Nullable FencedCall joinedCallOf(Lease lease, boolean exclusive) {
+    for (TrackedConnection connection : open) {
+      FencedCall last = connection.transaction().joinedCall();
+      FencedCall found = last == null ? null : last.callChain.find(lease, exclusive);
+      if (found != null && found.exclusive == exclusive) {
+        return found;
+      }
+    }
+    return null;
+  }
+
   /** The open transactions of the other connections from the same data source. */
   @SuppressWarnings("ReferenceEquality") // Compares identities.
   List<FencedTransaction> siblingsOf(TrackedConnection own) {
@@ -111,7 +124,7 @@ public final class CallConnections {
    * COMMITTED, or would wait for one that has locked the row before a write.
    */
   boolean updateWouldDisturbAnother(TrackedConnection own, FencedCall call, SqlDialect dialect) {
-    boolean conflicts = !dialect.has(Trait.NO_SNAPSHOT_CONFLICTS);
+    boolean conflicts = !dialect.has(Trait.LOCKS_IGNORE_SNAPSHOT);
     return stream()
         .filter(it -> it != own && it.transaction().fences(call))
         .anyMatch(it ->

@@ -85,6 +85,11 @@ public abstract class FencedCall extends Claim {
     this.fencer = fencer;
 
     this.connections = related == null ? new CallConnections() : related.connections;
+    FencedCall suspended = connections.joinedCallOf(lease, exclusive);
+    if (suspended != null) {
+      // Its transaction would otherwise take this call's commit for an earlier holder's.
+      shareHistory(suspended);
+    }
 
     this.callChain = (outer == null ? new CallChain() : outer.callChain).append(this);
     this.activeOuter = running(outer);

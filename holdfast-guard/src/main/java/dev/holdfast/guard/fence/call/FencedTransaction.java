@@ -1,6 +1,7 @@
 package dev.holdfast.guard.fence.call;
 
 import dev.holdfast.guard.fence.call.TransactionState.Event;
+import dev.holdfast.guard.fence.protocol.TransactionFence;
 import dev.holdfast.guard.fence.statement.SqlKind;
 import dev.holdfast.sql.SqlReset;
 import dev.holdfast.sql.Trait;
@@ -173,20 +174,31 @@ public final class FencedTransaction {
   /**
    * Lets a call join the transaction. The caller has checked that this is safe.
    *
-   * @return undoes the join. Run it only if nothing but Holdfast's own reads have run since
+   * @return undoes the join. Run it only if nothing but Holdfast's own reads have run since. It
+   *     does nothing if the database has rolled the transaction back, whose commit must then fail
    */
   public Runnable join(FencedCall call) {
     FencedCall earlierOwner = owner;
     FencedCall earlierJoined = joinedCall;
-    TransactionState earlierState = state;
+    TransactionState earlierState = state.on(Event.CHECK_OUTDATED);
+    SqlKind earlierKind = kind;
+    SqlKind earlierLastKind = lastKind;
+    Content earlierContent = content;
+    Runnable restoreProof = opener.saveProof();
     joinedCall = call;
     if (hasRunStatements()) {
       fenceFor(call);
     }
     return () -> {
-      owner = earlierOwner;
-      joinedCall = earlierJoined;
-      state = earlierState;
+      if (connection.transaction() == this && !opener.fenceIs(TransactionFence::hasLostWork)) {
+        restoreProof.run();
+        owner = earlierOwner;
+        joinedCall = earlierJoined;
+        state = earlierState;
+        kind = earlierKind;
+        lastKind = earlierLastKind;
+        content = earlierContent;
+      }
     };
   }
 

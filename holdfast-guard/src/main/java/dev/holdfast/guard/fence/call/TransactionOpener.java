@@ -92,7 +92,8 @@ public final class TransactionOpener {
     }
     if (isLate || mode.sharesTransaction() || open.isKept()) {
       boolean extendsEarlier = provenCall != null && call.callChain.includes(provenCall);
-      call.runOrReject(() -> open.openLate(call.callChain, intent, extendsEarlier));
+      boolean joined = transaction.joinedCall() != null;
+      call.runOrReject(() -> open.openLate(call.callChain, intent, extendsEarlier, joined));
       return;
     }
     FencedCall locking = lockingCall(call, next, open);
@@ -111,6 +112,30 @@ public final class TransactionOpener {
         call.callChain,
         "it writes in a second transaction, which would wait for the guard row that the first has"
             + " locked. Acquire the lock before the first transaction's first statement");
+  }
+
+  /** Returns a step that drops the proofs which are obtained from now on. */
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
+  Runnable saveProof() {
+    TransactionFence earlier = fence;
+    FencedCall earlierCall = provenCall;
+    CommitMode earlierMode = mode;
+    boolean unused = !transaction.hasRunStatements();
+    Runnable restore = earlier == null || unused ? null : earlier.saveProof();
+    return () -> {
+      TransactionFence open = fence;
+      mode = earlierMode;
+      boolean wasProven = provenCall != earlierCall;
+      provenCall = earlierCall;
+      if (restore != null) {
+        restore.run();
+      } else if (open != null && (open != earlier || wasProven)) {
+        fence = null;
+        provenCall = null;
+        FencedTransaction.quietly(
+            () -> ThreadCalls.runUnfenced(unused ? open::discard : open::close));
+      }
+    };
   }
 
   private TransactionFence newFence(FencedCall call) throws SQLException {

@@ -47,6 +47,11 @@ public abstract class Claim {
     lockRowsSuffice = earlier.lockRowsSuffice;
   }
 
+  /** Lets either claim's token validate the reads of both. They must have the same lease. */
+  protected final void shareHistory(Claim other) {
+    history = other.history;
+  }
+
   /** The claim that speaks for a list: the innermost call's. */
   static Claim last(List<? extends Claim> claims) {
     return claims.get(claims.size() - 1);
@@ -71,8 +76,11 @@ public abstract class Claim {
     lockRowsSuffice |= onPrimary;
   }
 
-  /** Rejects the claim if it has read from a replica that never caught up. */
+  /** Rejects the claim if a read is outdated, or is from a replica that never caught up. */
   public final void requireFreshReads() {
+    if (history.isOutdated()) {
+      throw rejectAsRetryable(GuardRowHistory.OUTDATED);
+    }
     if (history.hasOverdueReads()) {
       throw rejectAsTimedOut(
           ReplicaWait.LAGS

@@ -9,14 +9,19 @@ import dev.holdfast.sql.LockRow;
 import dev.holdfast.sql.ParsingWrappers;
 import dev.holdfast.sql.ReplayBarrier;
 import dev.holdfast.sql.SqlBatch;
+import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.Trait;
 import java.sql.SQLException;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 
 /**
  * The statements that ask a server to show claims, and their answers. A server that shows a claim
@@ -26,11 +31,14 @@ final class ClaimQuery {
 
   private final Session session;
   private final Set<Claim> granted = new HashSet<>();
-  private final Map<Claim, Row> locked = new HashMap<>();
+  private final Map<Claim, Row> locked = new LinkedHashMap<>();
   private final Map<Claim, Row> seen = new HashMap<>();
 
   /** The rows just before {@link #record} has stored the tokens, where that matters. */
   private final Map<Claim, Row> replaced = new HashMap<>();
+
+  /** See {@link SqlDialect#tableId}; zero unless it was read. */
+  private long tableId;
 
   ClaimQuery(Session session) {
     this.session = session;
@@ -66,7 +74,9 @@ final class ClaimQuery {
     ReplayBarrier barrier = ReplayBarrier.prepare(session.connection);
     session.run(batch -> {
       batch.limitLockWait(last.maxWait);
-      claims.forEach(claim -> query.record(batch, claim, earlier.row(claim).exists()));
+      query.readTableIdFor(batch, claims);
+      inRecordingOrder(claims)
+          .forEach(claim -> query.record(batch, claim, earlier.row(claim).exists()));
       for (Claim claim : claims) {
         query.lockToken(batch, claim, false);
         batch.skipLastIf(() -> query.admits(claim));
@@ -81,7 +91,32 @@ final class ClaimQuery {
 
   /** Adds a write of each token, which waits for an earlier holder that is committing. */
   void record(SqlBatch batch, List<Claim> claims) {
-    claims.forEach(claim -> record(batch, claim, false));
+    readTableIdFor(batch, claims);
+    inRecordingOrder(claims).forEach(claim -> record(batch, claim, false));
+  }
+
+  /** A reader's row lock would hide the last locker from a writer's claim of the same lease. */
+  private static Stream<Claim> inRecordingOrder(List<Claim> claims) {
+    return claims.stream().anyMatch(it -> it.history.hasReads())
+        ? claims.stream().sorted(Comparator.comparing(it -> !it.exclusive))
+        : claims.stream();
+  }
+
+  private void readTableIdFor(SqlBatch batch, List<Claim> claims) {
+    if (claims.stream().anyMatch(it -> it.history.dependsOnTable())) {
+      readTableId(batch);
+    }
+  }
+
+  void readTableId(SqlBatch batch) {
+    String query = session.dialect.tableId(session.table.name);
+    if (query != null) {
+      batch.query(query, row -> tableId = row[0]);
+    }
+  }
+
+  long tableId() {
+    return tableId;
   }
 
   private void record(SqlBatch batch, Claim claim, boolean needsReplacedRow) {
@@ -94,13 +129,25 @@ final class ClaimQuery {
         && claim.exclusive
         && history.awaitsFirstRecording(session.primaries.known())) {
       sql.lockAndReadLocker(
-          batch, session.table.name, name, history.token(), history::requireKnownLocker);
+          batch,
+          session.table.name,
+          name,
+          history.token(),
+          inSameTable(history, history::requireKnownLocker));
       raise(batch, claim, needsReplacedRow);
       // After a rollback, the row names this transaction as its last locker.
-      sql.readWriter(batch, session.table.name, name, history::acceptLocker);
+      sql.readWriter(batch, session.table.name, name, inSameTable(history, history::acceptLocker));
     } else {
       raise(batch, claim, needsReplacedRow);
     }
+  }
+
+  private LongConsumer inSameTable(GuardRowHistory history, LongConsumer action) {
+    return locker -> {
+      if (!history.wasReadElsewhere(tableId)) {
+        action.accept(locker);
+      }
+    };
   }
 
   private void raise(SqlBatch batch, Claim claim, boolean needsReplacedRow) {
@@ -250,15 +297,24 @@ final class ClaimQuery {
       if (!admits(claim)) {
         return false;
       }
-      claim.history.recorded(server, replacedRow(claim), lockedRow(claim));
+      if (claim.history.wasReadElsewhere(server, tableId)) {
+        claim.history.recordedElsewhere(server, lockedRow(claim));
+      } else {
+        claim.history.recorded(server, replacedRow(claim), lockedRow(claim));
+      }
     }
     return true;
   }
 
   /** Like {@link #noteRecorded}, after {@link #recordAndLock}. */
   void noteUncommitted(Server server) {
-    locked.forEach(
-        (claim, row) -> claim.history.recordedUncommitted(server, replacedRow(claim), row));
+    locked.forEach((claim, row) -> {
+      if (claim.history.wasReadElsewhere(server, tableId)) {
+        claim.history.recordedElsewhere(server, null);
+      } else {
+        claim.history.recordedUncommitted(server, replacedRow(claim), row);
+      }
+    });
   }
 
   /** Whether recording the claim's token accounts for all changes since the earlier query. */

@@ -1,6 +1,5 @@
 package dev.holdfast.guard.fence.protocol;
 
-import dev.holdfast.guard.fence.protocol.Proof.Access;
 import dev.holdfast.guard.fence.protocol.Session.Survey;
 import dev.holdfast.guard.fence.replica.Server;
 import dev.holdfast.guard.fence.table.GuardTable;
@@ -8,7 +7,7 @@ import dev.holdfast.guard.fence.table.GuardTable.Row;
 import dev.holdfast.sql.KeptTransactionSql;
 import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.sql.SqlDialect;
-import dev.holdfast.sql.SqlTransactions;
+import dev.holdfast.sql.SqlSavepoint;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,10 +18,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps of {@link LateOpening} for a transaction without writes that PostgreSQL had open. A
- * token cannot be committed there, and storing it would lock its row for the whole transaction. So
- * the row is only read, and {@link GuardRowHistory} requires that version when the token is stored
- * before the commit. Confined to the connection's thread.
+ * The steps of {@link LateOpening} for a transaction without writes that PostgreSQL had open. The
+ * {@link Observation} of a joined transaction uses {@link #readSettledRows} too. Confined to the
+ * connection's thread.
  */
 final class KeptTransaction {
   private final Session session;
@@ -42,12 +40,8 @@ final class KeptTransaction {
     this.intent = intent;
   }
 
-  /**
-   * Reads the guard rows on a known primary, after any earlier holder that is committing.
-   *
-   * @param isFirst whether the transaction cannot have stored a token yet
-   */
-  Access observe(boolean isFirst) throws SQLException {
+  /** Reads the guard rows on a known primary, after any earlier holder that is committing. */
+  ClaimQuery readSettledRows() throws SQLException {
     Server here = session.primaries.server();
     ClaimQuery rows = readRows();
     // Another transaction of this call may have locked a row, and cannot end meanwhile. After an
@@ -63,23 +57,12 @@ final class KeptTransaction {
       }
       do {
         if (!haveLockersEnded(awaited)) {
-          pause("another transaction has locked its row in " + session.table.name);
+          pause(session.lockedRow(last));
         }
         rows = readRows();
       } while (!haveLockersEnded(awaited));
     }
-    for (Claim claim : claims) {
-      Row row = rows.row(claim);
-      if (!rows.showsToken(claim)) {
-        claim.history.readOnPrimary(here, row, locker(claim));
-      } else if (isFirst && claim.exclusive) {
-        claim.history.recorded(here, row, row);
-      }
-    }
-    if (rows.showsTokens(claims)) {
-      return intent.routed() ? Access.READ_ONLY : Access.WRITABLE;
-    }
-    return intent.routed() ? Access.UNCONFIRMED : Access.DEFERRED;
+    return rows;
   }
 
   private RuntimeException outdated() {
@@ -127,11 +110,12 @@ final class KeptTransaction {
       claims.forEach(it ->
           sql.readLocker(batch, session.table.name, it.lease.name(), id -> lockers.put(it, id)));
       query.readTokens(batch, claims);
+      query.readTableId(batch);
     });
     return query;
   }
 
-  private long locker(Claim claim) {
+  long locker(Claim claim) {
     return lockers.getOrDefault(claim, 0L);
   }
 
@@ -219,21 +203,19 @@ final class KeptTransaction {
   /** Returns the statements' error, if any, which then has not aborted the transaction. */
   private @Nullable SQLException tryInSavepoint(Consumer<SqlBatch> statements, boolean keep)
       throws SQLException {
-    // XA connections refuse the JDBC method.
-    SqlTransactions.execute(session.connection, "SAVEPOINT holdfast_kept");
-    SQLException failure = null;
-    try {
-      session.run(batch -> {
-        batch.limitLockWait(last.maxWait);
-        statements.accept(batch);
-      });
-    } catch (SQLException error) {
-      failure = error;
+    try (SqlSavepoint savepoint = SqlSavepoint.set(session.connection)) {
+      try {
+        session.run(batch -> {
+          batch.limitLockWait(last.maxWait);
+          statements.accept(batch);
+        });
+      } catch (SQLException error) {
+        return error;
+      }
+      if (keep) {
+        savepoint.keep();
+      }
+      return null;
     }
-    if (failure != null || !keep) {
-      SqlTransactions.execute(session.connection, "ROLLBACK TO SAVEPOINT holdfast_kept");
-    }
-    SqlTransactions.execute(session.connection, "RELEASE SAVEPOINT holdfast_kept");
-    return failure;
   }
 }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Obtains the {@link Proof} inside a transaction that has run statements, and so cannot be
  * committed first: a claim has joined it, it has switched to another schema, or a wrapper has begun
- * it. If it has to record a token, the guard row stays locked until it ends. A {@link
- * KeptTransaction} avoids that.
+ * it. If it has to record a token, the guard row stays locked until it ends. An {@link Observation}
+ * avoids that in a joined or kept transaction.
  */
 final class LateOpening {
 
@@ -25,6 +25,7 @@ final class LateOpening {
    * @param earlier the proof of the first {@code proven} claims, whose list of lock rows is
    *     extended. Repeating their statements would make a loop over many locks quadratic
    * @param isFirst whether the transaction has had no proof
+   * @param defers whether it is a joined transaction that can store its tokens in the check
    */
   static Proof run(
       Session session,
@@ -32,7 +33,8 @@ final class LateOpening {
       AccessIntent intent,
       @Nullable Proof earlier,
       int proven,
-      boolean isFirst)
+      boolean isFirst,
+      boolean defers)
       throws SQLException {
     Claim last = Claim.last(claims);
     List<Claim> added = claims.subList(proven, claims.size());
@@ -68,7 +70,7 @@ final class LateOpening {
         if (kept != null && mayLag && (readOnlyServer || !intent.isWrite())) {
           kept.pause(ReplicaWait.LAGS);
           lockRows.removeAll(added);
-          return run(session, claims, intent, earlier, proven, isFirst);
+          return run(session, claims, intent, earlier, proven, isFirst, defers);
         }
         if (!query.showsGrants(expected)) {
           throw last.rejectAsUnfenceable(
@@ -84,17 +86,16 @@ final class LateOpening {
     List<Claim> tokens = wasGuarded ? added : claims;
     boolean wasRecorded = earlier != null && wasGuarded && earlier.access() == Access.WRITABLE;
     boolean primary = wasRecorded || (!readOnlyServer && session.primaries.isKnown());
-    if (kept != null && primary) {
-      Access access = kept.observe(isFirst);
-      boolean staysDeferred = access == Access.WRITABLE && wasGuarded && !wasRecorded;
-      return new Proof(staysDeferred ? Access.DEFERRED : access, lockRows, true, null);
-    }
     if ((session.ownership.foundWork() || kept != null)
+        && !(kept != null && primary)
         && (earlier == null || wasRecorded)
         && ClaimQuery.tokens(session, tokens).showsTokens(tokens)) {
       return Proof.of(primary && !intent.routed(), lockRows, true);
     }
     if (!primary) {
+      if (defers && !readOnlyServer && !intent.isWrite()) {
+        Observation.tryAwaitLockers(session, tokens, intent);
+      }
       Access access =
           new UnconfirmedServer(session, tokens)
               .observe(intent, () -> ClaimQuery.tokens(session, tokens));
@@ -107,6 +108,14 @@ final class LateOpening {
       if (access != Access.WRITABLE) {
         return new Proof(wasGuarded ? Access.UNCONFIRMED : access, lockRows, true, null);
       }
+    }
+    Access observed =
+        defers || (kept != null && primary)
+            ? Observation.run(session, tokens, intent, isFirst)
+            : null;
+    if (observed != null) {
+      boolean staysDeferred = observed == Access.WRITABLE && wasGuarded && !wasRecorded;
+      return new Proof(staysDeferred ? Access.DEFERRED : observed, lockRows, true, null);
     }
     return record(session, wasRecorded ? added : claims, intent, lockRows);
   }
@@ -127,7 +136,9 @@ final class LateOpening {
     }
     boolean ignoresSnapshot = session.dialect.has(Trait.LOCKS_IGNORE_SNAPSHOT);
     ClaimQuery before = ClaimQuery.tokens(session, ignoresSnapshot ? tokens : List.of());
-    ClaimQuery locked = ClaimQuery.recordAndLock(session, tokens, last, before);
+    ClaimQuery locked =
+        session.withoutAborting(() -> ClaimQuery.recordAndLock(session, tokens, last, before));
+    session.storedLate = true;
     if (ignoresSnapshot
         && !tokens.stream().allMatch(it -> locked.isOnlyRaisedSince(before, it))
         && session.connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED) {

@@ -128,6 +128,11 @@ final class Ownership {
     direct = false;
   }
 
+  /** Whether Holdfast has begun the transaction, and the application has not written in it. */
+  boolean foundNothing() {
+    return found == Found.NOTHING;
+  }
+
   boolean foundWork() {
     return found == Found.WORK;
   }

@@ -51,7 +51,7 @@ public class ReplicaWait {
       claim.clock.sleep(pauseMillis);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      throw claim.rejectAsTimedOut("it was interrupted while it waited for the read replica");
+      throw claim.rejectAsTimedOut("it was interrupted while it waited for the database");
     }
     afterPause(pauseMillis);
     pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);

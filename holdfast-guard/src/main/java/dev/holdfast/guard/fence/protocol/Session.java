@@ -7,6 +7,7 @@ import dev.holdfast.sql.ParsingWrappers;
 import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlRunner;
+import dev.holdfast.sql.SqlSavepoint;
 import dev.holdfast.sql.Trait;
 import dev.holdfast.sql.TransactionMark;
 import java.sql.Connection;
@@ -47,6 +48,12 @@ final class Session {
   /** Seata passes only the queries for MySQL's lock rows on unchanged. */
   final boolean parsedBySeata;
 
+  /** Whether a call has joined the transaction, which must outlive a failure to prove that call. */
+  boolean joined;
+
+  /** Whether {@link LateOpening} has stored a token, and so locked its row. */
+  boolean storedLate;
+
   @SuppressWarnings("ReferenceEquality") // Compares identities.
   Session(Fencer fencer, Connection lent, SqlDialect dialect) throws SQLException {
     this.fencer = fencer;
@@ -68,6 +75,18 @@ final class Session {
 
   void run(Consumer<SqlBatch> builder) throws SQLException {
     runner.run(builder);
+  }
+
+  /** Runs a step whose failure must leave the transaction usable. */
+  <T> T withoutAborting(SqlSupplier<T> step) throws SQLException {
+    if (!dialect.has(Trait.ERRORS_ABORT) || !joined) {
+      return step.get();
+    }
+    try (SqlSavepoint savepoint = SqlSavepoint.set(connection)) {
+      T result = step.get();
+      savepoint.keep();
+      return result;
+    }
   }
 
   /** The tables of those claims' lock rows that this database could have. */
@@ -139,10 +158,7 @@ final class Session {
   /** Rejects the claim if the error is a timeout or is due to the setup. Otherwise returns it. */
   SQLException explain(Claim claim, SQLException error) throws SQLException {
     if (dialect.isLockTimeout(error)) {
-      throw claim.rejectAsTimedOut(
-          ("another transaction has locked its row in %s. That may be a paused holder's, which the fencing"
-                  + " idle-timeout can end, or one that a wrapper has yet to commit")
-              .formatted(tableNames(claim)));
+      throw claim.rejectAsTimedOut(lockedRow(claim));
     }
     if (dialect.isHiddenByTableLocks(error)) {
       throw claim.rejectAsUnfenceable(
@@ -169,6 +185,13 @@ final class Session {
                 "is not accessible in %s. Create it with a migration, and grant SELECT, INSERT and"
                     + " UPDATE on it"),
         error);
+  }
+
+  /** The reason for a timeout. */
+  String lockedRow(Claim claim) {
+    return ("another transaction has locked its row in %s. That may be a paused holder's, which the fencing"
+            + " idle-timeout can end, or one that a wrapper has yet to commit")
+        .formatted(tableNames(claim));
   }
 
   private String tableNames(Claim claim) {

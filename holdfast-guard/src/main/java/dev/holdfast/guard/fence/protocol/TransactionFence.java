@@ -69,6 +69,14 @@ public final class TransactionFence implements AutoCloseable {
 
   private boolean statementFailed;
 
+  /** Whether the schema may have changed since the first proof. */
+  private boolean switched;
+
+  /** Whether a failure of {@link #openLate} may have ended the transaction. */
+  private boolean lostWork;
+
+  private final StoreCheck storeCheck = new StoreCheck();
+
   public TransactionFence(Fencer fencer, Connection connection) throws SQLException {
     SqlDialect dialect = SqlDialect.of(connection);
     this.shardingRefusal = ParsingWrappers.refusal(connection);
@@ -203,9 +211,13 @@ public final class TransactionFence implements AutoCloseable {
    * Obtains the proof in a transaction that has run statements.
    *
    * @param extendsEarlier whether the claims begin with those that were proven before
+   * @param joined whether the last claim has joined its caller's transaction. A timeout or a
+   *     rejection then leaves that transaction as it was, unless it {@link #hasLostWork}
    */
-  public void openLate(List<? extends Claim> claims, AccessIntent intent, boolean extendsEarlier)
+  public void openLate(
+      List<? extends Claim> claims, AccessIntent intent, boolean extendsEarlier, boolean joined)
       throws SQLException {
+    session.joined = joined;
     if (!session.dialect.isSupported()) {
       openUnsupported(claims);
       return;
@@ -217,12 +229,68 @@ public final class TransactionFence implements AutoCloseable {
     Proof earlier = extendsEarlier && (isOnPrimary() || isUnconfirmed()) ? proof : null;
     List<Claim> all = Collections.unmodifiableList(claims);
     int count = earlier == null ? 0 : proven.size();
+    boolean defers =
+        defersTokens()
+            && !switched
+            && !session.parsedBySeata
+            && !intent.readOnly()
+            && !intent.routed();
     try {
-      proof = LateOpening.run(session, all, intent, earlier, count, proven.isEmpty());
+      proof = LateOpening.run(session, all, intent, earlier, count, proven.isEmpty(), defers);
       proven = claims;
-      locksGuardRows |= proof.usesGuardTable() && has(Access.WRITABLE);
+      locksGuardRows |=
+          proof.usesGuardTable() && has(Access.WRITABLE) && (!defers || session.storedLate);
     } catch (SQLException error) {
+      if (joined && survives(error)) {
+        throw session.explain(Claim.last(claims), error);
+      }
+      lostWork = true;
       throw explain(claims, error);
+    }
+  }
+
+  /** Whether the transaction is the caller's, and stores its tokens whatever it has done. */
+  private boolean defersTokens() {
+    return session.joined && !session.ownership.foundWork() && !isKept();
+  }
+
+  private boolean survives(SQLException error) {
+    try {
+      return session.dialect.isLockTimeout(error)
+          && session.dialect.survives(session.runner, error);
+    } catch (SQLException broken) {
+      error.addSuppressed(broken);
+      return false;
+    }
+  }
+
+  /** Whether a failure of {@link #openLate} may have ended the application's transaction. */
+  public boolean hasLostWork() {
+    return lostWork;
+  }
+
+  /** Returns a step that drops the claims which are proven from now on. */
+  public Runnable saveProof() {
+    Proof earlier = proof;
+    List<? extends Claim> earlierClaims = proven;
+    int lockRows = earlier == null ? 0 : earlier.lockRows().size();
+    return () -> {
+      if (earlier != null && earlier.lockRows().size() > lockRows) {
+        earlier.lockRows().subList(lockRows, earlier.lockRows().size()).clear();
+      }
+      proof = earlier;
+      proven = earlierClaims;
+    };
+  }
+
+  /**
+   * Like {@link #close}, while the transaction has only Holdfast's own reads. Ends their snapshot.
+   */
+  public void discard() throws SQLException {
+    try (SqlReset _ = this::close) {
+      if (session.ownership.foundNothing()) {
+        session.ownership.rollBack();
+      }
     }
   }
 
@@ -373,10 +441,12 @@ public final class TransactionFence implements AutoCloseable {
       // A successor that may not record its token first relies on the count.
       boolean mustCount =
           session.dialect.has(Trait.TRACELESS_SHARE_LOCKS) && !session.primaries.isStandalone();
-      lockRows(
-          it -> changes && writeIntended && (mustCount || !onlyLocks.test(it)),
-          changes || writeIntended,
-          readsMark);
+      Predicate<Claim> counts =
+          it -> changes && writeIntended && (mustCount || !onlyLocks.test(it));
+      lockRows(counts, changes || writeIntended, readsMark);
+      if (changes) {
+        storeCheck.run(session.dialect, requireProof(), proven, counts);
+      }
       return changes ? Verdict.CHANGE : Verdict.NO_CHANGE;
     } catch (SQLException error) {
       // If BEGIN fixes the access mode, a transaction that is read-only now has written nothing.
@@ -412,7 +482,11 @@ public final class TransactionFence implements AutoCloseable {
    */
   private boolean confirm(SqlKind done, CheckTiming timing) throws SQLException {
     UnconfirmedServer server = new UnconfirmedServer(session, List.copyOf(proven));
-    if (!done.mayWrite()) {
+    boolean stores = has(Access.DEFERRED) && defersTokens();
+    if (stores && done == SqlKind.NONE && wasFoundFailed()) {
+      return false;
+    }
+    if (!done.mayWrite() && !stores) {
       server.requireUnchanged();
       return false;
     }
@@ -422,6 +496,7 @@ public final class TransactionFence implements AutoCloseable {
     preparation.prepare(requireProof(), false, true);
     server.confirm();
     proof = Proof.of(true, requireProof().lockRows(), true);
+    locksGuardRows = true;
     return true;
   }
 
@@ -493,6 +568,8 @@ public final class TransactionFence implements AutoCloseable {
   /** Called before a schema switch, after which the tables may be different ones. */
   public void forget() {
     proof = null;
+    switched = true;
+    storeCheck.forget();
     session.primaries.forget();
   }
 
@@ -504,6 +581,7 @@ public final class TransactionFence implements AutoCloseable {
       proof = null;
     }
     rowsLocked = false;
+    storeCheck.forget();
     preparation.afterPartialRollback();
     if (mayEnd) {
       session.mark.forget();
@@ -515,6 +593,7 @@ public final class TransactionFence implements AutoCloseable {
     session.mark.forget();
     preparation.afterPossibleEnd();
     rowsLocked = false;
+    storeCheck.forget();
   }
 
   /** Restores the connection's settings. Call it after the commit or rollback. */

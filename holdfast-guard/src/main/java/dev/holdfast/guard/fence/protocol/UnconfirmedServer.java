@@ -89,8 +89,15 @@ final class UnconfirmedServer {
   /** Records the tokens in a transaction that was only observed, and has turned out to write. */
   void confirm() throws SQLException {
     primaries.admit();
-    ClaimQuery.recordAndLock(session, claims, Claim.last(claims))
-        .noteUncommitted(primaries.server());
+    Server here = primaries.server();
+    // Locking a settled row could wait for another transaction of its holder.
+    List<Claim> pending =
+        claims.stream()
+            .filter(it -> !(session.joined && it.history.isSettledOn(here) && it.isRecorded()))
+            .toList();
+    if (!pending.isEmpty()) {
+      ClaimQuery.recordAndLock(session, pending, Claim.last(claims)).noteUncommitted(here);
+    }
   }
 
   /** Rejects the claims if another holder has come between the reads of an observed transaction. */

@@ -16,9 +16,15 @@ import org.jspecify.annotations.Nullable;
  * The versions of one claim's guard row on the servers that its call has used. Where the token may
  * not be written before a read, the read is validated later: when the token is first stored, the
  * row must be no newer than the one that the read saw. Pruning restarts the counter, so the token
- * that was replaced is compared too. Confined to the lease's thread.
+ * that was replaced is compared too. Claims of one lease may share a history. Confined to the
+ * lease's thread.
  */
 public final class GuardRowHistory {
+
+  /** The reason for rejecting a claim whose history {@linkplain #isOutdated() is outdated}. */
+  public static final String OUTDATED =
+      "it has read data that an earlier holder's commit may have replaced,"
+          + " for example from a lagging replica";
 
   private final Lease lease;
   private final boolean exclusive;
@@ -43,6 +49,11 @@ public final class GuardRowHistory {
 
   /** The servers that were read although they stayed behind another. */
   private final Set<Server> overdue = new HashSet<>();
+
+  /** The guard table of the first read from each primary, which may have one in each schema. */
+  private final Map<Server, Long> tables = new HashMap<>();
+
+  private boolean outdated;
 
   /** PostgreSQL's id of a transaction that has locked the row, but outdates no read. */
   private long knownLocker;
@@ -99,8 +110,45 @@ public final class GuardRowHistory {
     }
   }
 
+  /** Notes in which of the server's guard tables the row is read. */
+  public void readIn(Server server, long table) {
+    tables.putIfAbsent(server, table);
+  }
+
+  /** Whether it matters to earlier reads which guard table records the token. */
+  public boolean dependsOnTable() {
+    return tables.values().stream().anyMatch(it -> it != 0);
+  }
+
+  /** Whether the server's row was read in another guard table, so that they cannot be compared. */
+  public boolean wasReadElsewhere(Server server, long table) {
+    return tables.getOrDefault(server, table) != table;
+  }
+
+  /** Whether the only rows that were read are in other guard tables. */
+  public boolean wasReadElsewhere(long table) {
+    return !tables.isEmpty() && !tables.containsValue(table);
+  }
+
+  /** Leaves the reads to be validated when the token is stored in their own table. */
+  public void recordedElsewhere(Server server, @Nullable Row committed) {
+    onPrimary = committed == null ? onPrimary : committed;
+    recordedOn.add(server);
+    provisional.add(server);
+    raised = false;
+  }
+
   public boolean hasReads() {
     return !reads.isEmpty();
+  }
+
+  public boolean hasReadsOn(Server server) {
+    return reads.containsKey(server);
+  }
+
+  /** Whether a read has failed its validation, which rejects only one of the claims at once. */
+  public boolean isOutdated() {
+    return outdated;
   }
 
   public void acceptLocker(long locker) {
@@ -171,14 +219,16 @@ public final class GuardRowHistory {
 
   private boolean isOutdated(Map.Entry<Server, Row> read, Server server, Row replaced, Row row) {
     Row before = read.getValue();
+    // A reader may be using its thread's write lock, whose own claim stores the token.
+    long own = row.token() == lease.fencingToken() ? row.token() : token();
     // A missing row was not locked, so another writer may have stored it just before the token.
-    if (row.checks() > before.checksOnceRaised(token())
-        || row.checks() > replaced.checksOnceRaised(token())) {
+    if (row.checks() > before.checksOnceRaised(own)
+        || row.checks() > replaced.checksOnceRaised(own)) {
       return true;
     }
     // Another server that is ahead is not a replica, but may be another tenant's primary.
     return before.exists()
-        && replaced.showsWriterSince(before, token())
+        && replaced.showsWriterSince(before, own)
         && (read.getKey().equals(server) || before.isOlderThan(replaced));
   }
 
@@ -192,7 +242,7 @@ public final class GuardRowHistory {
 
   /** Whether recording the token on one of these servers would validate a read. */
   public boolean awaitsFirstRecording(List<Server> servers) {
-    return servers.stream().noneMatch(it -> isRecordedOn(it) && !provisional.contains(it))
+    return servers.stream().noneMatch(this::isSettledOn)
         && servers.stream().flatMap(this::readsToValidate).findAny().isPresent();
   }
 
@@ -202,9 +252,13 @@ public final class GuardRowHistory {
   }
 
   private RuntimeException outdated() {
-    return rejectAsRetryable.apply(
-        "it has read data that an earlier holder's commit may have replaced,"
-            + " for example from a lagging replica");
+    outdated = true;
+    return rejectAsRetryable.apply(OUTDATED);
+  }
+
+  /** Whether the server has the token, and no read waits for it to be stored again. */
+  public boolean isSettledOn(Server server) {
+    return isRecordedOn(server) && !provisional.contains(server);
   }
 
   public boolean isRecordedOn(Server server) {

@@ -2,6 +2,7 @@ package dev.holdfast.guard.fence.table;
 
 import dev.holdfast.sql.SqlBatch;
 import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.sql.SqlDialect.RowLock;
 import dev.holdfast.sql.SqlRunner;
 import dev.holdfast.sql.SqlTransactions;
 import dev.holdfast.sql.Trait;
@@ -12,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -145,10 +147,17 @@ public final class GuardTable {
     batch.dialect().claimToken(batch, name, key(batch, resource), token, requirement, ifRaised);
   }
 
+  /** See {@link SqlDialect#probeRow}. */
+  public RowLock probe(SqlRunner runner, String resource, Duration maxWait) throws SQLException {
+    return runner.dialect().probeRow(runner, name, key(runner.dialect(), resource), maxWait);
+  }
+
   private static Object key(SqlBatch batch, String resource) {
-    return batch.dialect().has(Trait.BINARY_KEYS)
-        ? resource.getBytes(StandardCharsets.UTF_8)
-        : resource;
+    return key(batch.dialect(), resource);
+  }
+
+  private static Object key(SqlDialect dialect, String resource) {
+    return dialect.has(Trait.BINARY_KEYS) ? resource.getBytes(StandardCharsets.UTF_8) : resource;
   }
 
   /** Adds a query of the row. An empty {@code lockingClause} reads the transaction's snapshot. */

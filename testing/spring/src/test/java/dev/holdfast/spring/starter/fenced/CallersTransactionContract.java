@@ -15,6 +15,7 @@ import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.SpyDataSource;
 import dev.holdfast.guard.testing.Store;
 import dev.holdfast.spring.FencedRollbackException;
+import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
@@ -29,6 +30,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -83,7 +85,7 @@ abstract class CallersTransactionContract {
   @BeforeAll
   void start() {
     url = database.create();
-    bank = new Bank.Setup(url, access).store(store).start();
+    bank = new Bank.Setup(url, access).store(store).with(Bank.FENCED_TEMPLATE).start();
     calls = bank.context.getBean(JoiningCalls.class);
     client = bank.context.getBean(LockClient.class);
   }
@@ -252,9 +254,7 @@ abstract class CallersTransactionContract {
 
   @Test
   void successorsToken_rejectsAnEarlierWrite_evenIfTheMethodRunsNoStatement() {
-    // With JPA, the call rereads the entity, and so locks the guard row.
-    assumeTrue(
-        access == Access.JDBC && store.hasGuardTable(), "Only for another store or access library");
+    assumeTrue(store.hasGuardTable(), "Only for another store or access library");
     assertThatThrownBy(
             () -> afterEarlierStatements(() -> calls.fenced(id, () -> bank.recordHigherToken(id))))
         .isInstanceOf(FencedRollbackException.class);
@@ -336,10 +336,12 @@ abstract class CallersTransactionContract {
       new JdbcTemplate(new SingleConnectionDataSource(earlier, true))
           .update("UPDATE account SET balance = 10 WHERE id = ?", id);
       JdbcGuard.create().check(earlier, id, 1);
-      // It commits only when the call is about to wait for its guard row.
+      // It commits only when the call is about to wait for its guard row, or polls it again.
+      AtomicInteger polls = new AtomicInteger();
       bank.spy.listener =
           (sql, connection) -> {
-            if (sql.contains("INSERT INTO holdfast_guard")) {
+            if (sql.contains("INSERT INTO holdfast_guard")
+                || (sql.contains("checks < 0") && polls.incrementAndGet() == 2)) {
               earlier.commit();
             }
           };
@@ -439,25 +441,84 @@ abstract class CallersTransactionContract {
   }
 
   @Test
-  void requiresNew_doesNotWaitForTheGuardRowThatItsCallerHasLocked() {
+  void requiresNew_writesUnderALockThatItsCallerTookAfterAQuery() {
     String third = bank.openAccount();
     Runnable fencedWrite = () -> bank.calls.requiresNew(id, () -> bank.add(third, 1));
     afterEarlierStatements(() -> {
       calls.fenced(id, () -> bank.add(id, 1));
       bank.calls.requiresNew(id, () -> bank.balance(third));
       bank.transaction(Propagation.REQUIRES_NEW, false, () -> bank.add(third, 10));
-      if (store.hasGuardTable()) {
-        assertThatThrownBy(fencedWrite::run).hasMessageContaining("second transaction");
-      } else {
-        fencedWrite.run();
-      }
+      fencedWrite.run();
+      bank.transaction(
+          Propagation.REQUIRES_NEW, false, () -> calls.fenced(id, () -> bank.add(third, 100)));
     });
     assertBalances(1, 1);
-    assertThat(bank.committedBalance(third)).isEqualTo(store.hasGuardTable() ? 10 : 11);
+    assertThat(bank.committedBalance(third)).isEqualTo(111);
   }
 
   @Test
-  void tokenThatASavepointHasUndone_isRecordedAgain() {
+  void aspectThatLocksAroundRequiresNew_losesNoUpdate_ifItsCallersHaveQueried() throws Exception {
+    HoldfastTemplate template = bank.context.getBean(HoldfastTemplate.class);
+    Runnable aspect =
+        () -> {
+          Lock lock = template.getLock(id).fenced();
+          lock.lock();
+          try {
+            bank.transaction(Propagation.REQUIRES_NEW, false, () -> bank.deposit(id, 1));
+          } finally {
+            lock.unlock();
+          }
+        };
+    Runnable caller =
+        () -> {
+          for (int i = 0; i < 5; i++) {
+            transaction(
+                Isolation.READ_COMMITTED,
+                () -> {
+                  bank.balance(other);
+                  aspect.run();
+                });
+          }
+        };
+    CompletableFuture.allOf(
+            IntStream.range(0, 3)
+                .mapToObj(_ -> CompletableFuture.runAsync(caller, threads))
+                .toArray(CompletableFuture[]::new))
+        .get(2, MINUTES);
+    assertBalances(15, 0);
+  }
+
+  @Test
+  void pausedCallerThatHasOnlyRead_blocksNoSuccessor_andCommitsNothing() {
+    assumeTrue(store == Store.MEMORY, "Only for another store or access library");
+    Runnable successor =
+        () ->
+            transaction(
+                Isolation.READ_COMMITTED,
+                () -> {
+                  bank.balance(id);
+                  calls.fenced(id, () -> bank.deposit(id, 10));
+                });
+    Runnable pause =
+        () -> {
+          loseLock();
+          assertThat(CompletableFuture.runAsync(successor, threads))
+              .succeedsWithin(Duration.ofMinutes(1));
+        };
+    Runnable holder =
+        () -> {
+          lease = Bank.lease();
+          int read = bank.balance(id);
+          pause.run();
+          bank.store(id, read + 1, () -> {});
+        };
+    assertThatThrownBy(() -> afterEarlierStatements(() -> calls.fenced(id, holder)))
+        .isInstanceOf(FencedRollbackException.class);
+    assertBalances(10, 0);
+  }
+
+  @Test
+  void callThatASavepointHasUndone_stillStoresItsToken() {
     assumeTrue(
         access == Access.JDBC && store.hasGuardTable(), "Only for another store or access library");
     TransactionTemplate nested = new TransactionTemplate(bank.manager);
@@ -468,8 +529,8 @@ abstract class CallersTransactionContract {
         status.setRollbackOnly();
       });
       calls.fenced(id, this::deposit);
-      assertThat(Bank.acceptedToken(bank.jdbc, id)).isEqualTo(lease.fencingToken());
     });
+    assertThat(Bank.acceptedToken(bank.jdbc, id)).isEqualTo(lease.fencingToken());
     assertBalances(1, 1);
   }
 

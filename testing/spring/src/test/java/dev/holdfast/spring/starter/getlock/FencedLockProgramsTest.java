@@ -155,12 +155,12 @@ class FencedLockProgramsTest {
     }
   }
 
-  /** Both need a lock that follows its transaction's first statement. */
+  /** It needs a lock that follows its transaction's first statement. */
   private boolean isKnownRefusal(Throwable thrown) {
     Throwable failure = Shop.withoutJpaWrapper(thrown);
     return failure instanceof LockedDeclarationException
-        && (failure.getMessage().contains("writes in a second transaction")
-            || (database == Database.MYSQL && failure.getMessage().contains("snapshot")));
+        && database == Database.MYSQL
+        && failure.getMessage().contains("snapshot");
   }
 
   /** The sales with which the other instance overtakes one program. */

@@ -1,0 +1,94 @@
+package dev.holdfast.guard.fence.protocol;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import dev.holdfast.LockLostException;
+import dev.holdfast.LossReason;
+import dev.holdfast.StoreRefusedException;
+import dev.holdfast.spi.Request;
+import dev.holdfast.spi.ShrinkAnswer;
+import dev.holdfast.spi.StoreLease;
+import dev.holdfast.spi.StoreLease.OwnRequest;
+import dev.holdfast.sql.KeptTransactionSql;
+import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.store.support.Blocking;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+
+/**
+ * Covers a commit that leaves no trace in its guard row, which a successor's {@link Observation}
+ * would miss. The row must be locked already. If the store then still has the lease, any successor
+ * comes later, and waits for that lock.
+ */
+final class StoreCheck {
+
+  /** The claims that were confirmed since their rows were locked. */
+  private final Set<Claim> confirmed = new HashSet<>();
+
+  /** Called when the transaction may have released its row locks. */
+  void forget() {
+    confirmed.clear();
+  }
+
+  /**
+   * Rejects a claim that its store does not confirm, if that store can be asked.
+   *
+   * @param counts selects the exclusive claims whose guard rows the check has updated
+   */
+  void run(SqlDialect dialect, Proof proof, List<? extends Claim> claims, Predicate<Claim> counts) {
+    // PostgreSQL notes each row's last locker, and a lock row shows the grant itself.
+    if (!proof.usesGuardTable() || dialect instanceof KeptTransactionSql) {
+      return;
+    }
+    confirmed.addAll(proof.lockRows());
+    for (Claim claim : claims) {
+      if (confirmed.contains(claim) || (claim.exclusive && counts.test(claim))) {
+        continue;
+      }
+      if (claim.lease instanceof StoreLease lease && !isHeld(claim, lease)) {
+        claim.requireLeases();
+        String name = claim.lease.name();
+        throw claim.reject(
+            new LockLostException(
+                "Lease of '%s' was lost: the store no longer has it. Stop this work."
+                    .formatted(name),
+                name,
+                lease.storeAddress(),
+                LossReason.STORE_SAID));
+      }
+      confirmed.add(claim);
+    }
+  }
+
+  private static boolean isHeld(Claim claim, StoreLease lease) {
+    OwnRequest request = lease.ownRequest().orElse(null);
+    if (request == null) {
+      return false;
+    }
+    try {
+      // Keeping all units changes nothing, but reports whether the request holds the lock.
+      CompletionStage<ShrinkAnswer> answer =
+          request.session().shrink(request.resource(), request.id(), Request.ALL);
+      return Blocking.get(answer.toCompletableFuture(), claim.maxWait.toMillis(), MILLISECONDS)
+          == ShrinkAnswer.SHRUNK;
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw claim.rejectAsRetryable("it was interrupted while the store confirmed its lease");
+    } catch (ExecutionException | TimeoutException failure) {
+      if (failure.getCause() instanceof StoreRefusedException) {
+        // Stores with only exclusive locks cannot be asked.
+        return true;
+      }
+      claim.requireLeases();
+      throw claim.rejectAsRetryable(
+          "the store has not confirmed its lease before the commit: "
+              + Objects.requireNonNullElse(failure.getCause(), failure));
+    }
+  }
+}
