@@ -105,7 +105,8 @@ final class Observation {
 
   private static @Nullable ClaimQuery readUnlockedRows(
       Session session, List<Claim> claims, AccessIntent intent) throws SQLException {
-    if (!awaitLockers(session, claims, intent)) {
+    if (!claims.stream().allMatch(StoreCheck::isAvailable)
+        || !awaitLockers(session, claims, intent)) {
       return null;
     }
     ClaimQuery rows = new ClaimQuery(session);

@@ -66,7 +66,32 @@ final class StoreCheck {
     }
   }
 
+  /** Whether the store answers this check, so that an earlier holder has had to pass it. */
+  static boolean isAvailable(Claim claim) {
+    try {
+      return claim.lease instanceof StoreLease lease && ask(claim, lease);
+    } catch (ExecutionException | TimeoutException unanswered) {
+      return false;
+    }
+  }
+
   private static boolean isHeld(Claim claim, StoreLease lease) {
+    try {
+      return ask(claim, lease);
+    } catch (ExecutionException | TimeoutException failure) {
+      if (failure.getCause() instanceof StoreRefusedException) {
+        // A store with only exclusive locks cannot be asked. Its holders store their tokens first.
+        return true;
+      }
+      claim.requireLeases();
+      throw claim.rejectAsRetryable(
+          "the store has not confirmed its lease before the commit: "
+              + Objects.requireNonNullElse(failure.getCause(), failure));
+    }
+  }
+
+  private static boolean ask(Claim claim, StoreLease lease)
+      throws ExecutionException, TimeoutException {
     OwnRequest request = lease.ownRequest().orElse(null);
     if (request == null) {
       return false;
@@ -80,15 +105,6 @@ final class StoreCheck {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw claim.rejectAsRetryable("it was interrupted while the store confirmed its lease");
-    } catch (ExecutionException | TimeoutException failure) {
-      if (failure.getCause() instanceof StoreRefusedException) {
-        // Stores with only exclusive locks cannot be asked.
-        return true;
-      }
-      claim.requireLeases();
-      throw claim.rejectAsRetryable(
-          "the store has not confirmed its lease before the commit: "
-              + Objects.requireNonNullElse(failure.getCause(), failure));
     }
   }
 }
