@@ -201,8 +201,4 @@ public final class FencedLease {
   public boolean mayHaveCommitted() {
     return call.outcome.mayHaveCommitted();
   }
-
-  public String place() {
-    return method.method().methodName();
-  }
 }

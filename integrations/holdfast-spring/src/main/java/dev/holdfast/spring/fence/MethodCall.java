@@ -62,7 +62,7 @@ final class MethodCall extends FencedCall {
     // Without an outer call, share the connections of the last call that joined a transaction that
     // is now suspended, because that call may use the same lock.
     super(
-        method.method().methodName(),
+        method.method().place().knownName(),
         lease,
         method.store(),
         exclusive,

@@ -123,7 +123,8 @@ public final class TransactionProtection {
         return "its caller must be in the transaction of exactly one JDBC or JPA transaction manager."
             + " Acquire the lock around the caller's transactions";
       }
-      return all.get(0).connection instanceof FencedConnection observed
+      FencedConnection observed = all.get(0).connection;
+      return observed != null
           ? Snapshots.reasonNotToJoin(observed)
           : "its caller's transaction uses a data source that has no proxy, so it may have read stale"
               + " data unnoticed. "

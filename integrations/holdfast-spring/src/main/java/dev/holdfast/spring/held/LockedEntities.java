@@ -25,6 +25,9 @@ final class LockedEntities {
   private final List<Lease> leases;
   private final ThreadLocks table;
 
+  /** Asked at the start, because the end of a hold cannot tell which method has locked. */
+  private final String place;
+
   /** Null if the thread has no persistence context, or the call uses permits. */
   private final @Nullable EntityWatch watch;
 
@@ -43,11 +46,10 @@ final class LockedEntities {
     call = scope.call;
     leases = scope.leases();
     table = scope.table;
-
+    place = call.method().methodName();
     AfterCall refreshed =
         call.options().refreshEntities()
-            ? PersistenceContexts.refresh(
-                call.method().methodName(), arguments, suspends, endsAtReturn, call.reporter())
+            ? PersistenceContexts.refresh(place, arguments, suspends, endsAtReturn, call.reporter())
             : null;
     endRefresh = () -> refreshed;
     // The holders of permits run concurrently, so a write after the release is no worse.
@@ -154,22 +156,20 @@ final class LockedEntities {
     String change = discard();
     if (change != null) {
       leases.forEach(CommitsUnderLock::requireHeld);
-      throw call.reporter().refusal(Warning.DISCARDED_CHANGE, call.method().methodName(), change);
+      throw call.reporter().refusal(Warning.DISCARDED_CHANGE, place, change);
     }
   }
 
   private void discardAndWarn() {
     String change = discard();
     if (change != null) {
-      call.reporter().warn(Warning.DISCARDED_CHANGE, call.method().methodName(), change);
+      call.reporter().warn(Warning.DISCARDED_CHANGE, place, change);
     }
   }
 
   private @Nullable String discard() {
     boolean lost = isLost();
-    return watch == null || (!lost && call.reporter().isExempt(call.method().methodName()))
-        ? null
-        : watch.discard(lost);
+    return watch == null || (!lost && call.reporter().isExempt(place)) ? null : watch.discard(lost);
   }
 
   private boolean isLost() {

@@ -130,7 +130,6 @@ public final class OwnHolds {
 
   /** Called if an acquisition has failed because of a loss. */
   public void onFailedReentry() {
-
     held().stream().filter(HeldLock::hasFencedHold).forEach(it -> it.failedLock = lockObject);
     if (table.fence != null) {
       table.fence.markFailed();

@@ -5,7 +5,6 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.store.support.LeaseTimes;
 import java.util.LinkedHashMap;
-import java.util.Objects;
 import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -84,10 +83,10 @@ final class RecentLosses {
   /** For a lock request of a thread that has lost this fenced lock. */
   static LockLostException failureOfFence(HeldLock lock) {
     String advice =
-        ". Thread %s commits nothing, and gets no new fencing token, until that code unlocks"
+        ". Thread %s commits nothing, and gets no new fencing token, until it unlocks"
             .formatted(Thread.currentThread().getName());
-    String when = "since " + Objects.requireNonNull(lock.fence).place() + " locked it";
-    return failure(lock.id, lock.lease, when, advice + CommitsUnderLock.warning(lock));
+    return failure(
+        lock.id, lock.lease, "since its lock()", advice + CommitsUnderLock.warning(lock));
   }
 
   private static LockLostException failure(LockId id, Lease lease, String when, String advice) {

@@ -70,13 +70,13 @@ public record Caller(Class<?> type, String method) {
         .findFirst();
   }
 
-  /**
-   * The method that calls the template, or one of its locks. Ask close to that method: the JDK
-   * reads the first frames in a small batch.
-   */
+  /** The method that is calling the template, or one of its locks. */
   static Caller ofTemplate() {
     return STACK
-        .walk(frames -> first(frames.skip(2), Caller::isOutsideTemplate))
+        .walk(frames ->
+            first(
+                frames.dropWhile(it -> !TEMPLATE.contains(it.getClassName())),
+                Caller::isOutsideTemplate))
         .orElseGet(() -> new Caller(Thread.class, "run"));
   }
 

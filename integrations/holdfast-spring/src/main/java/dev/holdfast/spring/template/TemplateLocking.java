@@ -53,12 +53,14 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
   public boolean acquire(TemplateLock lock, Optional<Duration> wait, Optional<Duration> leaseTime)
       throws InterruptedException {
     LockOptions options = lock.options(wait.orElseGet(this::waitOfUntimedLock), leaseTime);
-    var method = LockedMethod.ofTemplate(Place.ofCaller(), options, null);
+    var method = LockedMethod.ofTemplate(new Place(), options, null);
     try {
       return acquireOrReenter(method, lock, wait.isPresent());
     } catch (LockLostException lost) {
       holdsOf(lock).onFailedReentry();
       throw lost;
+    } finally {
+      method.place().stopLooking();
     }
   }
 

@@ -273,12 +273,12 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
-  void threadThatNeverUnlocks_keepsFailing_andNamesWhereItLocked() {
+  void threadThatNeverUnlocks_keepsFailing_andNamesTheLock() {
     forgetToUnlock();
     lose("a");
 
     for (Runnable task : List.of(transaction(this::deposit), lockingInsideTry(fenced("a")))) {
-      assertThatThrownBy(task::run).hasMessageContaining("LostFencedLockTest.forgetToUnlock");
+      assertThatThrownBy(task::run).hasMessageContainingAll("'a'", "until it unlocks");
       rejected.run();
     }
     assertThat(get("a").forceUnlock()).isFalse();
