@@ -3,7 +3,6 @@ package dev.holdfast.spring.starter.getlock;
 import static dev.holdfast.spring.starter.getlock.Threads.fromFourThreads;
 import static dev.holdfast.spring.starter.getlock.Threads.onAnotherThread;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.holdfast.guard.testing.Database;
@@ -46,12 +45,15 @@ class FencedLockRefusalsTest {
     try (Shop shop = new Shop(Database.MYSQL.create(), access, store, Shop.FENCING)) {
       String id = shop.fenced(true).newProduct();
 
-      assertThatThrownBy(() ->
+      Throwable refusal =
+          catchThrowable(() ->
               shop.transaction(() -> {
                 shop.read(id);
                 onAnotherThread(() -> shop.transaction(() -> shop.sellUnderLock(id)));
-                shop.withLock(id, FencedLockRefusalsTest::mustNotRun);
-              }))
+                shop.sellUnderLock(id);
+              }));
+
+      assertThat(Shop.withoutJpaWrapper(refusal))
           .isInstanceOf(LockedDeclarationException.class)
           .hasMessageContainingAll("snapshot", "first statement", READ_COMMITTED);
 
@@ -132,9 +134,5 @@ class FencedLockRefusalsTest {
 
     shop.fenced(false).withLock(id, () -> shop.transaction(() -> shop.sell(id)));
     assertThat(shop.stored(id)).as("the refusals leave the thread usable").isEqualTo(1);
-  }
-
-  private static void mustNotRun() {
-    throw new AssertionError("The work has run");
   }
 }
