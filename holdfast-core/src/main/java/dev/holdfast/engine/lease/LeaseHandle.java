@@ -293,11 +293,6 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   }
 
   @Override
-  public void closeAlone() {
-    close();
-  }
-
-  @Override
   public String storeKind() {
     return client.context().store().kind();
   }

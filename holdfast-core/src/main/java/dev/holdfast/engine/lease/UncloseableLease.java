@@ -172,11 +172,6 @@ public record UncloseableLease(Lease lease, String howToRelease)
   }
 
   @Override
-  public void closeAlone() {
-    ((ManagedLease) lease).closeAlone();
-  }
-
-  @Override
   public Runnable startBlockingClose() {
     return ((ManagedLease) lease).startBlockingClose();
   }

@@ -34,13 +34,11 @@ public interface ManagedLease extends KeepableLease {
   /** A view for the application, which must release the lock with {@code unlock()}. */
   Lease uncloseable();
 
-  /** Releases this lock, but no other member of its multi-lock. */
-  void closeAlone();
-
   /**
-   * Starts {@link #closeAlone} without blocking, so that many releases can be in flight together.
-   * Returns a task that awaits the release, and throws what {@code closeAlone} would. Its time
-   * limit does not count the wait behind other calls, as long as the store responds to those.
+   * Starts to release this lock, but no other member of its multi-lock. Does not block, so that
+   * many releases can be in flight together. Returns a task that awaits the release, and throws
+   * what {@code close} would. Its time limit does not count the wait behind other calls, as long as
+   * the store responds to those.
    */
   Runnable startBlockingClose();
 }
