@@ -36,7 +36,7 @@ import java.util.concurrent.locks.Lock;
  *       in opposite orders can wait for each other until one wait ends. Take a lock that protects
  *       no rows from {@link dev.holdfast.LockClient}.
  *   <li><b>It does not refresh a snapshot.</b> At REPEATABLE READ, lock before the transaction's
- *       first statement. Otherwise, a warning is logged, and a fenced lock is refused.
+ *       first statement. Otherwise, a warning is logged, and a fenced lock refuses its work.
  * </ul>
  *
  * <p>A method that acquires throws {@link dev.holdfast.LockLostException} if it would reenter a
@@ -51,10 +51,10 @@ public interface HoldfastLock extends Lock {
    * each transaction that is open meanwhile, and statements outside a transaction.
    *
    * <p>Once the lock is lost, statements and commits throw {@link FencedRollbackException}, or
-   * {@link PartialCommitException} if an earlier write may have been committed. MyBatis wraps these
-   * in its own exception. They keep failing until each hold has ended: by {@link #unlock}, by a
-   * false result of {@link #isHeldByCurrentThread}, or with its web request. So do not fence a lock
-   * that is meant to expire, such as a cooldown.
+   * {@link PartialCommitException} if an earlier write may have been committed. They keep failing
+   * until each hold has ended: by {@link #unlock}, by a false result of {@link
+   * #isHeldByCurrentThread}, or with its web request, scheduled or asynchronous task, or message.
+   * So do not fence a lock that is meant to expire, such as a cooldown.
    *
    * <p>It needs {@code holdfast.fencing.template=true} and the guard table. What cannot be fenced
    * throws {@link LockedDeclarationException} before it writes.
@@ -92,7 +92,7 @@ public interface HoldfastLock extends Lock {
    * @param wait the longest wait; zero or negative means not to wait
    * @param leaseTime as for {@link #lock(long, TimeUnit)}
    * @param unit the unit of both
-   * @return false if the lock stayed busy
+   * @return false if the lock stayed busy, or its lease has ended at once
    * @throws InterruptedException if the thread was interrupted
    */
   boolean tryLock(long wait, long leaseTime, TimeUnit unit) throws InterruptedException;
@@ -103,7 +103,8 @@ public interface HoldfastLock extends Lock {
    *
    * @throws dev.holdfast.LockLostException if the lock was lost. The hold has ended, and a
    *     transaction that keeps the lock cannot commit. The loss of a {@linkplain #fenced fenced}
-   *     lock is only logged while the thread has another one to unlock
+   *     lock is only logged if the fence has already thrown, or while the thread has another one to
+   *     unlock
    * @throws LockedDeclarationException if a JPA entity of an open view has changed during the hold,
    *     and no transaction stores that under the lock. The change is discarded, and the hold has
    *     ended
