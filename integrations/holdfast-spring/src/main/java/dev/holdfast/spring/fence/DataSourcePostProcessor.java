@@ -1,10 +1,10 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.spring.support.Libraries;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -15,17 +15,12 @@ import org.springframework.util.function.SingletonSupplier;
 public final class DataSourcePostProcessor implements BeanPostProcessor {
 
   private static final boolean SPRING_JDBC_PRESENT =
-      ClassUtils.isPresent(
-          "org.springframework.jdbc.core.JdbcTemplate",
-          DataSourcePostProcessor.class.getClassLoader());
+      Libraries.hasClass("org.springframework.jdbc.core.JdbcTemplate");
 
   static final boolean JPA_PRESENT =
       SPRING_JDBC_PRESENT
-          && ClassUtils.isPresent(
-              "org.springframework.orm.jpa.JpaTransactionManager",
-              DataSourcePostProcessor.class.getClassLoader())
-          && ClassUtils.isPresent(
-              "jakarta.persistence.EntityManager", DataSourcePostProcessor.class.getClassLoader());
+          && Libraries.hasClass("org.springframework.orm.jpa.JpaTransactionManager")
+          && Libraries.hasClass("jakarta.persistence.EntityManager");
 
   private final Supplier<Boolean> hasFencedMethod;
 

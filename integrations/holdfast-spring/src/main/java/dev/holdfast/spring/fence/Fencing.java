@@ -16,9 +16,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -145,10 +143,17 @@ public final class Fencing {
             .getBeanProvider(StoreMove.class)
             .getIfUnique(() -> new StoreMove(null))
             .previousStore();
-    boolean needsTable = previousStore != null || !usesOnlySqlStores() || declaresGuard();
+    String[] clients = beans.getBeanNamesForType(LockClient.class, false, false);
+    List<String> lockTables = sqlClients(clients).map(it -> LockRows.table(it.location())).toList();
+    boolean onlySqlStores = clients.length > 0 && lockTables.size() == clients.length;
+    boolean needsTable = previousStore != null || !onlySqlStores || declaresGuard();
     StartupProbe probe =
         new StartupProbe(
-            known.fencer(), needsTable, lockTables(), known.managers(), new ConcurrentHashMap<>());
+            known.fencer(),
+            needsTable,
+            Set.copyOf(lockTables),
+            known.managers(),
+            new ConcurrentHashMap<>());
     Map<Object, DataSource> others = new LinkedHashMap<>();
     known.sources().forEach(source -> addProxy(others, source));
     singletons(JdbcTemplate.class).stream()
@@ -205,27 +210,15 @@ public final class Fencing {
         key -> DataSourceProxy.of(source));
   }
 
-  /** Whether every lock client uses the SQL store. Does not instantiate lazy client beans. */
-  private boolean usesOnlySqlStores() {
-    String[] names = beans.getBeanNamesForType(LockClient.class, false, false);
-    return names.length > 0
-        && beans instanceof SingletonBeanRegistry registry
-        && Arrays.stream(names)
-            .allMatch(name ->
-                registry.getSingleton(name) instanceof LockClient client
-                    && LockRows.isSqlStore(String.valueOf(client.store())));
-  }
-
-  private Set<String> lockTables() {
-    Set<String> tables = new HashSet<>();
-    for (String name : beans.getBeanNamesForType(LockClient.class, false, false)) {
-      if (beans instanceof SingletonBeanRegistry registry
-          && registry.getSingleton(name) instanceof LockClient client
-          && LockRows.isSqlStore(String.valueOf(client.store()))) {
-        tables.add(LockRows.table(client.location()));
-      }
-    }
-    return tables;
+  /** The client beans that exist and use the SQL store. Does not instantiate lazy ones. */
+  private Stream<LockClient> sqlClients(String[] names) {
+    return Stream.of(names)
+        .flatMap(name ->
+            beans instanceof SingletonBeanRegistry registry
+                    && registry.getSingleton(name) instanceof LockClient client
+                    && LockRows.isSqlStore(String.valueOf(client.store()))
+                ? Stream.of(client)
+                : Stream.empty());
   }
 
   private boolean declaresGuard() {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Adds, ends and queries the calling thread's holds of one {@code HoldfastLock}. Unlike calls,
  * holds may end in any order, or {@linkplain LostHolds never}. Confined to that thread.
  */
-public final class OwnHolds {
+public final class OwnHolds implements Holds {
   private static final Logger LOGGER = System.getLogger(OwnHolds.class.getName());
 
   /** The task of an asynchronous request may still be running when that request times out. */
@@ -136,6 +136,7 @@ public final class OwnHolds {
     }
   }
 
+  @Override
   public void unlock() {
     List<HeldLock> held = held();
     if (!isComplete(held)) {
@@ -228,6 +229,7 @@ public final class OwnHolds {
   }
 
   /** A false result counts as the unlock of a fenced hold, which the code now skips. */
+  @Override
   public boolean isHeld() {
     List<HeldLock> held = held();
     if (any(held, it -> it.ignoresUnlock(lockObject))) {
@@ -242,6 +244,7 @@ public final class OwnHolds {
     return isComplete(held());
   }
 
+  @Override
   public boolean isLocked() {
     List<HeldLock> held = held();
     // A lost fenced hold counts, because only the query that follows in such code may end it.
@@ -263,6 +266,7 @@ public final class OwnHolds {
     return false;
   }
 
+  @Override
   public long count() {
     lost.observe(names);
     List<HeldLock> held = held();
@@ -272,16 +276,22 @@ public final class OwnHolds {
   }
 
   /** The store reports at most the session's TTL, so this prefers the thread's own lease time. */
-  public Duration remaining() {
-    return names.names().stream()
-        .map(name -> table.locks.get(names.id(name)))
-        .filter(it -> it != null && !it.holds.isEmpty() && it.lease.isHeld())
-        .flatMap(it ->
-            it.lease instanceof ManagedLease own ? own.leaseTimeLeft().stream() : Stream.empty())
-        .max(Duration::compareTo)
-        .orElseGet(() -> names.lock().remaining());
+  @Override
+  public long remainTimeToLive() {
+    Duration left =
+        names.names().stream()
+            .map(name -> table.locks.get(names.id(name)))
+            .filter(it -> it != null && !it.holds.isEmpty() && it.lease.isHeld())
+            .flatMap(it ->
+                it.lease instanceof ManagedLease own
+                    ? own.leaseTimeLeft().stream()
+                    : Stream.empty())
+            .max(Duration::compareTo)
+            .orElseGet(() -> names.lock().remaining());
+    return left.isZero() ? FREE : Math.max(1, left.toMillis());
   }
 
+  @Override
   public boolean forceUnlock() {
     boolean ended = false;
     for (LockNames member : names.members()) {
@@ -306,6 +316,7 @@ public final class OwnHolds {
     return done || names.lock().forceUnlock() || own;
   }
 
+  @Override
   public Optional<Lease> currentLease() {
     List<HeldLock> held = held();
     List<Lease> views =

@@ -8,6 +8,7 @@ import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.held.CombinedLease;
+import dev.holdfast.spring.held.Holds;
 import dev.holdfast.spring.partition.WorkerPartition;
 import dev.holdfast.spring.template.TemplatePartitions.Plan;
 import dev.holdfast.store.support.MemberNames;
@@ -31,12 +32,15 @@ public final class NoLocking implements Locking {
 
   private static final String STORE = "none";
 
+  /** The time to live of a lock whose expiry is not known. */
+  private static final long NO_EXPIRY = -1;
+
   /** Bounds the holds of a thread that lets its locks expire instead of unlocking them. */
   private static final int MAX_HOLDS = 10_000;
 
   private record Key(String name, Mode mode) {}
 
-  private record Holds(Lease lease, int count) {}
+  private record Count(Lease lease, int count) {}
 
   private final boolean unitTest;
 
@@ -46,7 +50,7 @@ public final class NoLocking implements Locking {
   private final AtomicLong lastToken = new AtomicLong();
 
   @SuppressWarnings("ThreadLocalUsage") // Each template has its own locks.
-  private final ThreadLocal<Map<Key, Holds>> holds = ThreadLocal.withInitial(LinkedHashMap::new);
+  private final ThreadLocal<Map<Key, Count>> holds = ThreadLocal.withInitial(LinkedHashMap::new);
 
   private NoLocking(boolean unitTest, List<String> busy) {
     this.unitTest = unitTest;
@@ -89,66 +93,15 @@ public final class NoLocking implements Locking {
     if (!isFree(lock.names(), /* required= */ wait.isEmpty())) {
       return false;
     }
-    Map<Key, Holds> counts = holds.get();
+    Map<Key, Count> counts = holds.get();
     for (Key key : keys(lock)) {
-      Holds first = new Holds(new UnitTestLease(key.name, lastToken.incrementAndGet()), 1);
-      counts.merge(key, first, (old, _) -> new Holds(old.lease, old.count + 1));
+      Count first = new Count(new UnitTestLease(key.name, lastToken.incrementAndGet()), 1);
+      counts.merge(key, first, (old, _) -> new Count(old.lease, old.count + 1));
     }
     while (counts.size() > MAX_HOLDS) {
       counts.remove(counts.keySet().iterator().next());
     }
     return true;
-  }
-
-  @Override
-  public void unlock(TemplateLock lock) {
-    if (!isHeldByCurrentThread(lock)) {
-      String name = MemberNames.join(lock.names());
-      throw new NotHeldException("Unlock of '" + name + "': this thread has no hold", name, STORE);
-    }
-    for (Key key : keys(lock)) {
-      holds
-          .get()
-          .computeIfPresent(
-              key, (it, old) -> old.count > 1 ? new Holds(old.lease, old.count - 1) : null);
-    }
-  }
-
-  @Override
-  public boolean isHeldByCurrentThread(TemplateLock lock) {
-    return holds.get().keySet().containsAll(keys(lock));
-  }
-
-  @Override
-  public boolean isLocked(TemplateLock lock) {
-    return !isFree(lock.names(), /* required= */ false)
-        || (unitTest && isHeldByCurrentThread(lock));
-  }
-
-  @Override
-  public long holdCount(TemplateLock lock) {
-    return holdsOf(lock).stream().mapToInt(Holds::count).min().orElse(0);
-  }
-
-  @Override
-  public long remainTimeToLive(TemplateLock lock) {
-    return isLocked(lock) ? NO_EXPIRY : FREE;
-  }
-
-  @Override
-  public boolean forceUnlock(TemplateLock lock) {
-    boolean own = holds.get().keySet().removeAll(Set.copyOf(keys(lock)));
-    return busy.removeAll(lock.names()) || own;
-  }
-
-  /** Empty if Holdfast is disabled, because an invented token could pass a real guard. */
-  @Override
-  public Optional<Lease> currentLease(TemplateLock lock) {
-    List<Lease> leases =
-        holdsOf(lock).stream().map(Holds::lease).sorted(Comparator.comparing(Lease::name)).toList();
-    return unitTest && !leases.isEmpty()
-        ? Optional.of(CombinedLease.of(MemberNames.join(lock.names()), leases))
-        : Optional.empty();
   }
 
   /** In a store of its own, this member gets all partitions, and excludes no other instance. */
@@ -163,14 +116,66 @@ public final class NoLocking implements Locking {
         partition -> worker.run(WorkerPartition.withoutLease(partition)));
   }
 
-  /** Empty unless the thread holds each of the locks. */
-  private List<Holds> holdsOf(TemplateLock lock) {
-    return isHeldByCurrentThread(lock)
-        ? keys(lock).stream().map(key -> Objects.requireNonNull(holds.get().get(key))).toList()
-        : List.of();
-  }
-
   private static List<Key> keys(TemplateLock lock) {
     return lock.names().stream().map(name -> new Key(name, lock.mode())).toList();
+  }
+
+  @Override
+  public Holds holdsOf(TemplateLock lock) {
+    Map<Key, Count> counts = holds.get();
+    List<Key> keys = keys(lock);
+    // Empty unless the thread holds each of the locks.
+    List<Count> held =
+        counts.keySet().containsAll(keys) ? keys.stream().map(counts::get).toList() : List.of();
+    return new Holds() {
+      @Override
+      public void unlock() {
+        if (!isHeld()) {
+          String name = MemberNames.join(lock.names());
+          throw new NotHeldException(
+              "Unlock of '" + name + "': this thread has no hold", name, STORE);
+        }
+        for (Key key : keys) {
+          counts.computeIfPresent(
+              key, (_, old) -> old.count > 1 ? new Count(old.lease, old.count - 1) : null);
+        }
+      }
+
+      @Override
+      public boolean isHeld() {
+        return !held.isEmpty();
+      }
+
+      @Override
+      public boolean isLocked() {
+        return !isFree(lock.names(), /* required= */ false) || (unitTest && isHeld());
+      }
+
+      @Override
+      public long count() {
+        return held.stream().mapToInt(Count::count).min().orElse(0);
+      }
+
+      @Override
+      public long remainTimeToLive() {
+        return isLocked() ? NO_EXPIRY : FREE;
+      }
+
+      @Override
+      public boolean forceUnlock() {
+        boolean own = counts.keySet().removeAll(Set.copyOf(keys));
+        return busy.removeAll(lock.names()) || own;
+      }
+
+      /** Empty if Holdfast is disabled, because an invented token could pass a real guard. */
+      @Override
+      public Optional<Lease> currentLease() {
+        List<Lease> leases =
+            held.stream().map(Count::lease).sorted(Comparator.comparing(Lease::name)).toList();
+        return unitTest && isHeld()
+            ? Optional.of(CombinedLease.of(MemberNames.join(lock.names()), leases))
+            : Optional.empty();
+      }
+    };
   }
 }

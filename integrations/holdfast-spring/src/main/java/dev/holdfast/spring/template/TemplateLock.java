@@ -136,17 +136,17 @@ public record TemplateLock(
 
   @Override
   public void unlock() {
-    locking.unlock(this);
+    locking.holdsOf(this).unlock();
   }
 
   @Override
   public boolean isHeldByCurrentThread() {
-    return locking.isHeldByCurrentThread(this);
+    return locking.holdsOf(this).isHeld();
   }
 
   @Override
   public boolean isLocked() {
-    return locking.isLocked(this);
+    return locking.holdsOf(this).isLocked();
   }
 
   @Override
@@ -156,22 +156,22 @@ public record TemplateLock(
 
   @Override
   public int getHoldCount() {
-    return (int) Math.min(locking.holdCount(this), Integer.MAX_VALUE);
+    return (int) Math.min(locking.holdsOf(this).count(), Integer.MAX_VALUE);
   }
 
   @Override
   public long remainTimeToLive() {
-    return locking.remainTimeToLive(this);
+    return locking.holdsOf(this).remainTimeToLive();
   }
 
   @Override
   public boolean forceUnlock() {
-    return locking.forceUnlock(this);
+    return locking.holdsOf(this).forceUnlock();
   }
 
   @Override
   public Optional<Lease> currentLease() {
-    return locking.currentLease(this);
+    return locking.holdsOf(this).currentLease();
   }
 
   @Override

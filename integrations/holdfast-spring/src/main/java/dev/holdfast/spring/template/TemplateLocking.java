@@ -119,42 +119,6 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
   }
 
   @Override
-  public void unlock(TemplateLock lock) {
-    holdsOf(lock).unlock();
-  }
-
-  @Override
-  public boolean isHeldByCurrentThread(TemplateLock lock) {
-    return holdsOf(lock).isHeld();
-  }
-
-  @Override
-  public boolean isLocked(TemplateLock lock) {
-    return holdsOf(lock).isLocked();
-  }
-
-  @Override
-  public long holdCount(TemplateLock lock) {
-    return holdsOf(lock).count();
-  }
-
-  @Override
-  public long remainTimeToLive(TemplateLock lock) {
-    Duration remaining = holdsOf(lock).remaining();
-    return remaining.isZero() ? FREE : Math.max(1, remaining.toMillis());
-  }
-
-  @Override
-  public boolean forceUnlock(TemplateLock lock) {
-    return holdsOf(lock).forceUnlock();
-  }
-
-  @Override
-  public Optional<Lease> currentLease(TemplateLock lock) {
-    return holdsOf(lock).currentLease();
-  }
-
-  @Override
   public TemplatePartitions.Plan plan(TemplatePartitions group, PartitionWorker worker) {
     var options = new LockOptions.Builder();
     options.fenced(group.isFenced());
@@ -172,7 +136,8 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
     return new TemplatePartitions.Plan(name, prepared, new LockedWorker(calls, worker));
   }
 
-  private OwnHolds holdsOf(TemplateLock lock) {
+  @Override
+  public OwnHolds holdsOf(TemplateLock lock) {
     List<String> names = resolver.fullNames(lock.names());
     return new OwnHolds(lock, new LockNames(resolver.client(""), names, lock.mode() != Mode.READ));
   }
