@@ -1,6 +1,5 @@
 package dev.holdfast.spring.bytecode;
 
-import java.lang.classfile.ClassModel;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeModel;
 import java.lang.classfile.Opcode;
@@ -9,10 +8,11 @@ import java.lang.classfile.instruction.BranchInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.classfile.instruction.LoadInstruction;
 import java.lang.reflect.Method;
-import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.KotlinDetector;
 import org.springframework.util.ClassUtils;
@@ -21,49 +21,47 @@ import org.springframework.util.ReflectionUtils;
 /**
  * What a bridge method of Kotlin does: it unboxes value classes, calls a function that may have
  * another name, and boxes the result. Reflection reveals none of that. Immutable.
+ *
+ * @param method the bridge itself
+ * @param function the function that the bridge calls. A subclass may override it
+ * @param unboxers the {@code unbox-impl} methods, by the index of their parameter
  */
-public final class KotlinBridge {
-
-  private final Method method;
-  private final Method function;
-
-  /** The {@code unbox-impl} methods, by the index of their parameter. */
-  private final Map<Integer, Method> unboxers;
-
-  private final @Nullable Method boxer;
-  private final boolean boxesNull;
-
-  private KotlinBridge(Method function, Reader reader) {
-    this.method = reader.bridge;
-    this.function = function;
-    this.unboxers = Map.copyOf(reader.unboxers);
-    this.boxer = reader.boxer;
-    this.boxesNull = reader.boxesNull;
-  }
+public record KotlinBridge(
+    Method method,
+    Method function,
+    Map<Integer, Method> unboxers,
+    @Nullable Method boxer,
+    boolean boxesNull) {
 
   /** Reads a bridge method; null if it has no class file, or does not call its own object. */
   public static @Nullable KotlinBridge of(Method bridge) {
     Class<?> type = bridge.getDeclaringClass();
-    ClassModel file = ClassFiles.read(type, ClassFiles.internalName(type));
-    Reader reader = new Reader(bridge);
-    if (file != null) {
-      file.methods().stream()
-          .filter(it -> ClassFiles.signature(it).equals(SelfCalls.signature(bridge)))
-          .flatMap(it -> it.code().stream())
-          .flatMap(CodeModel::elementStream)
-          .forEach(reader::read);
+    Map<Integer, Method> unboxers = new HashMap<>();
+    Method function = null;
+    Method boxer = null;
+    boolean boxesNull = true;
+    int lastLoaded = 0;
+    for (CodeElement element : code(bridge)) {
+      switch (element) {
+        case LoadInstruction load -> lastLoaded = load.slot();
+        // After the call, only the test of a nullable result jumps.
+        case BranchInstruction _ -> boxesNull &= function == null;
+        case InvokeInstruction call -> {
+          if (call.name().equalsString("unbox-impl") && function == null) {
+            unboxers.put(parameterIn(bridge, lastLoaded), converter(type, call));
+          } else if (call.name().equalsString("box-impl") && function != null) {
+            boxer = converter(type, call);
+          } else if (call.opcode() == Opcode.INVOKESPECIAL
+              || call.owner().asInternalName().equals(ClassFiles.internalName(type))) {
+            function = find(type, call);
+          }
+        }
+        default -> {}
+      }
     }
-    return reader.function == null ? null : new KotlinBridge(reader.function, reader);
-  }
-
-  /** The bridge itself. */
-  public Method method() {
-    return method;
-  }
-
-  /** The function that the bridge calls. A subclass may override it. */
-  public Method function() {
-    return function;
+    return function == null
+        ? null
+        : new KotlinBridge(bridge, function, Map.copyOf(unboxers), boxer, boxesNull);
   }
 
   /** Converts the bridge's arguments to those of the function, in a new array. */
@@ -89,66 +87,39 @@ public final class KotlinBridge {
         : ReflectionUtils.invokeMethod(boxer, null, new @Nullable Object[] {result});
   }
 
-  private static final class Reader {
-    private final Method bridge;
-    private final Map<Integer, Method> unboxers = new HashMap<>();
-    private @Nullable Method function;
-    private @Nullable Method boxer;
-    private boolean boxesNull = true;
+  private static List<CodeElement> code(Method bridge) {
+    Class<?> type = bridge.getDeclaringClass();
+    return Stream.ofNullable(ClassFiles.read(type, ClassFiles.internalName(type)))
+        .flatMap(file -> file.methods().stream())
+        .filter(it -> ClassFiles.signature(it).equals(SelfCalls.signature(bridge)))
+        .flatMap(it -> it.code().stream())
+        .flatMap(CodeModel::elementStream)
+        .toList();
+  }
 
-    /** The index of the parameter that was loaded last. */
-    private int parameter;
-
-    Reader(Method bridge) {
-      this.bridge = bridge;
+  private static int parameterIn(Method bridge, int slot) {
+    Class<?>[] types = bridge.getParameterTypes();
+    int parameter = 0;
+    // Slot 0 has this. A long or a double takes two slots.
+    for (int next = 1; next < slot && parameter < types.length; parameter++) {
+      next += TypeKind.from(types[parameter]).slotSize();
     }
+    return parameter;
+  }
 
-    void read(CodeElement element) {
-      switch (element) {
-        case LoadInstruction it -> load(it.slot());
-        // After the call, only the test of a nullable result jumps.
-        case BranchInstruction _ -> boxesNull &= function == null;
-        case InvokeInstruction it -> invoke(it);
-        default -> {}
-      }
-    }
+  private static Method converter(Class<?> caller, InvokeInstruction call) {
+    String owner = call.owner().asInternalName().replace('/', '.');
+    Class<?> valueClass = ClassUtils.resolveClassName(owner, caller.getClassLoader());
+    Method converter = Objects.requireNonNull(find(valueClass, call));
+    converter.trySetAccessible();
+    return converter;
+  }
 
-    private void load(int slot) {
-      Class<?>[] types = bridge.getParameterTypes();
-      parameter = 0;
-      // Slot 0 has this. A long or a double takes two slots.
-      for (int next = 1; next < slot && parameter < types.length; parameter++) {
-        next += TypeKind.from(types[parameter]).slotSize();
-      }
-    }
-
-    private void invoke(InvokeInstruction call) {
-      Class<?> type = bridge.getDeclaringClass();
-      String owner = call.owner().asInternalName();
-      String signature = call.name().stringValue() + call.type().stringValue();
-      if (call.name().equalsString("unbox-impl") && function == null) {
-        unboxers.put(parameter, converter(owner, signature));
-      } else if (call.name().equalsString("box-impl") && function != null) {
-        boxer = converter(owner, signature);
-      } else if (call.opcode() == Opcode.INVOKESPECIAL
-          || owner.equals(ClassFiles.internalName(type))) {
-        function = find(type, signature);
-      }
-    }
-
-    private Method converter(String owner, String signature) {
-      ClassLoader loader = bridge.getDeclaringClass().getClassLoader();
-      Class<?> valueClass = ClassUtils.resolveClassName(owner.replace('/', '.'), loader);
-      Method converter = Objects.requireNonNull(find(valueClass, signature));
-      converter.trySetAccessible();
-      return converter;
-    }
-
-    private static @Nullable Method find(Class<?> type, String signature) {
-      return Arrays.stream(ReflectionUtils.getAllDeclaredMethods(type))
-          .filter(it -> SelfCalls.signature(it).equals(signature))
-          .findFirst()
-          .orElse(null);
-    }
+  private static @Nullable Method find(Class<?> type, InvokeInstruction call) {
+    String signature = call.name().stringValue() + call.type().stringValue();
+    return Stream.of(ReflectionUtils.getAllDeclaredMethods(type))
+        .filter(it -> SelfCalls.signature(it).equals(signature))
+        .findFirst()
+        .orElse(null);
   }
 }
