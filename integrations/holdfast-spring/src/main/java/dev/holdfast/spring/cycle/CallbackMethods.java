@@ -9,10 +9,10 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -37,20 +37,20 @@ final class CallbackMethods {
               + "|security|stereotype|transaction|validation|web|scheduling(?=.*\\.Async$)))\\..*");
 
   private final Class<?> type;
-  private final Map<Method, Locked> lockedMethods;
-  private final List<Method> annotatedMethods = new ArrayList<>();
+  private final Set<Method> lockedMethods;
+  private final List<Method> annotatedMethods;
   private final List<Field> annotatedFields = new ArrayList<>();
 
   CallbackMethods(Class<?> type) {
     this.type = type;
-    lockedMethods = LockedMethods.annotations(type);
+    lockedMethods = LockedMethods.annotations(type).keySet();
     ReflectionUtils.doWithFields(type, annotatedFields::add, CallbackMethods::hasActiveAnnotation);
-    for (Method method :
-        ReflectionUtils.getUniqueDeclaredMethods(type, ReflectionUtils.USER_DECLARED_METHODS)) {
-      if (hasActiveAnnotation(method)) {
-        annotatedMethods.add(method);
-      }
-    }
+    annotatedMethods =
+        Stream.of(
+                ReflectionUtils.getUniqueDeclaredMethods(
+                    type, ReflectionUtils.USER_DECLARED_METHODS))
+            .filter(CallbackMethods::hasActiveAnnotation)
+            .toList();
   }
 
   /**
@@ -63,16 +63,15 @@ final class CallbackMethods {
   }
 
   /** The locked methods that may be callbacks, by an annotation or an interface. */
-  Map<Method, Locked> lockedCallbacks() {
-    Map<Method, Locked> found = new LinkedHashMap<>(lockedMethods);
-    found.keySet().removeIf(it -> !annotatedMethods.contains(it) && !implementsInterface(it));
-    return found;
+  List<Method> lockedCallbacks() {
+    return lockedMethods.stream()
+        .filter(it -> annotatedMethods.contains(it) || implementsInterface(it))
+        .toList();
   }
 
   /** Finds a member that a post-processor may need, and the proxy cannot forward; or null. */
   @Nullable Member findUnreachable(Object proxy) {
-    if (!annotatedFields.isEmpty()
-        && Collections.disjoint(annotatedMethods, lockedMethods.keySet())) {
+    if (!annotatedFields.isEmpty() && Collections.disjoint(annotatedMethods, lockedMethods)) {
       return annotatedFields.get(0);
     }
     for (Method method : annotatedMethods) {
@@ -95,7 +94,7 @@ final class CallbackMethods {
   }
 
   private static boolean hasActiveAnnotation(AnnotatedElement element) {
-    return annotations(element).stream()
+    return MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).stream()
         // An annotation that is composed with @Locked may be nothing more than that.
         .filter(it -> !isComposedWithLocked(it.getType()))
         .filter(it -> it.isDirectlyPresent() || isComposedWithLocked(it.getRoot().getType()))
@@ -104,9 +103,5 @@ final class CallbackMethods {
 
   private static boolean isComposedWithLocked(Class<?> annotation) {
     return MergedAnnotations.from(annotation).isPresent(Locked.class);
-  }
-
-  private static MergedAnnotations annotations(AnnotatedElement element) {
-    return MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY);
   }
 }

@@ -110,7 +110,7 @@ public final class EarlyProxyPostProcessor
     }
     // A post-processor may fail on the proxy, although no locked method may be its callback.
     // Even a fenced method only causes a warning, because its scheduler or listener may be off.
-    for (Method method : callbacks.lockedCallbacks().keySet()) {
+    for (Method method : callbacks.lockedCallbacks()) {
       String name = LockedMethods.describe(method, ClassUtils.getUserClass(bean));
       reporter.report(Warning.TARGET_IN_CYCLE, name, beanName, unreachable.getName());
     }

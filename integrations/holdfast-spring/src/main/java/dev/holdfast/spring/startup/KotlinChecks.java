@@ -200,8 +200,8 @@ final class KotlinChecks {
       return;
     }
     List<Call> calls = directCallsOf(defaults).stream().filter(it -> !readsSetting(it)).toList();
-    if (calls.size() > 1 && locked.containsKey(calls.get(calls.size() - 1).signature())) {
-      report(Warning.DEFAULT_BEFORE_LOCK, defaults, sourceName(calls.get(0).name()));
+    if (calls.size() > 1 && locked.containsKey(calls.getLast().signature())) {
+      report(Warning.DEFAULT_BEFORE_LOCK, defaults, sourceName(calls.getFirst().name()));
     }
   }
 

@@ -15,7 +15,6 @@ import dev.holdfast.spring.support.Caller;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -76,8 +75,9 @@ record LockedChecks(
       checkPermits(locked);
       checkReadOnly(method, locked);
     }
-    Set<String> selfCalls = new HashSet<>(checkSelfCalls(instance, unfenced, false));
-    selfCalls.addAll(checkSelfCalls(instance, fenced.keySet(), true));
+    Set<String> selfCalls = new HashSet<>();
+    checkSelfCalls(instance, unfenced, false, selfCalls);
+    checkSelfCalls(instance, fenced.keySet(), true, selfCalls);
     new KotlinChecks(type, instance, reporter, selfCalls).run();
     // Skip lazy beans, which have no instance yet. For them, the first call creates the table of
     // fencing tokens, by which time the database migrations have run.
@@ -117,13 +117,11 @@ record LockedChecks(
     }
   }
 
-  /** Returns the descriptions of what it has reported. */
-  private Set<String> checkSelfCalls(
-      @Nullable Object instance, Set<String> signatures, boolean fenced) {
+  private void checkSelfCalls(
+      @Nullable Object instance, Set<String> signatures, boolean fenced, Set<String> reported) {
     if (signatures.isEmpty()) {
-      return Set.of();
+      return;
     }
-    Set<String> reported = new HashSet<>();
     BiConsumer<Warning, String> report =
         (problem, detail) -> {
           // The description of a self-invocation begins with the calling method.
@@ -132,7 +130,6 @@ record LockedChecks(
           reported.add(detail);
         };
     new SelfCalls(type, signatures, report).scan(instance);
-    return Collections.unmodifiableSet(reported);
   }
 
   private void checkModifiers(Method method, boolean jdkProxy, boolean fenced) {
