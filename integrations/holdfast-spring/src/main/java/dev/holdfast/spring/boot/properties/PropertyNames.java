@@ -1,9 +1,14 @@
 package dev.holdfast.spring.boot.properties;
 
+import dev.holdfast.spring.boot.HoldfastProperties;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.springframework.beans.BeanUtils;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 
 /** Lists all {@code holdfast.*} properties. */
 final class PropertyNames {
@@ -12,50 +17,33 @@ final class PropertyNames {
 
   /** All valid names, without the prefix. */
   static final List<String> ALL =
-      List.of(
-          "enabled",
-          "store",
-          "url",
-          "previous-url",
-          "username",
-          "password",
-          "ssl.bundle",
-          "client-name",
-          "key-prefix",
-          "fail-fast",
-          "default-wait",
-          "default-release",
-          "release",
-          "lock-cache",
-          "max-backlog",
-          "leak-threshold",
-          "shutdown-timeout",
-          "cancellation-timeout",
-          "session.ttl",
-          "redis.layout",
-          "redis.eviction",
-          "redis.longest-ttl",
-          "redis.min-replicas",
-          "redis.min-replicas-timeout",
-          "jdbc.initialize-schema",
-          "jdbc.table-prefix",
-          "jdbc.timeout",
-          "jdbc.connect-timeout",
-          "jdbc.listen",
-          "jdbc.listen-url",
-          "fencing.max-wait",
-          "fencing.idle-timeout",
-          "fencing.template",
-          "spring.order",
-          "spring.strict",
-          "spring.strict-exempt",
-          "spring.warn-on-unproxied",
-          "metrics.lock-names",
-          "metrics.groups",
-          "observations.enabled",
-          "test.memory");
+      Stream.concat(
+              namesIn(HoldfastProperties.class, _ -> true),
+              Stream.of(
+                  "store",
+                  "fencing.template",
+                  "spring.strict",
+                  "spring.strict-exempt",
+                  "test.memory"))
+          .toList();
+
+  /** The names of the durations, without the prefix. */
+  static final List<String> DURATIONS =
+      namesIn(HoldfastProperties.class, Duration.class::equals).toList();
 
   private PropertyNames() {}
+
+  /** Reads the constructor as Spring Boot's binder does, so a native image needs no other hints. */
+  private static Stream<String> namesIn(Class<?> group, Predicate<Class<?>> types) {
+    return Stream.of(BeanUtils.getResolvableConstructor(group).getParameters())
+        .flatMap(it -> {
+          String name = DataObjectPropertyName.toDashedForm(it.getName());
+          if (it.getType().isRecord()) {
+            return namesIn(it.getType(), types).map(nested -> name + "." + nested);
+          }
+          return types.test(it.getType()) ? Stream.of(name) : Stream.empty();
+        });
+  }
 
   /** Whether the name shares a word with a valid one, or is a misspelling of one. */
   static boolean resemblesAny(String name) {

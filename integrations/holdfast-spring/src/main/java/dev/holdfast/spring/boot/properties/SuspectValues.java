@@ -13,21 +13,6 @@ import org.springframework.core.env.Environment;
  */
 public final class SuspectValues {
 
-  private static final List<String> DURATIONS =
-      List.of(
-          "holdfast.default-wait",
-          "holdfast.lock-cache",
-          "holdfast.leak-threshold",
-          "holdfast.shutdown-timeout",
-          "holdfast.cancellation-timeout",
-          "holdfast.session.ttl",
-          "holdfast.fencing.max-wait",
-          "holdfast.fencing.idle-timeout",
-          "holdfast.jdbc.timeout",
-          "holdfast.jdbc.connect-timeout",
-          "holdfast.redis.longest-ttl",
-          "holdfast.redis.min-replicas-timeout");
-
   /** Read by {@code @ConditionalOnProperty}, for which everything but "false" is true. */
   private static final List<String> SWITCHES =
       List.of("holdfast.enabled", "holdfast.observations.enabled", "holdfast.test.memory");
@@ -38,7 +23,9 @@ public final class SuspectValues {
 
   public static void report(Environment environment) {
     Binder binder = Binder.get(environment);
-    DURATIONS.forEach(name -> checkUnit(name, valueOf(binder, name).strip()));
+    PropertyNames.DURATIONS.stream()
+        .map(PropertyNames.PREFIX::concat)
+        .forEach(name -> checkUnit(name, valueOf(binder, name).strip()));
     SWITCHES.forEach(name -> checkSwitch(name, valueOf(binder, name)));
     checkKeyPrefix(valueOf(binder, "holdfast.key-prefix"));
   }
