@@ -13,43 +13,31 @@ import org.springframework.core.annotation.Order;
 @Order(0) // Before Boot's analyzers, which print property values that may contain passwords.
 final class HoldfastFailureAnalyzer implements FailureAnalyzer {
 
+  private static final String FAIL_FAST_ADVICE =
+      "\n\nTo let the application start without the store, set\n\n    holdfast.fail-fast=false";
+
   @Override
   public @Nullable FailureAnalysis analyze(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      FailureAnalysis analysis = analyzeCause(cause);
-      if (analysis != null) {
-        return analysis;
-      }
-    }
-    return null;
-  }
-
-  private static @Nullable FailureAnalysis analyzeCause(Throwable cause) {
-    String origin = StoreOrigin.adviceOf(cause).map(advice -> "\n\n" + advice).orElse("");
-    if (cause instanceof HoldfastConfigurationException invalid) {
-      return new FailureAnalysis(invalid.getMessage(), invalid.action() + origin, invalid);
-    }
-    if (cause instanceof LockedDeclarationException invalid) {
-      return new FailureAnalysis(
-          invalid.getMessage(), "Correct the @Locked method as described above.", invalid);
-    }
-    if (cause instanceof StoreRefusedException) {
-      return new FailureAnalysis(
-          "The lock store refused the client: " + cause.getMessage(),
-          "Correct the store or the connection settings, as described above." + origin,
-          cause);
-    }
-    if (cause instanceof StoreUnavailableException) {
-      // Without an origin, the application made the call itself, and fail-fast has no effect on it.
-      String failFast =
-          origin.isEmpty()
-              ? ""
-              : "\n\nTo let the application start without the store, set\n\n    holdfast.fail-fast=false";
-      return new FailureAnalysis(
-          "The lock store is unavailable: " + cause.getMessage(),
-          "Start the store, or correct its address." + origin + failFast,
-          cause);
-    }
-    return null;
+    String origin = StoreOrigin.adviceOf(failure).map(advice -> "\n\n" + advice).orElse("");
+    return switch (failure) {
+      case HoldfastConfigurationException invalid ->
+          new FailureAnalysis(invalid.getMessage(), invalid.action() + origin, invalid);
+      case LockedDeclarationException invalid ->
+          new FailureAnalysis(
+              invalid.getMessage(), "Correct the @Locked method as described above.", invalid);
+      case StoreRefusedException refusal ->
+          new FailureAnalysis(
+              "The lock store refused the client: " + refusal.getMessage(),
+              "Correct the store or the connection settings, as described above." + origin,
+              refusal);
+      case StoreUnavailableException outage ->
+          // Without an origin, the application made the call itself, and fail-fast has no effect.
+          new FailureAnalysis(
+              "The lock store is unavailable: " + outage.getMessage(),
+              "Start the store, or correct its address."
+                  + (origin.isEmpty() ? "" : origin + FAIL_FAST_ADVICE),
+              outage);
+      default -> failure.getCause() == null ? null : analyze(failure.getCause());
+    };
   }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.spring.boot;
 
 import dev.holdfast.HoldfastException;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
@@ -21,16 +22,10 @@ class LocksEndpointWebExtension {
     this.endpoint = endpoint;
   }
 
-  /** An endpoint operation. */
-  @FunctionalInterface
-  private interface Operation {
-    WebEndpointResponse<Map<String, Object>> run() throws InterruptedException;
-  }
-
   /** Answers 404 if the lock has no holder or waiter. */
   @ReadOperation
   public WebEndpointResponse<Map<String, Object>> locks(
-      @org.springframework.lang.Nullable @Nullable String name) throws InterruptedException {
+      @org.springframework.lang.Nullable @Nullable String name) throws Exception {
     return respond(() -> {
       Map<String, Object> body = endpoint.locks(name);
       return body == null
@@ -42,14 +37,14 @@ class LocksEndpointWebExtension {
 
   @DeleteOperation
   public WebEndpointResponse<Map<String, Object>> release(String name, String token)
-      throws InterruptedException {
+      throws Exception {
     return respond(() -> new WebEndpointResponse<>(endpoint.release(name, token)));
   }
 
-  private static WebEndpointResponse<Map<String, Object>> respond(Operation operation)
-      throws InterruptedException {
+  private static WebEndpointResponse<Map<String, Object>> respond(
+      Callable<WebEndpointResponse<Map<String, Object>>> operation) throws Exception {
     try {
-      return operation.run();
+      return operation.call();
     } catch (IllegalArgumentException invalid) {
       return errorResponse(WebEndpointResponse.STATUS_BAD_REQUEST, invalid.getMessage());
     } catch (HoldfastException failure) {
