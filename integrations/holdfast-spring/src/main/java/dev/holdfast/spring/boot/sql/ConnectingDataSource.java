@@ -8,35 +8,35 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** A data source that only opens connections. Spring JDBC, which has such a class, is optional. */
-abstract class ConnectingDataSource implements DataSource {
+interface ConnectingDataSource extends DataSource {
 
   @Override
-  public @Nullable PrintWriter getLogWriter() {
+  default @Nullable PrintWriter getLogWriter() {
     return null;
   }
 
   @Override
-  public void setLogWriter(PrintWriter out) throws SQLException {
+  default void setLogWriter(PrintWriter out) throws SQLException {
     throw new SQLFeatureNotSupportedException();
   }
 
   @Override
-  public int getLoginTimeout() {
+  default int getLoginTimeout() {
     return 0;
   }
 
   @Override
-  public void setLoginTimeout(int seconds) throws SQLException {
+  default void setLoginTimeout(int seconds) throws SQLException {
     throw new SQLFeatureNotSupportedException();
   }
 
   @Override
-  public Logger getParentLogger() throws SQLFeatureNotSupportedException {
+  default Logger getParentLogger() throws SQLFeatureNotSupportedException {
     throw new SQLFeatureNotSupportedException();
   }
 
   @Override
-  public <T> T unwrap(Class<T> type) throws SQLException {
+  default <T> T unwrap(Class<T> type) throws SQLException {
     if (!isWrapperFor(type)) {
       throw new SQLException("Not a wrapper for " + type.getName());
     }
@@ -44,7 +44,7 @@ abstract class ConnectingDataSource implements DataSource {
   }
 
   @Override
-  public boolean isWrapperFor(Class<?> type) {
+  default boolean isWrapperFor(Class<?> type) {
     return type.isInstance(this);
   }
 }

@@ -12,7 +12,7 @@ import org.springframework.util.ClassUtils;
  * Copies the application's data source again for each connection, because applications change its
  * settings and replace its target at run time. Thread-safe.
  */
-final class CurrentDataSource extends ConnectingDataSource {
+final class CurrentDataSource implements ConnectingDataSource {
 
   private final Supplier<DataSource> copies;
   private final LockTables tables;

@@ -123,7 +123,10 @@ final class DataSourceCopier {
       return PoolSettings.Druid.copy(pool, this);
     }
     DataSource driverBased = unwrap(source, SPRING_JDBC + "AbstractDriverBasedDataSource");
-    if (driverBased != null && isFromSpring(trusted ? source : driverBased)) {
+    // An application's subclass may connect in another way, so its settings are not copied.
+    if (driverBased != null
+        && ClassUtils.getUserClass(driverBased).getName().startsWith(SPRING_JDBC)
+        && (!trusted || driverBased.equals(source))) {
       return DriverBased.copy(driverBased, this);
     }
     if (trusted) {
@@ -136,15 +139,6 @@ final class DataSourceCopier {
       }
     }
     throw unknownSettings(source);
-  }
-
-  /**
-   * Whether this is one of Spring's own driver-based classes. An application's subclass may connect
-   * in another way, so its settings are not copied.
-   */
-  private static boolean isFromSpring(DataSource source) {
-    Class<?> type = ClassUtils.getUserClass(source);
-    return type.getName().startsWith(SPRING_JDBC) && DriverBased.isSupertypeOf(type);
   }
 
   /** Returns the opener for a pool's URL; see {@link DriverOpener}. */
@@ -223,10 +217,6 @@ final class DataSourceCopier {
 
   /** Copies Spring's driver-based data sources, including {@code SingleConnectionDataSource}. */
   private static final class DriverBased {
-
-    static boolean isSupertypeOf(Class<?> type) {
-      return AbstractDriverBasedDataSource.class.isAssignableFrom(type);
-    }
 
     static DataSource copy(DataSource bean, DataSourceCopier copier) {
       AbstractDriverBasedDataSource source = (AbstractDriverBasedDataSource) bean;

@@ -14,9 +14,7 @@ import dev.holdfast.sql.SqlDialect;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -267,7 +265,7 @@ final class LockTables {
     boolean innoDb = Dialect.of(connection) == Dialect.MYSQL;
     // The store sets its own timeout later.
     connection.setNetworkTimeout(
-        Runnable::run, (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeout.toMillis())));
+        Runnable::run, Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE));
     connection.setAutoCommit(true);
     return new Place(hosts(connection), schema(connection, innoDb));
   }
@@ -287,10 +285,7 @@ final class LockTables {
               + " WHERE c.oid = to_regclass('%s_resource')), current_schema())".formatted(prefix);
     }
     String sql = innoDb ? schema : "concat(current_database(), '.', " + schema + ")";
-    try (Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery("SELECT " + sql)) {
-      return row.next() ? Objects.requireNonNullElse(row.getString(1), "") : "";
-    }
+    return Objects.toString(Presence.firstColumn(connection, "SELECT " + sql).getFirst(), "");
   }
 
   private static String hosts(Connection connection) throws SQLException {

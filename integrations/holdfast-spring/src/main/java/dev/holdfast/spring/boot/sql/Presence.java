@@ -96,7 +96,7 @@ final class Presence {
     return (schema + "." + tablePrefix).toLowerCase(Locale.ROOT).hashCode() & Integer.MAX_VALUE;
   }
 
-  private static List<String> firstColumn(Connection connection, String query) throws SQLException {
+  static List<String> firstColumn(Connection connection, String query) throws SQLException {
     List<String> values = new ArrayList<>();
     try (Statement statement = connection.createStatement();
         ResultSet rows = statement.executeQuery(query)) {

@@ -12,8 +12,11 @@ import org.jspecify.annotations.Nullable;
  * Opens a new connection for each call, and prepares it as the application's pool would, so that
  * the lock client sees the same tables as the application. Immutable; called on the lock client's
  * connecting threads.
+ *
+ * @param login asked only when it connects, because a provider may call a remote service
  */
-final class UnpooledDataSource extends ConnectingDataSource {
+record UnpooledDataSource(Opener opener, Supplier<Login> login, Setup setup)
+    implements ConnectingDataSource {
 
   /** A user and a password. If one is null, the URL or the driver properties supply it. */
   record Login(@Nullable String user, @Nullable String password) {
@@ -58,17 +61,6 @@ final class UnpooledDataSource extends ConnectingDataSource {
               ? source.getConnection()
               : source.getConnection(login.user(), login.password());
     }
-  }
-
-  private final Opener opener;
-  private final Supplier<Login> login;
-  private final Setup setup;
-
-  /** Asks for the login only when it connects, because a provider may call a remote service. */
-  UnpooledDataSource(Opener opener, Supplier<Login> login, Setup setup) {
-    this.opener = opener;
-    this.login = login;
-    this.setup = setup;
   }
 
   @Override
