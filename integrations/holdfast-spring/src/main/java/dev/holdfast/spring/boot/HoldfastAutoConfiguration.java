@@ -5,8 +5,6 @@ import dev.holdfast.HoldfastException;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
 import dev.holdfast.LockListener;
-import dev.holdfast.StoreRefusedException;
-import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.EnableLocked;
 import dev.holdfast.spring.FencingSettings;
@@ -21,9 +19,7 @@ import dev.holdfast.spring.boot.properties.UnknownProperties;
 import dev.holdfast.spring.boot.redisson.RedissonCheck;
 import dev.holdfast.spring.boot.sql.SqlStore;
 import dev.holdfast.spring.boot.store.ConnectFailures;
-import dev.holdfast.spring.boot.store.LongestTtl;
 import dev.holdfast.spring.boot.store.OverriddenOptions;
-import dev.holdfast.spring.boot.store.RedisDetails;
 import dev.holdfast.spring.boot.store.ReloadingTls;
 import dev.holdfast.spring.boot.store.StoreChoice;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
@@ -33,6 +29,7 @@ import dev.holdfast.spring.fence.StoreMove;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
@@ -49,6 +46,7 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
@@ -58,6 +56,7 @@ import org.springframework.core.env.Environment;
 @ConditionalOnProperty(prefix = "holdfast", name = "enabled", matchIfMissing = true)
 @EnableConfigurationProperties(HoldfastProperties.class)
 @EnableLocked
+@Import(RedissonCheck.class)
 public class HoldfastAutoConfiguration {
 
   private static final int MAX_NAME_LENGTH = 128;
@@ -126,12 +125,6 @@ public class HoldfastAutoConfiguration {
     };
   }
 
-  @Bean
-  RedissonCheck holdfastRedissonCheck(
-      ConfigurableListableBeanFactory beans, HoldfastProperties properties) {
-    return new RedissonCheck(beans, properties);
-  }
-
   private static Duration requireNonNegative(String name, Duration value) {
     if (value.isNegative()) {
       throw new HoldfastConfigurationException(
@@ -144,32 +137,13 @@ public class HoldfastAutoConfiguration {
   /** Configures the store and the client, unless the application defines its own client. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnMissingBean(LockClient.class)
+  @Import(StoreChoice.class)
   static class Client {
-
-    @Bean
-    StoreChoice holdfastStoreChoice(
-        HoldfastProperties properties,
-        ObjectProvider<HoldfastConnectionDetails> details,
-        ObjectProvider<RedisDetails> redis,
-        ObjectProvider<SslBundles> bundles,
-        Environment environment) {
-      return new StoreChoice(properties, details, redis, bundles, environment);
-    }
 
     @Bean
     StoreMove holdfastStoreMove(StoreChoice choice) {
       Store previous = choice.previous();
-      return new StoreMove(
-          previous == null ? null : StoreChoice.parse(previous.url()).withoutSecrets());
-    }
-
-    @Bean
-    @Lazy
-    SqlStore holdfastSqlStore(
-        HoldfastProperties properties,
-        @HoldfastDataSource ObjectProvider<DataSource> markedSources,
-        ConfigurableListableBeanFactory beans) {
-      return new SqlStore(properties.jdbc(), markedSources, beans);
+      return new StoreMove(previous == null ? null : previous.address().withoutSecrets());
     }
 
     @Bean
@@ -183,7 +157,7 @@ public class HoldfastAutoConfiguration {
     LockClient holdfastLockClient(
         HoldfastProperties properties,
         StoreChoice choice,
-        ObjectProvider<SqlStore> sql,
+        @HoldfastDataSource ObjectProvider<DataSource> markedSources,
         ObjectProvider<CredentialsSupplier> credentials,
         ObjectProvider<SslBundles> bundles,
         ObjectProvider<LockListener> listeners,
@@ -193,14 +167,14 @@ public class HoldfastAutoConfiguration {
       Duration longestTtl = properties.redis().longestTtl();
       Store chosen = choice.get();
       Store store =
-          LongestTtl.applyTo(
-              chosen,
-              longestTtl == null ? null : requireNonNegative("redis.longest-ttl", longestTtl));
+          longestTtl == null
+              ? chosen
+              : chosen.withLongestTtl(requireNonNegative("redis.longest-ttl", longestTtl));
       new OverriddenOptions(chosen).report(properties);
       Store previous = choice.previous();
       choice.checkDatabase(store, beans);
       if (choice.defaultsToLocalhost(store)) {
-        Reporter.LOG_ONLY.report(Warning.STORE_ON_LOCALHOST, StoreChoice.parse(store.url()));
+        Reporter.LOG_ONLY.report(Warning.STORE_ON_LOCALHOST, store.address());
       }
       String name = name(properties, environment);
       UnaryOperator<LockClientBuilder> settings =
@@ -223,9 +197,10 @@ public class HoldfastAutoConfiguration {
         Store withLayout = store.withLayout(properties.redis().layout());
         LockClient client;
         if (store.isSql()) {
-          client = sql.getObject().connect(store, name, properties.failFast(), settings);
+          SqlStore sql = new SqlStore(properties.jdbc(), markedSources, beans);
+          client = sql.connect(store, name, properties.failFast(), settings);
         } else {
-          String url = withLayout.urlWithEviction(properties.redis().eviction());
+          String url = withLayout.withEviction(properties.redis().eviction()).url();
           Function<Boolean, LockClient> connect =
               lazy -> settings.apply(LockClient.builder(url).lazyConnect(lazy)).connect();
           client =
@@ -248,22 +223,14 @@ public class HoldfastAutoConfiguration {
     /** A refusal must stop the deployment, or it would replace the instances that work. */
     private static LockClient connectForMove(
         Function<Boolean, LockClient> connect, boolean failFast) {
-      try {
-        return connect.apply(false);
-      } catch (StoreRefusedException refusal) {
-        HoldfastConfigurationException failure =
-            new HoldfastConfigurationException(
-                "Holdfast cannot move its locks. " + refusal.getMessage(),
-                "Correct the new store, or holdfast.previous-url.");
-        failure.initCause(refusal);
-        throw failure;
-      } catch (StoreUnavailableException outage) {
-        if (failFast) {
-          throw outage;
-        }
-        StoreReport.unavailable(outage);
-        return connect.apply(true);
-      }
+      return ConnectFailures.connectEagerly(
+          connect,
+          failFast,
+          "Locks fail until both stores are available",
+          refusal ->
+              new HoldfastConfigurationException(
+                  "Holdfast cannot move its locks. " + refusal.getMessage(),
+                  "Correct the new store, or holdfast.previous-url."));
     }
 
     /** Where a property is unset, the option in the store's address applies. */
@@ -275,14 +242,8 @@ public class HoldfastAutoConfiguration {
           // has finished its last requests.
           .shutdownHook(false)
           .shutdownGrace(requireNonNegative("shutdown-timeout", properties.shutdownTimeout()));
-      Duration ttl = properties.session().ttl();
-      if (ttl != null) {
-        builder.sessionTtl(ttl);
-      }
-      Integer maxBacklog = properties.maxBacklog();
-      if (maxBacklog != null) {
-        builder.maxBacklog(maxBacklog);
-      }
+      Optional.ofNullable(properties.session().ttl()).ifPresent(builder::sessionTtl);
+      Optional.ofNullable(properties.maxBacklog()).ifPresent(builder::maxBacklog);
       HoldfastProperties.Redis redis = properties.redis();
       if (redis.minReplicas() != 0) {
         builder.minReplicas(redis.minReplicas(), redis.minReplicasTimeout());

@@ -24,7 +24,8 @@ import org.springframework.util.ClassUtils;
  * lock at once. Does not instantiate lazy client beans of either library, because they would
  * connect.
  */
-public final class RedissonCheck implements SmartInitializingSingleton {
+public record RedissonCheck(ConfigurableListableBeanFactory beans, HoldfastProperties properties)
+    implements SmartInitializingSingleton {
 
   private static final Logger LOGGER = System.getLogger(RedissonCheck.class.getName());
   private static final String REDISSON_CLIENT = "org.redisson.api.RedissonClient";
@@ -41,26 +42,16 @@ public final class RedissonCheck implements SmartInitializingSingleton {
 
     boolean usesServer(Optional<RedissonServer> server) {
       return store.supportsRedissonLayout()
-          && server
-              .map(it -> it.matches(StoreChoice.parse(store.url()), optionsKnown))
-              .orElse(true);
+          && server.map(it -> it.matches(store.address(), optionsKnown)).orElse(true);
     }
 
     String describe() {
-      StoreAddress address = StoreChoice.parse(store.url());
+      StoreAddress address = store.address();
       String index = store.supportsRedissonLayout() ? address.options().get("db") : null;
       return store.isApplicationDatabase()
           ? "the application's database"
           : address + (index == null ? "" : ", database " + index);
     }
-  }
-
-  private final ConfigurableListableBeanFactory beans;
-  private final HoldfastProperties properties;
-
-  public RedissonCheck(ConfigurableListableBeanFactory beans, HoldfastProperties properties) {
-    this.beans = beans;
-    this.properties = properties;
   }
 
   @Override
@@ -156,7 +147,7 @@ public final class RedissonCheck implements SmartInitializingSingleton {
         LOGGER.log(Level.DEBUG, "Cannot compare the bean " + name + " with Redisson", invalid);
       }
     }
-    locations.removeIf(it -> StoreChoice.parse(it.store().url()).scheme().equals("memory"));
+    locations.removeIf(it -> it.store().isMemory());
     return locations;
   }
 

@@ -3,18 +3,14 @@ package dev.holdfast.spring.boot.sql;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockClientBuilder;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.jdbc.JdbcLocks;
 import dev.holdfast.jdbc.store.JdbcStoreProvider;
-import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import dev.holdfast.spring.boot.HoldfastProperties;
-import dev.holdfast.spring.boot.store.OverriddenOptions;
+import dev.holdfast.spring.boot.store.ConnectFailures;
 import dev.holdfast.spring.boot.store.StoreChoice;
 import dev.holdfast.spring.boot.store.StoreChoice.Store;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -30,9 +26,11 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /** Connects the auto-configured client to the application's database, or to a SQL address. */
-public final class SqlStore {
+public record SqlStore(
+    HoldfastProperties.Jdbc properties,
+    ObjectProvider<DataSource> markedSources,
+    ConfigurableListableBeanFactory beans) {
 
-  private static final Logger LOGGER = System.getLogger(SqlStore.class.getName());
   private static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final String INITIALIZE_SCHEMA = "holdfast.jdbc.initialize-schema";
   private static final String CREATION_ADVICE = "set " + INITIALIZE_SCHEMA + "=always";
@@ -44,19 +42,6 @@ public final class SqlStore {
    */
   public static final class Migrations {}
 
-  private final HoldfastProperties.Jdbc properties;
-  private final ObjectProvider<DataSource> markedSources;
-  private final ConfigurableListableBeanFactory beans;
-
-  public SqlStore(
-      HoldfastProperties.Jdbc properties,
-      ObjectProvider<DataSource> markedSources,
-      ConfigurableListableBeanFactory beans) {
-    this.properties = properties;
-    this.markedSources = markedSources;
-    this.beans = beans;
-  }
-
   /**
    * Runs the migrations and connects. If the database is unreachable, startup fails only with
    * {@code failFast}. If the database refuses the client, for example because a table or privilege
@@ -66,43 +51,36 @@ public final class SqlStore {
    */
   public LockClient connect(
       Store store, String clientName, boolean failFast, UnaryOperator<LockClientBuilder> settings) {
-    new OverriddenOptions(store).report(properties);
     Map<String, String> options = options(store);
     LockTables tables =
         new LockTables(options.getOrDefault("prefix", "holdfast"), connectTimeout());
     Supplier<LockClientBuilder> builders = builders(store, options, clientName, tables);
     beans.getBean(Migrations.class);
-    try {
-      return tables.usedBy(settings.apply(builders.get()).connect());
-    } catch (StoreRefusedException refusal) {
-      HoldfastConfigurationException failure =
-          new HoldfastConfigurationException(
-              "Holdfast cannot keep locks in the database. " + refusal.getMessage(),
-              action(refusal, store, options));
-      failure.initCause(refusal);
-      throw failure;
-    } catch (StoreUnavailableException outage) {
-      if (failFast) {
-        throw outage;
-      }
-      LOGGER.log(
-          Level.WARNING, "Locks fail until their database is available. {0}", outage.getMessage());
-      return tables.usedBy(settings.apply(builders.get().lazyConnect(true)).connect());
-    }
+    return ConnectFailures.connectEagerly(
+        lazy -> {
+          LockClientBuilder builder = builders.get();
+          return tables.usedBy(
+              settings.apply(lazy ? builder.lazyConnect(true) : builder).connect());
+        },
+        failFast,
+        "Locks fail until their database is available",
+        refusal ->
+            new HoldfastConfigurationException(
+                "Holdfast cannot keep locks in the database. " + refusal.getMessage(),
+                action(refusal, store, options)));
   }
 
   private Supplier<LockClientBuilder> builders(
       Store store, Map<String, String> options, String clientName, LockTables tables) {
     if (!store.isApplicationDatabase()) {
-      String url = StoreChoice.parse(store.url()).with(options).withSecrets();
+      String url = store.address().with(options).withSecrets();
       // The property would conflict with an option in the address.
-      return StoreChoice.parse(store.url()).options().containsKey("createTables")
+      return store.address().options().containsKey("createTables")
           ? () -> LockClient.builder(url)
           : () -> LockClient.builder(url).store(new JdbcStoreProvider(null, CREATION_ADVICE));
     }
-    Duration timeout = connectTimeout();
-    DataSource source =
-        new CurrentDataSource(copies(new DataSourceCopier(timeout, clientName)), tables);
+    DataSourceCopier copier = new DataSourceCopier(connectTimeout(), clientName);
+    DataSource source = new CurrentDataSource(copies(copier), tables);
     // Make Spring close the client before the data sources. Closing the client waits for lock
     // holders, and they may still need the data sources.
     for (String name : beans.getBeanNamesForType(DataSource.class, true, false)) {
@@ -143,8 +121,7 @@ public final class SqlStore {
 
   /** Returns the store's options: those of the address, overridden by the properties. */
   private Map<String, String> options(Store store) {
-    StoreAddress address = StoreChoice.parse(store.url());
-    Map<String, String> options = new LinkedHashMap<>(address.options());
+    Map<String, String> options = new LinkedHashMap<>(store.address().options());
     put(options, "prefix", properties.tablePrefix());
     put(options, "timeout", properties.timeout());
     put(options, "connectTimeout", properties.connectTimeout());

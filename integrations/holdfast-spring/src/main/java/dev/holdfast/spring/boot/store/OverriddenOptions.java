@@ -8,34 +8,21 @@ import dev.holdfast.spring.report.Warning;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Warns about options in the store's address that a property replaces with another value. The CLI
  * and other applications that use the same address do not see the property. This is not an error,
  * because the properties are documented to take precedence.
+ *
+ * @param store the store before any property has been applied to its address
  */
-public final class OverriddenOptions {
+public record OverriddenOptions(Store store) {
 
   private static final String NO_EXCLUSION =
       " Clients that use the address as it is may not exclude this one, so stop all instances"
           + " before you change the value in effect.";
 
-  private final Store store;
-  private final Map<String, String> options;
-
-  /**
-   * Prepares the checks.
-   *
-   * @param store the store before any property has been applied to its address
-   */
-  public OverriddenOptions(Store store) {
-    this.store = store;
-    options = StoreChoice.parse(store.url()).options();
-  }
-
-  /** Checks the properties for all stores, and those for Redis. */
   public void report(HoldfastProperties properties) {
     compare("session.ttl", properties.session().ttl(), "ttl");
     compare("release", properties.release(), "release");
@@ -52,16 +39,18 @@ public final class OverriddenOptions {
         compare("redis.min-replicas-timeout", redis.minReplicasTimeout(), "minReplicasTimeout");
       }
     }
+    if (store.isSql()) {
+      compareSql(properties.jdbc());
+    }
     // A bundle replaces both, even if it has only a key or only issuers.
     for (String option : List.of("ca", "cert")) {
-      if (store.ssl() != null && options.containsKey(option)) {
+      if (store.ssl() != null && store.address().options().containsKey(option)) {
         warn("Spring's SSL configuration", option, "");
       }
     }
   }
 
-  /** Checks the properties for the SQL store. */
-  public void report(HoldfastProperties.Jdbc jdbc) {
+  private void compareSql(HoldfastProperties.Jdbc jdbc) {
     compare("jdbc.table-prefix", jdbc.tablePrefix(), "prefix");
     compare("jdbc.timeout", jdbc.timeout(), "timeout");
     compare("jdbc.connect-timeout", jdbc.connectTimeout(), "connectTimeout");
@@ -76,7 +65,7 @@ public final class OverriddenOptions {
     if (value != null && differs(value, option)) {
       warn(
           "holdfast." + property + "=" + text(value),
-          option + "=" + options.get(option),
+          option + "=" + store.address().options().get(option),
           option.equals("layout") || option.equals("prefix") ? NO_EXCLUSION : "");
     }
   }
@@ -86,7 +75,7 @@ public final class OverriddenOptions {
   }
 
   private boolean differs(@Nullable Object value, String option) {
-    String inAddress = options.get(option);
+    String inAddress = store.address().options().get(option);
     if (value == null || text(value).isEmpty() || inAddress == null) {
       return false;
     }

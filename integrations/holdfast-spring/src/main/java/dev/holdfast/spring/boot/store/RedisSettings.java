@@ -1,5 +1,7 @@
 package dev.holdfast.spring.boot.store;
 
+import static java.util.Objects.requireNonNullElse;
+
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.boot.properties.PropertyBinding;
 import dev.holdfast.spring.boot.store.RedisAddress.Kind;
@@ -10,8 +12,6 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.context.properties.bind.BindHandler;
-import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
@@ -23,35 +23,26 @@ import org.springframework.core.env.Environment;
  * Binds {@code spring.data.redis.*} when Spring Data Redis is not on the class path, so that an
  * application that uses Redis only for locks does not need that dependency.
  */
-final class RedisSettings {
+record RedisSettings(Environment environment, ObjectProvider<SslBundles> bundles) {
 
   private static final String PREFIX = "spring.data.redis";
-
-  private final Binder binder;
-  private final ObjectProvider<SslBundles> bundles;
-
-  RedisSettings(Environment environment, ObjectProvider<SslBundles> bundles) {
-    this.binder = Binder.get(environment);
-    this.bundles = bundles;
-  }
 
   /** Returns the configured store; empty if no Redis property is set. */
   Optional<Store> store() {
     String url = stringProperty("url");
     if (url != null) {
       SslBundle ssl = ssl();
+      Store plain = new Store(url, null);
       return Optional.of(
-          new Store(
-              ssl == null
-                  ? url
-                  : StoreChoice.parse(url).withSecrets().replaceFirst("^redis:", "rediss:"),
-              ssl));
+          ssl == null
+              ? plain
+              : new Store(plain.address().withSecrets().replaceFirst("^redis:", "rediss:"), ssl));
     }
     String master = stringProperty("sentinel.master");
     List<String> sentinels = nodes("sentinel.nodes");
     List<String> cluster = nodes("cluster.nodes");
     String host = stringProperty("host");
-    Integer port = bind("port", Integer.class).orElse(null);
+    Integer port = read("port", Integer.class);
     if (master != null && !sentinels.isEmpty()) {
       return Optional.of(storeAt(Kind.SENTINEL, sentinels, master));
     }
@@ -63,6 +54,19 @@ final class RedisSettings {
     }
     String node = RedisAddress.node(host == null ? "localhost" : host, port == null ? 6379 : port);
     return Optional.of(storeAt(Kind.STANDALONE, List.of(node), ""));
+  }
+
+  /**
+   * Spring Data Redis supplies localhost even if nothing is configured, so this checks that no
+   * property names a host. Docker Compose and Testcontainers set no property either; they are
+   * recognized by their different host or port.
+   */
+  boolean defaultsTo(StoreAddress address) {
+    String port = requireNonNullElse(stringProperty("port"), "6379").strip();
+    return stringProperty("url") == null
+        && stringProperty("host") == null
+        && address.scheme().matches("rediss?")
+        && address.hosts().equals("localhost:" + port);
   }
 
   /** Warns of a database number that is not the store's. Boot reads the URL's only from 3.5. */
@@ -93,7 +97,7 @@ final class RedisSettings {
             kind,
             nodes,
             master,
-            bind("database", Integer.class).orElse(0),
+            requireNonNullElse(read("database", Integer.class), 0),
             stringProperty("username"),
             stringProperty("password"),
             stringProperty("sentinel.username"),
@@ -104,7 +108,7 @@ final class RedisSettings {
   private @Nullable SslBundle ssl() {
     String bundle = stringProperty("ssl.bundle");
     // As in Spring Boot, ssl.enabled decides. If it is unset, naming a bundle enables TLS.
-    if (!bind("ssl.enabled", Boolean.class).orElse(bundle != null)) {
+    if (!requireNonNullElse(read("ssl.enabled", Boolean.class), bundle != null)) {
       return null;
     }
     return bundle == null
@@ -113,11 +117,11 @@ final class RedisSettings {
   }
 
   private @Nullable String stringProperty(String name) {
-    return bind(name, String.class).orElse(null);
+    return read(name, String.class);
   }
 
   private List<String> nodes(String name) {
-    return binder
+    return Binder.get(environment)
         .bind(PREFIX + "." + name, Bindable.listOf(String.class))
         .orElse(List.of())
         .stream()
@@ -127,8 +131,7 @@ final class RedisSettings {
         .toList();
   }
 
-  private <T> BindResult<T> bind(String name, Class<T> type) {
-    return binder.bind(
-        PREFIX + "." + name, Bindable.of(type), new PropertyBinding(PREFIX, BindHandler.DEFAULT));
+  private <T> @Nullable T read(String name, Class<T> type) {
+    return PropertyBinding.read(environment, PREFIX + "." + name, type);
   }
 }

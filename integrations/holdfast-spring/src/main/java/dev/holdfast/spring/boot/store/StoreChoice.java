@@ -1,12 +1,13 @@
 package dev.holdfast.spring.boot.store;
 
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.boot.HoldfastConfigurationException;
 import dev.holdfast.spring.boot.HoldfastConnectionDetails;
 import dev.holdfast.spring.boot.HoldfastProperties;
 import dev.holdfast.spring.boot.HoldfastProperties.Layout;
-import dev.holdfast.spring.boot.properties.PropertyBinding;
 import dev.holdfast.spring.report.Reporter;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -24,21 +25,20 @@ import org.springframework.core.env.Environment;
  * HoldfastConnectionDetails} bean, {@code holdfast.store} or {@code holdfast.url}, the
  * application's Redis connection, or {@code spring.data.redis.*}.
  */
-public final class StoreChoice {
+public record StoreChoice(
+    HoldfastProperties properties,
+    ObjectProvider<HoldfastConnectionDetails> details,
+    ObjectProvider<RedisDetails> redis,
+    ObjectProvider<SslBundles> bundles,
+    Environment environment) {
 
   /** The name of the auto-configured client, which uses the chosen store. */
   public static final String CLIENT_BEAN = "holdfastLockClient";
 
   private static final String SQL_SCHEMES = "jdbc|postgres(ql)?|mariadb|mysql";
-  static final String REDIS_ONLY_ADVICE = "Remove it; it applies only to Redis.";
+  private static final String REDIS_ONLY_ADVICE = "Remove it; it applies only to Redis.";
   private static final String DRIVER_TLS_ADVICE =
       "Remove it, and use the JDBC driver's TLS options.";
-
-  private final HoldfastProperties properties;
-  private final ObjectProvider<HoldfastConnectionDetails> details;
-  private final ObjectProvider<RedisDetails> redis;
-  private final ObjectProvider<SslBundles> bundles;
-  private final Environment environment;
 
   /**
    * The selected store.
@@ -55,22 +55,30 @@ public final class StoreChoice {
       return new Store(redis.url(), redis.ssl());
     }
 
+    public StoreAddress address() {
+      return parse(url, "holdfast.url, or spring.data.redis.* if holdfast.url is not set");
+    }
+
+    public boolean isMemory() {
+      return address().scheme().equals("memory");
+    }
+
     public boolean isApplicationDatabase() {
       return equals(APPLICATION_DATABASE);
     }
 
     public boolean isSql() {
-      return parse(url).scheme().matches(SQL_SCHEMES);
+      return address().scheme().matches(SQL_SCHEMES);
     }
 
     /** Whether this is any store on Redis, including plain locks and Redlock. */
     boolean isRedis() {
-      return parse(url).scheme().matches("(redis|redlock).*");
+      return address().scheme().matches("(redis|redlock).*");
     }
 
     /** Whether this is a Redis, Sentinel or Cluster store, which can use Redisson's layout. */
     public boolean supportsRedissonLayout() {
-      return parse(url).scheme().matches("rediss?(-sentinel|-cluster)?");
+      return address().scheme().matches("rediss?(-sentinel|-cluster)?");
     }
 
     /**
@@ -78,7 +86,7 @@ public final class StoreChoice {
      * option in its address is meant for the JDBC driver and is ignored here.
      */
     public String layout() {
-      String layout = isSql() ? null : parse(url).options().get("layout");
+      String layout = isSql() ? null : address().options().get("layout");
       return layout == null ? "native" : layout.toLowerCase(Locale.ROOT);
     }
 
@@ -88,43 +96,43 @@ public final class StoreChoice {
      * connect. The in-memory store is left unchanged, because tests substitute it for Redis.
      */
     public Store withLayout(HoldfastProperties.@Nullable Layout layout) {
-      StoreAddress address = parse(url);
-      if (layout == null
-          || address.scheme().equals("memory")
-          || (layout == Layout.NATIVE && !supportsRedissonLayout())) {
+      if (layout == null || isMemory() || (layout == Layout.NATIVE && !supportsRedissonLayout())) {
         return this;
       }
-      String name = layout.name().toLowerCase(Locale.ROOT);
-      return new Store(address.with(Map.of("layout", name)).withSecrets(), ssl);
+      return with("layout", layout.name().toLowerCase(Locale.ROOT));
     }
 
-    /** Returns the address. For Redis, a non-null argument replaces its eviction option. */
-    public String urlWithEviction(HoldfastProperties.@Nullable Eviction eviction) {
-      if (eviction == null || !isRedis()) {
-        return url;
+    /** For Redis, a non-null argument replaces the address's option. */
+    public Store withEviction(HoldfastProperties.@Nullable Eviction eviction) {
+      return eviction == null || !isRedis()
+          ? this
+          : with("eviction", eviction.name().toLowerCase(Locale.ROOT));
+    }
+
+    /**
+     * Replaces the address's option. The in-memory store is left unchanged, because tests
+     * substitute it for Redis.
+     */
+    public Store withLongestTtl(Duration longestTtl) {
+      if (isRedis()) {
+        return with("longestTtl", DurationText.of(longestTtl));
       }
-      return parse(url)
-          .with(Map.of("eviction", eviction.name().toLowerCase(Locale.ROOT)))
-          .withSecrets();
+      rejectIf(
+          !longestTtl.isZero() && !isMemory(),
+          "holdfast.redis.longest-ttl",
+          isApplicationDatabase() ? "holdfast.store=jdbc" : "the store " + address().scheme(),
+          REDIS_ONLY_ADVICE);
+      return this;
+    }
+
+    private Store with(String option, String value) {
+      return new Store(address().with(Map.of(option, value)).withSecrets(), ssl);
     }
 
     @Override
     public String toString() {
       return StoreAddress.redact(url);
     }
-  }
-
-  public StoreChoice(
-      HoldfastProperties properties,
-      ObjectProvider<HoldfastConnectionDetails> details,
-      ObjectProvider<RedisDetails> redis,
-      ObjectProvider<SslBundles> bundles,
-      Environment environment) {
-    this.properties = properties;
-    this.details = details;
-    this.redis = redis;
-    this.bundles = bundles;
-    this.environment = environment;
   }
 
   /**
@@ -156,7 +164,7 @@ public final class StoreChoice {
   public @Nullable Store previous() {
     String url = properties.previousUrl();
     HoldfastConnectionDetails substitute = details.getIfAvailable();
-    if (url == null || (substitute != null && parse(substitute.url()).scheme().equals("memory"))) {
+    if (url == null || (substitute != null && new Store(substitute.url(), null).isMemory())) {
       return null;
     }
     try {
@@ -180,32 +188,23 @@ public final class StoreChoice {
     if (properties.url() != null) {
       return StoreOrigin.url(environment, store.isSql());
     }
-    String firstHost = parse(store.url()).hosts().replaceAll("(:\\d+)?(,.*)?$|[\\[\\]]", "");
+    String firstHost = store.address().hosts().replaceAll("(:\\d+)?(,.*)?$|[\\[\\]]", "");
     return StoreOrigin.redis(
         environment, firstHost.isEmpty() ? "localhost" : firstHost, defaultsToLocalhost(store));
   }
 
   /** Whether the selected store is on localhost only because no setting names a host. */
   public boolean defaultsToLocalhost(Store store) {
-    StoreAddress address = parse(store.url());
-    if (store.isSql() || address.scheme().equals("memory")) {
+    StoreAddress address = store.address();
+    if (store.isSql() || store.isMemory()) {
       return false;
     }
     if (address.hosts().matches("(:\\d+)?")) {
       return true;
     }
-    // Spring Data Redis supplies localhost even if nothing is configured, so check that no property
-    // names a host. Docker Compose and Testcontainers set no property either; they are recognized
-    // by their different host or port.
     return details.getIfAvailable() == null
         && properties.url() == null
-        && redisProperty("url") == null
-        && redisProperty("host") == null
-        && address.scheme().matches("rediss?")
-        && address
-            .hosts()
-            .equals(
-                "localhost:" + Objects.requireNonNullElse(redisProperty("port"), "6379").strip());
+        && redisSettings().defaultsTo(address);
   }
 
   /** Checks the database number, if the store comes from {@code spring.data.redis.*}. */
@@ -221,12 +220,12 @@ public final class StoreChoice {
                 && String.valueOf(beans.getType("redisConnectionDetails"))
                     .matches(".*[.]Properties(Data)?RedisConnectionDetails"));
     if (fromProperties) {
-      new RedisSettings(environment, bundles).checkDatabase(store, Reporter.of(beans));
+      redisSettings().checkDatabase(store, Reporter.of(beans));
     }
   }
 
-  private @Nullable String redisProperty(String name) {
-    return PropertyBinding.read(environment, "spring.data.redis." + name, String.class);
+  private RedisSettings redisSettings() {
+    return new RedisSettings(environment, bundles);
   }
 
   private Store select() {
@@ -239,10 +238,10 @@ public final class StoreChoice {
     }
     String url = properties.url();
     if (url != null) {
-      requireValid(url, "holdfast.url");
+      StoreAddress address = parse(url.strip(), StoreOrigin.named(environment, "holdfast.url"));
       String bundle = properties.ssl().bundle();
       return new Store(
-          withCredentials(url.strip()),
+          withCredentials(url.strip(), address),
           bundle == null ? null : bundles.getObject().getBundle(bundle.strip()));
     }
     Store store = applicationRedis();
@@ -273,22 +272,12 @@ public final class StoreChoice {
     }
   }
 
-  private void requireValid(String url, String property) {
-    try {
-      var _ = StoreAddress.parse(url.strip());
-    } catch (IllegalArgumentException malformed) {
-      throw new HoldfastConfigurationException(
-          "The address of the lock store is invalid: " + malformed.getMessage(),
-          "Correct " + StoreOrigin.named(environment, property) + ".");
-    }
-  }
-
   private Store applicationRedis() {
     RedisDetails applicationRedis = redis.getIfAvailable();
     if (applicationRedis != null) {
       return Store.of(applicationRedis.address());
     }
-    return new RedisSettings(environment, bundles).store().orElseThrow(StoreChoice::noStore);
+    return redisSettings().store().orElseThrow(StoreChoice::noStore);
   }
 
   private static HoldfastConfigurationException noStore() {
@@ -317,7 +306,7 @@ public final class StoreChoice {
     return Store.APPLICATION_DATABASE;
   }
 
-  static void rejectIf(boolean isSet, String property, String other, String action) {
+  private static void rejectIf(boolean isSet, String property, String other, String action) {
     if (isSet) {
       throw new HoldfastConfigurationException(
           property + " cannot be combined with " + other + ".", action);
@@ -328,9 +317,8 @@ public final class StoreChoice {
    * Adds {@code holdfast.username} and {@code holdfast.password} to the address, so that users need
    * not URL-encode them.
    */
-  private String withCredentials(String url) {
+  private String withCredentials(String url, StoreAddress address) {
     String password = properties.password();
-    StoreAddress address = parse(url);
     if (address.scheme().matches(SQL_SCHEMES)) {
       return withSqlLogin(address).withSecrets();
     }
@@ -389,13 +377,13 @@ public final class StoreChoice {
     return address.with(login);
   }
 
-  public static StoreAddress parse(String url) {
+  private static StoreAddress parse(String url, String source) {
     try {
       return StoreAddress.parse(url);
     } catch (IllegalArgumentException malformed) {
       throw new HoldfastConfigurationException(
           "The address of the lock store is invalid: " + malformed.getMessage(),
-          "Correct holdfast.url, or spring.data.redis.* if holdfast.url is not set.");
+          "Correct " + source + ".");
     }
   }
 

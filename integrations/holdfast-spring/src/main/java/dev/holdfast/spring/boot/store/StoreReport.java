@@ -22,7 +22,7 @@ public final class StoreReport {
   public static void connected(
       LockClient client, Store store, StoreOrigin origin, HoldfastProperties properties) {
     String keyPrefix = properties.keyPrefix();
-    Map<String, String> options = StoreChoice.parse(store.url()).options();
+    Map<String, String> options = store.address().options();
     String release = Objects.toString(properties.release(), options.getOrDefault("release", ""));
     Duration lockCache = properties.lockCache();
     if (lockCache == null) {
@@ -40,13 +40,12 @@ public final class StoreReport {
         origin.address());
   }
 
-  public static void unavailable(StoreUnavailableException outage) {
-    LOGGER.log(
-        Level.WARNING, "Locks fail until both stores are available. {0}", outage.getMessage());
+  static void unavailable(String warning, StoreUnavailableException outage) {
+    LOGGER.log(Level.WARNING, "{0}. {1}", warning, outage.getMessage());
   }
 
   public static void moving(Store previous) {
-    StoreAddress address = StoreChoice.parse(previous.url());
+    StoreAddress address = previous.address();
     String prefix = address.options().get("prefix");
     LOGGER.log(
         Level.INFO,

@@ -114,7 +114,8 @@ class PropertyBindingTest {
                       context
                           .getBean(StoreChoice.class)
                           .get()
-                          .urlWithEviction(HoldfastProperties.Eviction.REFUSE))
+                          .withEviction(HoldfastProperties.Eviction.REFUSE)
+                          .url())
                   .isEqualTo(expected));
     }
   }
