@@ -54,13 +54,13 @@ record AnnotationParser(
           "a skipped call has no %s to return; return an object or void, or use ifBusy = THROW"
               .formatted(type));
     }
-    if (skip && result == ResultKind.SUSPEND && locked.fallback().isEmpty()) {
+    boolean skipsToNull = skip && locked.fallback().isEmpty();
+    if (skipsToNull && result == ResultKind.SUSPEND) {
       KotlinFunctions.requireSkippable(method, methodName());
     }
-    if (skip
+    if (skipsToNull
         && !scheduled
         && result == ResultKind.VALUE
-        && locked.fallback().isEmpty()
         && KotlinFunctions.hasNonNullResult(method)) {
       reporter.report(Warning.SKIP_WITHOUT_NULL, methodName());
     }
@@ -155,17 +155,11 @@ record AnnotationParser(
   }
 
   private int leaseParameter() {
-    int found = -1;
-    Class<?>[] types = method.getParameterTypes();
-    for (int i = 0; i < types.length; i++) {
-      if (types[i] == Lease.class) {
-        if (found >= 0) {
-          throw invalid("only one Lease parameter is allowed");
-        }
-        found = i;
-      }
+    List<Class<?>> types = List.of(method.getParameterTypes());
+    if (Collections.frequency(types, Lease.class) > 1) {
+      throw invalid("only one Lease parameter is allowed");
     }
-    return found;
+    return types.indexOf(Lease.class);
   }
 
   /** Finds the method to call if the lock is busy; null if none is declared. */

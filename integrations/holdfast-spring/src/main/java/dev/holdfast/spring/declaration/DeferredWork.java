@@ -5,7 +5,6 @@ import dev.holdfast.spring.report.Warning;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.Future;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.ResolvableType;
@@ -78,7 +77,9 @@ public final class DeferredWork {
       new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
-          return supertypes(type).map(Class::getName).anyMatch(ASYNCHRONOUS::contains);
+          return ASYNCHRONOUS.contains(type.getName())
+              || (type.getSuperclass() != null && get(type.getSuperclass()))
+              || Arrays.stream(type.getInterfaces()).anyMatch(this::get);
         }
       };
 
@@ -114,11 +115,5 @@ public final class DeferredWork {
         && IS_ASYNCHRONOUS.get(result.getClass())) {
       reporter.report(Warning.ASYNCHRONOUS_RESULT, methodName, result.getClass().getName());
     }
-  }
-
-  private static Stream<Class<?>> supertypes(Class<?> type) {
-    Stream<Class<?>> direct =
-        Stream.concat(Stream.ofNullable(type.getSuperclass()), Arrays.stream(type.getInterfaces()));
-    return Stream.concat(Stream.of(type), direct.flatMap(DeferredWork::supertypes));
   }
 }

@@ -41,7 +41,6 @@ public final class LockName {
   private static final SpelExpressionParser PARSER = new SpelExpressionParser();
   private static final Pattern VARIABLE = Pattern.compile("#([A-Za-z_][A-Za-z0-9_]*)");
   private static final Pattern POSITIONAL_VARIABLE = Pattern.compile("[pa](\\d+)");
-  private static final String ELEMENT_MESSAGE_PREFIX = "has an element that ";
 
   private final String template;
   private final String methodName;
@@ -225,10 +224,10 @@ public final class LockName {
             messagePrefix(part) + "is its second collection; use one template for each");
       } else {
         expanded = true;
-        String prefix = names.get(0);
+        String prefix = names.getFirst();
         names =
             elements.stream()
-                .map(it -> prefix + validate(part, ELEMENT_MESSAGE_PREFIX, it))
+                .map(it -> prefix + validate(part, "has an element that ", it))
                 .toList();
         warnIfVarying(part, String.join(" ", names), elements, context);
         elements.stream()
@@ -304,24 +303,22 @@ public final class LockName {
   }
 
   private void checkNoCollection(Expression part, String operandPrefix, @Nullable Object value) {
-    if (elementsOf(value) == null && !(value instanceof Map)) {
+    if (elementsOf(value) != null || value instanceof Map) {
+      if (use == Use.ONE_OF_SEVERAL) {
+        throw new IllegalArgumentException(
+            Warning.COLLECTION_IN_NAME.format(
+                methodName, part.getExpressionString(), template, operandPrefix));
+      }
+      report(Warning.COLLECTION_IN_NAME, part, operandPrefix);
+    } else if (use == Use.ONE_OF_SEVERAL && value instanceof Iterable && !(value instanceof Path)) {
       // Reject a plain Iterable in names instead of expanding it into one name per element, because
       // it may be infinite or readable only once.
-      if (use == Use.ONE_OF_SEVERAL && value instanceof Iterable && !(value instanceof Path)) {
-        throw new IllegalArgumentException(
-            messagePrefix(part)
-                + operandPrefix
-                + "is an Iterable but not a Collection, and would form one name. To lock each"
-                + " element, convert it to a List");
-      }
-      return;
-    }
-    if (use == Use.ONE_OF_SEVERAL) {
       throw new IllegalArgumentException(
-          Warning.COLLECTION_IN_NAME.format(
-              methodName, part.getExpressionString(), template, operandPrefix));
+          messagePrefix(part)
+              + operandPrefix
+              + "is an Iterable but not a Collection, and would form one name. To lock each"
+              + " element, convert it to a List");
     }
-    report(Warning.COLLECTION_IN_NAME, part, operandPrefix);
   }
 
   private NameValueValidator validator(Expression part, String operandPrefix) {

@@ -21,31 +21,18 @@ import org.springframework.util.ObjectUtils;
  * Finds the values that a SpEL expression in a lock name concatenates, so that they can be
  * validated: a null or empty operand would go unnoticed in the result. SpEL has no hook for
  * intermediate results, so the operands are evaluated a second time.
+ *
+ * @param callBeans whether to evaluate operands that call a bean. That repeats the call, which may
+ *     be expensive
+ * @param operandConsumer receives each operand's source text and value
  */
-final class NameOperands {
+record NameOperands(
+    ExpressionState state,
+    boolean callBeans,
+    BiConsumer<String, @Nullable Object> operandConsumer) {
 
   private static final Set<String> TEXT_METHODS =
       Set.of("concat", "format", "formatted", "join", "valueOf", "toString");
-
-  private final ExpressionState state;
-  private final boolean callBeans;
-  private final BiConsumer<String, @Nullable Object> operandConsumer;
-
-  /**
-   * Creates a visitor for one evaluation.
-   *
-   * @param callBeans whether to evaluate operands that call a bean. That repeats the call, which
-   *     may be expensive
-   * @param operandConsumer receives each operand's source text and value
-   */
-  NameOperands(
-      ExpressionState state,
-      boolean callBeans,
-      BiConsumer<String, @Nullable Object> operandConsumer) {
-    this.state = state;
-    this.callBeans = callBeans;
-    this.operandConsumer = operandConsumer;
-  }
 
   void visit(SpelNode node, boolean isOperand) {
     if (node instanceof StringLiteral || node instanceof Projection || node instanceof Selection) {

@@ -23,9 +23,13 @@ import org.springframework.util.ObjectUtils;
 
 /**
  * Checks that a value used in a lock name is not missing, and formats to the same text in every
- * process.
+ * process. Both callbacks receive the problem as a sentence fragment that follows the value's
+ * description.
+ *
+ * @param onInvalid called for values that cannot name a lock
+ * @param onAmbiguous called for values that work only if all callers pass them in the same form
  */
-final class NameValueValidator {
+record NameValueValidator(Consumer<String> onInvalid, Consumer<String> onAmbiguous) {
 
   /** The output of Object.toString for an array, a lambda, or (group 1) a possible class name. */
   private static final Pattern DEFAULT_TO_STRING =
@@ -48,21 +52,6 @@ final class NameValueValidator {
         }
       };
 
-  private final Consumer<String> onInvalid;
-  private final Consumer<String> onAmbiguous;
-
-  /**
-   * Creates a validator. Both callbacks receive the problem as a sentence fragment that follows the
-   * value's description.
-   *
-   * @param onInvalid called for values that cannot name a lock
-   * @param onAmbiguous called for values that work only if all callers pass them in the same form
-   */
-  NameValueValidator(Consumer<String> onInvalid, Consumer<String> onAmbiguous) {
-    this.onInvalid = onInvalid;
-    this.onAmbiguous = onAmbiguous;
-  }
-
   /** Checks the result of an expression. */
   void check(@Nullable Object value) {
     check(value, "is ");
@@ -75,12 +64,8 @@ final class NameValueValidator {
     }
     Class<?> toStringOwner = TO_STRING_OWNER.get(value.getClass());
     if (toStringOwner == Object.class) {
-      onInvalid.accept(
-          messagePrefix
-              + "a "
-              + value.getClass().getTypeName()
-              + UNSTABLE_TEXT_MESSAGE
-              + "use an ID");
+      String type = value.getClass().getTypeName();
+      onInvalid.accept(messagePrefix + "a " + type + UNSTABLE_TEXT_MESSAGE + "use an ID");
     } else if (toStringOwner.getName().startsWith("java.util.")) {
       checkContainer(value, messagePrefix);
     } else if (!(value instanceof CharSequence) && NULL_FIELD.matcher(value.toString()).find()) {
