@@ -20,6 +20,7 @@ import java.util.function.Supplier;
 public final class BusyLocks {
 
   private static final Logger LOGGER = System.getLogger(BusyLocks.class.getName());
+  private static final String UNKNOWN_HOLDER = "its holder is unknown";
 
   /** Limits the queries that search a multi-lock for its busy member. */
   private static final int MAX_INSPECTED = 4;
@@ -53,7 +54,9 @@ public final class BusyLocks {
 
   private static LockNotAcquiredException notAcquired(
       LockClient client, String name, Duration wait, Optional<QueueHead> head) {
-    String message = busyMessage(name, wait, head);
+    String queue = head.map(it -> describeHolders(it) + describeWaiters(it)).orElse(UNKNOWN_HOLDER);
+    String problem = "Lock '" + name + "' was not acquired within " + DurationText.of(wait);
+    String message = problem + ": " + queue + ". Wait longer, skip the call, or inspect the holder";
     LockView view = head.map(QueueHead::view).orElse(null);
     if (view == null || head.orElseThrow().isComplete()) {
       return new LockNotAcquiredException(message, name, client.store(), view);
@@ -75,24 +78,13 @@ public final class BusyLocks {
     }
   }
 
-  private static String busyMessage(String name, Duration wait, Optional<QueueHead> head) {
-    return "Lock '"
-        + name
-        + "' was not acquired within "
-        + DurationText.of(wait)
-        + ": "
-        + head.map(queueHead -> describeHolders(queueHead) + describeWaiters(queueHead))
-            .orElse("its holder is unknown")
-        + ". Wait longer, skip the call, or inspect the holder";
-  }
-
   /**
    * Describes the holders. A single holder is named by its client and thread; several holders are
    * only counted.
    */
   private static String describeHolders(QueueHead head) {
     if (head.view().holders().isEmpty()) {
-      return "its holder is unknown";
+      return UNKNOWN_HOLDER;
     }
     return head.holders() == 1
         ? "it is held by " + head.view().holders().get(0).describe()

@@ -4,7 +4,7 @@ import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.held.LockId;
 import dev.holdfast.spring.held.LockedCall;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * The totals of semaphores that this process has set or verified. Template calls may change a
@@ -23,7 +23,7 @@ final class KnownTotals {
   }
 
   /** Least recently used first. Guarded by this. */
-  private final Map<LockId, Total> totals = new LinkedHashMap<>(16, 0.75f, true);
+  private final SequencedMap<LockId, Total> totals = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
    * Whether the call's total is already set. Another total is forgotten, because a resize that
@@ -62,18 +62,14 @@ final class KnownTotals {
     }
   }
 
-  /** Call this under the lock for resizing, so that totals are recorded in the store's order. */
-  synchronized void onResized(LockedCall call) {
-    remember(call);
-  }
-
-  private void remember(LockedCall call) {
+  /** After a resize, call this under its lock, so that totals are recorded in the store's order. */
+  synchronized void remember(LockedCall call) {
     totals.merge(
         key(call),
         Total.of(call),
         (known, added) -> known.fixed() && known.permits() == added.permits() ? known : added);
     if (totals.size() > MAX_REMEMBERED) {
-      totals.remove(totals.keySet().iterator().next());
+      totals.pollFirstEntry();
     }
   }
 

@@ -7,7 +7,6 @@ import java.lang.reflect.Method;
 import java.util.function.IntSupplier;
 import org.aopalliance.aop.Advice;
 import org.springframework.aop.Advisor;
-import org.springframework.aop.ClassFilter;
 import org.springframework.aop.Pointcut;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
@@ -65,7 +64,7 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
   private static final class LockedPointcut extends StaticMethodMatcherPointcut {
 
     LockedPointcut() {
-      setClassFilter(new CandidateFilter());
+      setClassFilter(type -> AnnotationUtils.isCandidateClass(type, Locked.class));
     }
 
     @Override
@@ -75,14 +74,6 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
       // For beans whose definitions do not reveal their class.
       PersistenceContexts.observeIf(() -> locked);
       return locked;
-    }
-  }
-
-  private static final class CandidateFilter implements ClassFilter {
-
-    @Override
-    public boolean matches(Class<?> type) {
-      return AnnotationUtils.isCandidateClass(type, Locked.class);
     }
   }
 }

@@ -9,6 +9,7 @@ import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.reactive.CallersTransaction;
 import dev.holdfast.spring.reactive.LockedWork;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.Work;
 import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -123,15 +124,11 @@ final class ReactiveCalls {
                 () -> release.releaseAsync(Futures.resultOf(request), null, blocking), true));
   }
 
-  /** The method or its fallback. */
-  private interface Source {
-    @Nullable Object get() throws Throwable;
-  }
-
+  /** Calls the method or its fallback. */
   @SuppressWarnings("unchecked")
-  private static Publisher<Object> invoke(Source source) {
+  private static Publisher<Object> invoke(Work source) {
     try {
-      Object publisher = source.get();
+      Object publisher = source.run();
       return publisher == null ? Mono.empty() : (Publisher<Object>) publisher;
     } catch (Throwable failure) {
       return Mono.error(failure);

@@ -193,37 +193,32 @@ final class Semaphores {
   private boolean setTotal(LockedCall call, Duration wait) throws InterruptedException {
     DistributedSemaphore semaphore = semaphore(call);
     int declared = call.options().permits();
-    if (!semaphore.trySetPermits(declared) && total(semaphore) != declared) {
-      // Change the total under a lock. The store can only add a difference to a total, so two
-      // instances that did this at the same time would apply the difference twice.
-      Optional<Lease> resizeLease = call.client().lock(call.name() + ":permits").tryAcquire(wait);
-      if (resizeLease.isEmpty()) {
-        return total(semaphore) <= declared;
-      }
-      try (Lease lease = resizeLease.get()) {
-        resize(call, semaphore, lease);
-        totals.onResized(call);
-      }
-    } else {
+    if (semaphore.trySetPermits(declared) || total(semaphore) == declared) {
       totals.onVerified(call);
+      return true;
+    }
+    // Change the total under a lock. The store can only add a difference to a total, so two
+    // instances that did this at the same time would apply the difference twice.
+    Optional<Lease> resizeLease = call.client().lock(call.name() + ":permits").tryAcquire(wait);
+    if (resizeLease.isEmpty()) {
+      return total(semaphore) <= declared;
+    }
+    try (Lease lease = resizeLease.get()) {
+      int stored = total(semaphore);
+      if (stored != declared) {
+        lease.requireRemaining(Duration.ZERO);
+        semaphore.addPermits(declared - stored);
+        LOGGER.log(
+            Level.INFO,
+            "{0} has changed the total of semaphore ''{1}'' from {2} to {3}",
+            call.method().methodName(),
+            call.name(),
+            stored,
+            declared);
+      }
+      totals.remember(call);
     }
     return true;
-  }
-
-  private static void resize(LockedCall call, DistributedSemaphore semaphore, Lease resizeLease) {
-    int declared = call.options().permits();
-    int stored = total(semaphore);
-    if (stored != declared) {
-      resizeLease.requireRemaining(Duration.ZERO);
-      semaphore.addPermits(declared - stored);
-      LOGGER.log(
-          Level.INFO,
-          "{0} has changed the total of semaphore ''{1}'' from {2} to {3}",
-          call.method().methodName(),
-          call.name(),
-          stored,
-          declared);
-    }
   }
 
   private static int total(DistributedSemaphore semaphore) {

@@ -10,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts the {@link LifeCycle} to a method whose work ends when its future completes. */
@@ -30,7 +29,7 @@ final class StageCalls {
       }
     }
     if (result instanceof CompletionStage<?> work) {
-      return thenRelease(work, it -> release.releaseAsync(lease, it, Runnable::run));
+      return thenRelease(work, lease, release);
     }
     release.release();
     return result;
@@ -51,41 +50,32 @@ final class StageCalls {
   }
 
   /**
-   * Returns a future that completes after the work has completed and the lock is released.
-   *
-   * @param release receives the work's failure. It runs on the thread that completed the work,
-   *     which may not be allowed to block
+   * Returns a future that completes after the work has completed and the lock is released. The
+   * release begins on the thread that completed the work, which may not be allowed to block.
    */
   private static CompletableFuture<@Nullable Object> thenRelease(
-      CompletionStage<?> work, Function<@Nullable Throwable, CompletableFuture<Void>> release) {
+      CompletionStage<?> work, Lease lease, CallRelease release) {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     var _ =
         work.whenComplete((value, failure) -> {
-          var unusedRelease =
-              release
-                  .apply(failure)
-                  .whenComplete((released, problem) ->
-                      complete(result, value, problem == null ? failure : Futures.cause(problem)));
+          CompletableFuture<Void> released = release.releaseAsync(lease, failure, Runnable::run);
+          var _ =
+              released.whenComplete((_, problem) -> {
+                if (problem == null && failure == null) {
+                  result.complete(value);
+                } else {
+                  result.completeExceptionally(problem == null ? failure : Futures.cause(problem));
+                }
+              });
         });
     if (work instanceof CompletableFuture<?> future) {
-      var unusedCancel =
-          result.whenComplete((value, failure) -> {
+      var _ =
+          result.whenComplete((_, _) -> {
             if (result.isCancelled()) {
               future.cancel(true);
             }
           });
     }
     return result;
-  }
-
-  private static void complete(
-      CompletableFuture<@Nullable Object> result,
-      @Nullable Object value,
-      @Nullable Throwable failure) {
-    if (failure == null) {
-      result.complete(value);
-    } else {
-      result.completeExceptionally(failure);
-    }
   }
 }
