@@ -9,7 +9,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
-import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
@@ -99,7 +98,7 @@ public final class PartitionMembers
         event instanceof ContextRefreshedEvent refreshed
             ? context.equals(refreshed.getApplicationContext())
                 && !context.getBeanFactory().containsSingleton(APPLICATION_ARGUMENTS)
-            : context.equals(Boot.contextOf(event));
+            : context.equals(((ApplicationReadyEvent) event).getApplicationContext());
     if (isOwnReadiness) {
       ready = true;
       members.forEach(ManagedMember::joinIfDue);
@@ -134,13 +133,6 @@ public final class PartitionMembers
       if (privateClient != null) {
         privateClient.shutdown(calls.timeoutLeft());
       }
-    }
-  }
-
-  /** A class of its own, because Spring Boot is optional. */
-  private static final class Boot {
-    static ApplicationContext contextOf(ApplicationEvent ready) {
-      return ((ApplicationReadyEvent) ready).getApplicationContext();
     }
   }
 }

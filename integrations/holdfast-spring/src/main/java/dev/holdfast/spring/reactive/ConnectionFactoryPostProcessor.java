@@ -21,8 +21,11 @@ import reactor.core.publisher.Operators;
 /**
  * Proxies R2DBC connection factories, so that connections which are opened under a lock are
  * {@linkplain TrackedConnection tracked}. Other connections are returned unwrapped. Thread-safe.
+ *
+ * @param timeout the longest wait for a cancelled statement; zero disables the proxies
  */
-public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
+public record ConnectionFactoryPostProcessor(Supplier<Duration> timeout)
+    implements BeanPostProcessor {
 
   /** Makes transactions treat the proxy and the original as one resource. */
   public interface FactoryProxy extends InfrastructureProxy, RawTargetAccess {
@@ -33,17 +36,6 @@ public final class ConnectionFactoryPostProcessor implements BeanPostProcessor {
      */
     @Override
     Object getWrappedObject();
-  }
-
-  private final Supplier<Duration> timeout;
-
-  /**
-   * Creates the post-processor.
-   *
-   * @param timeout the longest wait for a cancelled statement; zero disables the proxies
-   */
-  public ConnectionFactoryPostProcessor(Supplier<Duration> timeout) {
-    this.timeout = timeout;
   }
 
   @Override

@@ -50,7 +50,8 @@ final class ConnectionRequest extends Operators.DeferredSubscription
 
   @Override
   public void onNext(Object created) {
-    TrackedConnection tracked = TrackedConnection.track((Connection) created, work, timeout);
+    TrackedConnection tracked = new TrackedConnection((Connection) created, work, timeout);
+    work.add(tracked);
     connection = tracked;
     subscriber.onNext(tracked.proxy());
   }

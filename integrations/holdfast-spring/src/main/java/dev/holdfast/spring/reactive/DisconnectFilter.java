@@ -14,19 +14,10 @@ import reactor.util.context.Context;
 /**
  * Lets a WebFlux request finish its work under a lock when its client disconnects, as a servlet
  * request does. A request that holds no lock, or is only waiting for one, is cancelled at once.
+ *
+ * @param timeout the longest delay of a cancellation; zero disables the filter
  */
-public final class DisconnectFilter implements WebFilter, Ordered {
-
-  private final Duration timeout;
-
-  /**
-   * Creates the filter.
-   *
-   * @param timeout the longest delay of a cancellation; zero disables the filter
-   */
-  public DisconnectFilter(Duration timeout) {
-    this.timeout = timeout;
-  }
+public record DisconnectFilter(Duration timeout) implements WebFilter, Ordered {
 
   @Override
   public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {

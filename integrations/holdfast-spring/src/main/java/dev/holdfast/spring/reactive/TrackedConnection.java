@@ -74,17 +74,10 @@ final class TrackedConnection implements LockedWork.OpenConnection {
   /** Completes when the driver has queued all statements so far. Guarded by this. */
   private CompletableFuture<?> queued = CompletableFuture.completedFuture(null);
 
-  private TrackedConnection(Connection target, LockedWork work, Duration timeout) {
+  TrackedConnection(Connection target, LockedWork work, Duration timeout) {
     this.target = target;
     this.work = work;
     this.timeout = timeout;
-  }
-
-  /** Registers the connection with the work. */
-  static TrackedConnection track(Connection target, LockedWork work, Duration timeout) {
-    TrackedConnection connection = new TrackedConnection(target, work, timeout);
-    work.add(connection);
-    return connection;
   }
 
   /** Returns a proxy with the public interfaces of the connection. */

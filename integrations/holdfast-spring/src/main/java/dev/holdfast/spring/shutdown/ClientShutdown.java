@@ -4,8 +4,6 @@ import dev.holdfast.CredentialsSupplier;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockListener;
 import dev.holdfast.spring.declaration.LockedMethods;
-import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -28,8 +26,12 @@ import org.springframework.util.ClassUtils;
  * Shuts a {@link LockClient} bean down just before Spring closes it, so that it waits only for the
  * rest of the shutdown timeout. Also orders the destruction of beans, so that this happens after
  * the work that Spring waits for, and before the database is closed.
+ *
+ * @param factory provides the bean definitions; this applies to every client that it closes
+ * @param calls provides the remaining shutdown timeout
  */
-public final class ClientShutdown
+public record ClientShutdown(
+    ConfigurableListableBeanFactory factory, GuardedCalls calls, Predicate<Advisor> isLockAdvisor)
     implements DestructionAwareBeanPostProcessor, ApplicationListener<ContextClosedEvent> {
 
   /** The types of the beans that a client or its last holders use. Some are optional. */
@@ -39,25 +41,6 @@ public final class ClientShutdown
           "jakarta.persistence.EntityManagerFactory",
           CredentialsSupplier.class.getName(),
           LockListener.class.getName());
-
-  private final ConfigurableListableBeanFactory factory;
-  private final GuardedCalls calls;
-  private final Predicate<Advisor> isLockAdvisor;
-
-  /**
-   * Applies to every client that the factory closes.
-   *
-   * @param factory provides the bean definitions
-   * @param calls provides the remaining shutdown timeout
-   */
-  public ClientShutdown(
-      ConfigurableListableBeanFactory factory,
-      GuardedCalls calls,
-      Predicate<Advisor> isLockAdvisor) {
-    this.isLockAdvisor = isLockAdvisor;
-    this.factory = factory;
-    this.calls = calls;
-  }
 
   /**
    * Adds the dependencies that Spring cannot see: neither a {@code @Locked} bean nor the executor
@@ -69,8 +52,7 @@ public final class ClientShutdown
     if (event.getApplicationContext().getAutowireCapableBeanFactory() != factory) {
       return;
     }
-    List<String> newestFirst = Arrays.asList(factory.getSingletonNames());
-    Collections.reverse(newestFirst);
+    List<String> newestFirst = List.of(factory.getSingletonNames()).reversed();
     for (String client : namesOf(LockClient.class)) {
       newestFirst.stream().filter(this::runsTasks).forEach(it -> destroyInOrder(it, client));
       for (String type : NEEDED_BY_CLIENTS) {

@@ -56,8 +56,8 @@ public final class GuardedCalls implements SmartLifecycle {
   private final Supplier<Duration> shutdownTimeout;
   private final Set<RunningCall> inFlight = ConcurrentHashMap.newKeySet();
   private volatile boolean started;
-  public volatile boolean
-      closing; // Set before the scheduler awaits its jobs, which precedes stop().
+  // Set before the scheduler awaits its jobs, which precedes stop().
+  public volatile boolean closing;
   // Written by stop(), and read when the beans are destroyed. Stays zero after a failed startup,
   // because Spring does not call stop() then.
   private volatile Duration timeoutLeft = Duration.ZERO;
