@@ -72,9 +72,7 @@ final class CollectionMerge {
     return isReplaced()
         || instance.hasQueuedOperations()
         || (instance.wasInitialized()
-            && (instance.isDirty()
-                || instance.isDirectlyAccessible()
-                || persister.getElementType().isMutable())
+            && CollectionWrites.isTouched(instance, persister)
             && !same(rows.snapshot(instance), rows.elements(instance)));
   }
 

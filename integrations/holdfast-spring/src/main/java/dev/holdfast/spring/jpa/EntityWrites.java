@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.CascadeStyle;
 import org.hibernate.engine.spi.CollectionEntry;
@@ -46,10 +47,6 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
   /** An attribute's loaded value, and a copy of the value that it had instead. */
   record Change(@Nullable Object loaded, @Nullable Object value) {}
 
-  private interface CollectionAction {
-    void run(String role, PersistentCollection<?> collection, CollectionRows rows);
-  }
-
   @SuppressWarnings("ReferenceEquality") // Compares identities.
   Pending pending() {
     Object[] current = persister().getValues(instance);
@@ -65,10 +62,10 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
     }
     forEachCollection(
         current,
-        (role, collection, rows) -> {
+        (collection, rows) -> {
           CollectionWrites writes = CollectionWrites.of(collection, rows);
           if (collection.isDirty() || writes.exceeds(CollectionWrites.NONE)) {
-            pending.collections.put(role, writes);
+            pending.collections.put(rows.persister().getRole(), writes);
           }
         });
     return pending;
@@ -133,8 +130,9 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
   void revertCollections(Pending earlier) {
     forEachCollection(
         persister().getValues(instance),
-        (role, collection, rows) ->
-            CollectionWrites.of(collection, rows).revertTo(earlier.of(role), collection, rows));
+        (collection, rows) ->
+            CollectionWrites.of(collection, rows)
+                .revertTo(earlier.of(rows.persister().getRole()), collection, rows));
   }
 
   /** Hibernate writes what a bytecode-enhanced entity has tracked, without comparing it. */
@@ -146,7 +144,8 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
     }
   }
 
-  private void forEachCollection(Object[] attributes, CollectionAction action) {
+  private void forEachCollection(
+      Object[] attributes, BiConsumer<PersistentCollection<?>, CollectionRows> action) {
     if (!persister().hasCollections()) {
       return;
     }
@@ -166,7 +165,7 @@ record EntityWrites(Values values, Object instance, EntityEntry entry) {
         CollectionEntry known = context.getCollectionEntry(collection);
         CollectionPersister persister = known == null ? null : known.getLoadedPersister();
         if (persister != null && CollectionWrites.isTouched(collection, persister)) {
-          action.run(persister.getRole(), collection, new CollectionRows(values, persister));
+          action.accept(collection, new CollectionRows(values, persister));
         }
       }
     }

@@ -59,18 +59,13 @@ final class Rounding {
   // Entities may have attributes of the legacy date types.
   @SuppressWarnings("JavaUtilDate")
   private static @Nullable Instant toInstant(@Nullable Object value) {
-    if (value instanceof TemporalAccessor time && time.isSupported(INSTANT_SECONDS)) {
-      return Instant.from(time);
-    }
-    if (value instanceof LocalDateTime local) {
-      return local.toInstant(ZoneOffset.UTC);
-    }
-    if (value instanceof LocalTime time) {
-      return time.atDate(LocalDate.EPOCH).toInstant(ZoneOffset.UTC);
-    }
-    if (value instanceof Timestamp timestamp) {
-      return timestamp.toInstant();
-    }
-    return value instanceof Date date ? Instant.ofEpochMilli(date.getTime()) : null;
+    return switch (value) {
+      case TemporalAccessor time when time.isSupported(INSTANT_SECONDS) -> Instant.from(time);
+      case LocalDateTime local -> local.toInstant(ZoneOffset.UTC);
+      case LocalTime time -> time.atDate(LocalDate.EPOCH).toInstant(ZoneOffset.UTC);
+      case Timestamp timestamp -> timestamp.toInstant();
+      case Date date -> Instant.ofEpochMilli(date.getTime());
+      case null, default -> null;
+    };
   }
 }

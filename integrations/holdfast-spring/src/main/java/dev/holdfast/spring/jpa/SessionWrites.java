@@ -76,7 +76,9 @@ final class SessionWrites implements SessionEventListener {
     if (!watches.isEmpty() && !isLeftToTransaction()) {
       EntityEntry entry = session.getPersistenceContextInternal().getEntry(entity);
       Pending pending =
-          entry == null ? Pending.NONE : pending(new EntityWrites(values(), entity, entry));
+          entry == null
+              ? Pending.NONE
+              : pending(new EntityWrites(new Values(session), entity, entry));
       if (!pending.isEmpty()) {
         watches.values().forEach(it -> it.entities.put(entry, pending));
       }
@@ -217,7 +219,7 @@ final class SessionWrites implements SessionEventListener {
   }
 
   private List<EntityWrites> touched() {
-    Values values = values();
+    Values values = new Values(session);
     List<EntityWrites> touched = new ArrayList<>();
     for (var managed : session.getPersistenceContextInternal().reentrantSafeEntityEntries()) {
       EntityWrites entity = new EntityWrites(values, managed.getKey(), managed.getValue());
@@ -239,9 +241,5 @@ final class SessionWrites implements SessionEventListener {
       // A getter or converter has thrown. It would also fail the flush, so nothing is written.
       return Pending.NONE;
     }
-  }
-
-  private Values values() {
-    return new Values(session);
   }
 }
