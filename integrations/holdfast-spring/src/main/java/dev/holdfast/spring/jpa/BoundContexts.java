@@ -4,6 +4,7 @@ import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.jpa.PersistenceContexts.AfterCall;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.Libraries;
 import dev.holdfast.spring.support.ThreadTransaction;
 import jakarta.persistence.EntityManager;
 import java.util.ArrayList;
@@ -11,7 +12,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.hibernate.Version;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
@@ -23,13 +23,10 @@ import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/**
- * Finds the entity managers that Spring has bound to the thread, and refreshes and watches them.
- */
+/** Finds the entity managers that Spring has bound to the thread, and refreshes them. */
 final class BoundContexts {
 
-  private static final boolean HIBERNATE_PRESENT =
-      PersistenceContexts.isPresent("org.hibernate.Session");
+  private static final boolean HIBERNATE_PRESENT = Libraries.hasClass("org.hibernate.Session");
   private static final boolean HIBERNATE_SUPPORTED =
       HIBERNATE_PRESENT && HibernateIntegrator.isSupported(Version.getVersionString());
 
@@ -67,61 +64,11 @@ final class BoundContexts {
     return afterCall;
   }
 
-  static @Nullable EntityWatch watch(boolean suspendsTransaction, Runnable onAbandoned) {
-    return begin(
-        contexts(suspendsTransaction).values(), /* includesTransaction= */ false, onAbandoned);
-  }
-
-  static @Nullable EntityWatch watchTransaction() {
+  /** The contexts that are suspended with the thread's transaction. */
+  static Collection<EntityManager> ofTransaction() {
     Map<Object, EntityManager> contexts = contexts(false);
     contexts.keySet().removeAll(contexts(true).keySet());
-    return begin(contexts.values(), /* includesTransaction= */ true, () -> {});
-  }
-
-  private static @Nullable EntityWatch begin(
-      Collection<EntityManager> contexts, boolean includesTransaction, Runnable onAbandoned) {
-    if (contexts.isEmpty()) {
-      return null;
-    }
-    PersistenceContexts.observeIf(() -> true);
-    EntityWatch watch = new EntityWatch(contexts, includesTransaction, onAbandoned);
-    writes(watch).forEach(it -> it.begin(watch));
-    return watch;
-  }
-
-  static boolean isAnyOpen() {
-    return !contexts(false).isEmpty();
-  }
-
-  static boolean hasChanges(EntityWatch watch) {
-    return writes(watch).anyMatch(it -> it.hasChanges(watch));
-  }
-
-  static @Nullable String discardChanges(EntityWatch watch, boolean lost) {
-    String change = null;
-    for (EntityManager manager : watched(watch).toList()) {
-      SessionWrites writes = writes(manager);
-      if (writes != null) {
-        String found = writes.discard(watch, lost);
-        change = change == null ? found : change;
-      } else if (lost && !ThreadTransaction.isActive()) {
-        // The JPA API cannot tell which entities have changed.
-        manager.clear();
-      }
-    }
-    return change;
-  }
-
-  static void end(EntityWatch watch) {
-    writes(watch).forEach(it -> it.end(watch));
-  }
-
-  static Stream<EntityManager> watched(EntityWatch watch) {
-    return contexts(false).values().stream().filter(watch::covers);
-  }
-
-  private static Stream<SessionWrites> writes(EntityWatch watch) {
-    return watched(watch).flatMap(it -> Stream.ofNullable(writes(it)));
+    return contexts.values();
   }
 
   /** Null for an unsupported provider. */
@@ -132,7 +79,7 @@ final class BoundContexts {
   }
 
   /** The open entity managers by their resource keys. Entity listeners may bind further ones. */
-  private static Map<Object, EntityManager> contexts(boolean suspendsTransaction) {
+  static Map<Object, EntityManager> contexts(boolean suspendsTransaction) {
     boolean suspends = suspendsTransaction && ThreadTransaction.isActive();
     Map<Object, EntityManager> contexts = new HashMap<>(2);
     for (var resource : TransactionSynchronizationManager.getResourceMap().entrySet()) {

@@ -1,8 +1,11 @@
 package dev.holdfast.spring.jpa;
 
+import dev.holdfast.spring.support.ThreadTransaction;
+import jakarta.persistence.EntityManager;
 import java.lang.ref.WeakReference;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,26 +22,37 @@ public final class EntityWatch {
   /** Whether it also finds the changes that an open transaction would flush. */
   final boolean includesTransaction;
 
-  EntityWatch(Collection<?> managers, boolean includesTransaction, Runnable onAbandoned) {
+  private EntityWatch(Collection<?> managers, boolean includesTransaction, Runnable onAbandoned) {
     this.managers = managers.stream().map(WeakReference<Object>::new).toList();
     this.includesTransaction = includesTransaction;
     this.onAbandoned = onAbandoned;
   }
 
+  /** Null if there is no context to watch. */
+  static @Nullable EntityWatch begin(
+      Collection<EntityManager> contexts, boolean includesTransaction, Runnable onAbandoned) {
+    if (contexts.isEmpty()) {
+      return null;
+    }
+    PersistenceContexts.observeIf(() -> true);
+    EntityWatch watch = new EntityWatch(contexts, includesTransaction, onAbandoned);
+    watch.writes().forEach(it -> it.begin(watch));
+    return watch;
+  }
+
   /** Whether the thread is using one of the contexts, and not that of an inner transaction. */
   public boolean isBound() {
-    return BoundContexts.watched(this).findAny().isPresent();
+    return bound().findAny().isPresent();
   }
 
   /** Like {@link #hasChanges}, but also true if the JPA provider cannot tell. */
   public boolean mayHaveChanges() {
-    return hasChanges()
-        || BoundContexts.watched(this).anyMatch(it -> BoundContexts.writes(it) == null);
+    return hasChanges() || bound().anyMatch(it -> BoundContexts.writes(it) == null);
   }
 
   /** Whether {@link #discard} may find a change. Runs no SQL. */
   public boolean hasChanges() {
-    return BoundContexts.hasChanges(this);
+    return writes().anyMatch(it -> it.hasChanges(this));
   }
 
   /**
@@ -47,16 +61,32 @@ public final class EntityWatch {
    * @return a description of one of them, such as "changed the entity Order"; null if there is none
    */
   public @Nullable String discard(boolean lockIsLost) {
-    return BoundContexts.discardChanges(this, lockIsLost);
+    String change = null;
+    for (EntityManager manager : bound().toList()) {
+      SessionWrites writes = BoundContexts.writes(manager);
+      if (writes != null) {
+        String found = writes.discard(this, lockIsLost);
+        change = change == null ? found : change;
+      } else if (lockIsLost && !ThreadTransaction.isActive()) {
+        // The JPA API cannot tell which entities have changed.
+        manager.clear();
+      }
+    }
+    return change;
   }
 
   /** Stops watching. */
   public void end() {
-    BoundContexts.end(this);
+    writes().forEach(it -> it.end(this));
   }
 
-  boolean covers(Object manager) {
-    return managers.stream().anyMatch(it -> it.refersTo(manager));
+  private Stream<EntityManager> bound() {
+    return BoundContexts.contexts(false).values().stream()
+        .filter(manager -> managers.stream().anyMatch(it -> it.refersTo(manager)));
+  }
+
+  private Stream<SessionWrites> writes() {
+    return bound().flatMap(it -> Stream.ofNullable(BoundContexts.writes(it)));
   }
 
   /** Called on the thread that closes the context. */

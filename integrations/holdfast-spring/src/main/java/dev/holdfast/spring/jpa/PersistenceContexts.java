@@ -1,11 +1,11 @@
 package dev.holdfast.spring.jpa;
 
 import dev.holdfast.spring.report.Reporter;
+import dev.holdfast.spring.support.Libraries;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.mybatis.spring.SqlSessionHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
 
 /**
  * Refreshes open persistence contexts after a lock is acquired. This class loads without any JPA
@@ -18,15 +18,15 @@ import org.springframework.util.ClassUtils;
 public final class PersistenceContexts {
 
   private static final boolean JPA_PRESENT =
-      isPresent("jakarta.persistence.EntityManager")
-          && isPresent("org.springframework.orm.jpa.EntityManagerHolder");
+      Libraries.hasClass("jakarta.persistence.EntityManager")
+          && Libraries.hasClass("org.springframework.orm.jpa.EntityManagerHolder");
 
   private static final boolean INTEGRATOR_PRESENT =
-      JPA_PRESENT && isPresent("org.hibernate.integrator.spi.Integrator");
+      JPA_PRESENT && Libraries.hasClass("org.hibernate.integrator.spi.Integrator");
 
   private static final boolean MYBATIS_PRESENT =
-      isPresent("org.mybatis.spring.SqlSessionHolder")
-          && isPresent("org.springframework.transaction.support.ResourceHolder");
+      Libraries.hasClass("org.mybatis.spring.SqlSessionHolder")
+          && Libraries.hasClass("org.springframework.transaction.support.ResourceHolder");
 
   /** Runs on the method's thread when the method has ended. */
   public interface AfterCall {
@@ -79,13 +79,17 @@ public final class PersistenceContexts {
 
   /** Whether the calling thread has a persistence context. */
   public static boolean isAnyOpen() {
-    return JPA_PRESENT && BoundContexts.isAnyOpen();
+    return JPA_PRESENT && !BoundContexts.contexts(false).isEmpty();
   }
 
   /** The part of {@link #refresh} that needs no persistence context. */
   public static void clearSessionCaches() {
     if (MYBATIS_PRESENT) {
-      MyBatisSessions.clearCaches();
+      for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+        if (resource instanceof SqlSessionHolder holder) {
+          holder.getSqlSession().clearCache();
+        }
+      }
     }
   }
 
@@ -98,26 +102,19 @@ public final class PersistenceContexts {
    * @return null if the thread has no persistence context
    */
   public static @Nullable EntityWatch watch(boolean suspendsTransaction, Runnable onAbandoned) {
-    return JPA_PRESENT ? BoundContexts.watch(suspendsTransaction, onAbandoned) : null;
+    return JPA_PRESENT
+        ? EntityWatch.begin(
+            BoundContexts.contexts(suspendsTransaction).values(),
+            /* includesTransaction= */ false,
+            onAbandoned)
+        : null;
   }
 
   /** Watches the contexts of the thread's transaction, also for changes that it would flush. */
   public static @Nullable EntityWatch watchTransaction() {
-    return JPA_PRESENT ? BoundContexts.watchTransaction() : null;
-  }
-
-  static boolean isPresent(String className) {
-    return ClassUtils.isPresent(className, PersistenceContexts.class.getClassLoader());
-  }
-
-  /** A class of its own, because MyBatis is optional. */
-  private static final class MyBatisSessions {
-    static void clearCaches() {
-      for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
-        if (resource instanceof SqlSessionHolder holder) {
-          holder.getSqlSession().clearCache();
-        }
-      }
-    }
+    return JPA_PRESENT
+        ? EntityWatch.begin(
+            BoundContexts.ofTransaction(), /* includesTransaction= */ true, () -> {})
+        : null;
   }
 }
