@@ -36,7 +36,9 @@ public final class EntityWatch {
     }
     PersistenceContexts.observeIf(() -> true);
     EntityWatch watch = new EntityWatch(contexts, includesTransaction, onAbandoned);
-    watch.writes().forEach(it -> it.begin(watch));
+    for (SessionWrites writes : watch.writes()) {
+      writes.begin(watch);
+    }
     return watch;
   }
 
@@ -52,7 +54,12 @@ public final class EntityWatch {
 
   /** Whether {@link #discard} may find a change. Runs no SQL. */
   public boolean hasChanges() {
-    return writes().anyMatch(it -> it.hasChanges(this));
+    for (SessionWrites writes : writes()) {
+      if (writes.hasChanges(this)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
@@ -77,7 +84,9 @@ public final class EntityWatch {
 
   /** Stops watching. */
   public void end() {
-    writes().forEach(it -> it.end(this));
+    for (SessionWrites writes : writes()) {
+      writes.end(this);
+    }
   }
 
   private Stream<EntityManager> bound() {
@@ -85,8 +94,9 @@ public final class EntityWatch {
         .filter(manager -> managers.stream().anyMatch(it -> it.refersTo(manager)));
   }
 
-  private Stream<SessionWrites> writes() {
-    return bound().flatMap(it -> Stream.ofNullable(BoundContexts.writes(it)));
+  /** Use it in loops: a lambda over its elements would load Hibernate, which may be missing. */
+  private List<SessionWrites> writes() {
+    return bound().flatMap(it -> Stream.ofNullable(BoundContexts.writes(it))).toList();
   }
 
   /** Called on the thread that closes the context. */
