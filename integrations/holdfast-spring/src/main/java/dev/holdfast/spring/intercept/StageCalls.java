@@ -18,6 +18,7 @@ final class StageCalls {
   private StageCalls() {}
 
   /** Invokes the method, and releases the lease when its work has ended. */
+  @SuppressWarnings("FutureReturnValueIgnored") // The method's caller gets the future.
   static @Nullable Object run(Work method, Lease lease, CallRelease release) throws Throwable {
     Object result;
     try {
