@@ -74,17 +74,17 @@ record AnnotationParser(
     Optional<Duration> wait = parseDuration(locked.waitFor(), "waitFor");
     List<LockName> names = parseNames();
     var options = new LockOptions.Builder();
-    options.waitFor(wait.isEmpty() && scheduled ? Optional.of(Duration.ZERO) : wait);
-    options.permits(parsePermits());
+    options.waitFor = wait.isEmpty() && scheduled ? Optional.of(Duration.ZERO) : wait;
+    options.permits = parsePermits();
     parseLeaseTime(options);
-    options.atLeast(parseDuration(locked.atLeast(), "atLeast"));
-    options.mode(locked.mode());
-    options.fair(locked.fair());
-    options.skipIfBusy(skip);
-    options.onLost(locked.onLost());
-    options.release(parseRelease(result));
-    options.refreshEntities(locked.refreshEntities());
-    options.fenced(locked.fenced());
+    options.atLeast = parseDuration(locked.atLeast(), "atLeast");
+    options.mode = locked.mode();
+    options.fair = locked.fair();
+    options.skipIfBusy = skip;
+    options.onLost = locked.onLost();
+    options.release = parseRelease(result);
+    options.refreshEntities = locked.refreshEntities();
+    options.fenced = locked.fenced();
     Method fallback = fallback(locked, method, targetClass);
     if (locked.fenced() && result != ResultKind.VALUE) {
       throw LockedMethod.unfenceable(

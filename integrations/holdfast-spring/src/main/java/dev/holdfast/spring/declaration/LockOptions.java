@@ -30,22 +30,18 @@ public record LockOptions(
 
   /** Begins with the defaults. Confined to one thread. */
   public static final class Builder {
-    private Optional<Duration> waitFor = Optional.empty();
+    public Optional<Duration> waitFor = Optional.empty();
     private Optional<Duration> lease = Optional.empty();
     private boolean hardLimit;
-    private Optional<Duration> atLeast = Optional.empty();
-    private int permits;
-    private Mode mode = Mode.EXCLUSIVE;
-    private boolean fair;
-    private boolean skipIfBusy;
-    private OnLost onLost = OnLost.REPORT;
-    private Release release = Release.DEFAULT;
-    private boolean refreshEntities = true;
-    private boolean fenced;
-
-    public void waitFor(Optional<Duration> value) {
-      waitFor = value;
-    }
+    public Optional<Duration> atLeast = Optional.empty();
+    public int permits;
+    public Mode mode = Mode.EXCLUSIVE;
+    public boolean fair;
+    public boolean skipIfBusy;
+    public OnLost onLost = OnLost.REPORT;
+    public Release release = Release.DEFAULT;
+    public boolean refreshEntities = true;
+    public boolean fenced;
 
     public void lease(Optional<Duration> value) {
       lease = value;
@@ -55,42 +51,6 @@ public record LockOptions(
     public void atMost(Optional<Duration> value) {
       lease = value;
       hardLimit = value.isPresent();
-    }
-
-    public void atLeast(Optional<Duration> value) {
-      atLeast = value;
-    }
-
-    public void permits(int value) {
-      permits = value;
-    }
-
-    public void mode(Mode value) {
-      mode = value;
-    }
-
-    public void fair(boolean value) {
-      fair = value;
-    }
-
-    public void skipIfBusy(boolean value) {
-      skipIfBusy = value;
-    }
-
-    public void onLost(OnLost value) {
-      onLost = value;
-    }
-
-    public void release(Release value) {
-      release = value;
-    }
-
-    public void refreshEntities(boolean value) {
-      refreshEntities = value;
-    }
-
-    public void fenced(boolean value) {
-      fenced = value;
     }
 
     public LockOptions build() {

@@ -49,7 +49,7 @@ public final class TemplateCall implements MethodInvocation {
   public <T extends @Nullable Object, E extends Throwable> T execute(
       Work work, @Nullable Work ifBusy) throws E {
     this.work = work;
-    builder.skipIfBusy(ifBusy != null);
+    builder.skipIfBusy = ifBusy != null;
     try {
       Object result = locking.run(this, builder.build());
       return (T) (ran || ifBusy == null ? result : ifBusy.run());

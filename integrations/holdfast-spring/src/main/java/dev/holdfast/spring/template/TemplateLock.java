@@ -52,11 +52,11 @@ public record TemplateLock(
   /** The options of the template call that equals an acquisition of this lock. */
   LockOptions options(Duration wait, Optional<Duration> leaseTime) {
     LockOptions.Builder options = new LockOptions.Builder();
-    options.mode(mode);
-    options.fair(fair);
-    options.fenced(isFenced);
-    options.release(Release.AFTER_TRANSACTION);
-    options.waitFor(Optional.of(wait));
+    options.mode = mode;
+    options.fair = fair;
+    options.fenced = isFenced;
+    options.release = Release.AFTER_TRANSACTION;
+    options.waitFor = Optional.of(wait);
     options.lease(leaseTime);
     return options.build();
   }

@@ -121,9 +121,9 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
   @Override
   public TemplatePartitions.Plan plan(TemplatePartitions group, PartitionWorker worker) {
     var options = new LockOptions.Builder();
-    options.fenced(group.isFenced());
+    options.fenced = group.isFenced();
     // As for lock(), only holdfast.fencing.max-wait limits the fence's waits.
-    options.waitFor(Optional.of(FOREVER));
+    options.waitFor = Optional.of(FOREVER);
     var method = LockedMethod.ofTemplate(Place.ofCaller(), options.build(), null);
     Function<String, LockedCall> calls = resolver.ofWorker(method);
     String name = resolver.fullName(group.name());

@@ -37,7 +37,7 @@ public final class TransactionLocks {
     }
     String place = OpenTransactions.currentName();
     var options = new LockOptions.Builder();
-    options.release(Release.AFTER_TRANSACTION);
+    options.release = Release.AFTER_TRANSACTION;
     var method = LockedMethod.ofTemplate(new Place(place, Object.class), options.build(), null);
     var request = new LockedCall(method, Reporter.LOG_ONLY, null, client, List.of(name), wait);
     LockedCall call = ThreadLocks.within(request, Release.DEFAULT);
