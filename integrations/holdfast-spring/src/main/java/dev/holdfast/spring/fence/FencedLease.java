@@ -61,13 +61,15 @@ public final class FencedLease {
       call = Objects.requireNonNull((MethodCall) outer.callChain.find(lease, exclusive));
     } else if (open == null) {
       call = newCall(outer);
-    } else if (open.reasonNotToJoin(method) instanceof String reason) {
-      call = newCall(outer);
-      exclude(open, reason);
     } else {
-      call = newCall(open.lastJoinedOr(outer));
-      undoJoin = open.join(call);
-      joined = open;
+      String reason = open.reasonNotToJoin(method);
+      call = newCall(reason == null ? open.lastJoinedOr(outer) : outer);
+      if (reason == null) {
+        undoJoin = open.join(call);
+        joined = open;
+      } else {
+        exclude(open, reason);
+      }
     }
     thread.add(this, method.setup());
   }
