@@ -104,7 +104,7 @@ public final class CallRelease {
         waits.add(() -> close(member, close));
       }
     }
-    return waits;
+    return List.copyOf(waits);
   }
 
   /** Releases the whole lease. */

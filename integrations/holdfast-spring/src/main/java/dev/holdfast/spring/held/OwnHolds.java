@@ -86,8 +86,9 @@ public final class OwnHolds implements Holds {
         }
       }
       call.reentered().values().forEach(CommitsUnderLock::requireHeld);
-      boolean mayLeak = acquired != null && call.options().lease().isEmpty();
-      scope.hold(names, lockObject, mayLeak ? afterSkippedUnlock(acquired) : () -> {});
+      boolean renewed = call.options().lease().isEmpty();
+      scope.hold(
+          names, lockObject, acquired != null && renewed ? afterSkippedUnlock(acquired) : () -> {});
     } catch (RuntimeException failure) {
       if (!mayDecline || !scope.unusable) {
         throw failure;

@@ -167,7 +167,7 @@ public final class NoLocking implements Locking {
         return busy.removeAll(lock.names()) || own;
       }
 
-      /** Empty if Holdfast is disabled, because an invented token could pass a real guard. */
+      // Empty if Holdfast is disabled, because an invented token could pass a real guard.
       @Override
       public Optional<Lease> currentLease() {
         List<Lease> leases =
