@@ -276,7 +276,10 @@ abstract class FencedLockContract extends FencedLockFixture {
   @Test
   void workOnAnOldSnapshot_isRefused() {
     Runnable query = () -> jdbc.queryForObject(BALANCE, Integer.class);
-    Runnable swallowed = () -> catchThrowable(under("a", deposit)::run);
+    Runnable swallowed =
+        () -> {
+          var _ = catchThrowable(under("a", deposit)::run);
+        };
 
     for (Runnable work :
         List.of(deposit, query, steps(deposit, transaction()), steps(transaction(), deposit))) {
@@ -285,7 +288,7 @@ abstract class FencedLockContract extends FencedLockFixture {
           .hasMessageContaining("READ_COMMITTED");
     }
     failing(LockedDeclarationException.class, unjoinable(true, under("a", query))).run();
-    catchThrowable(unjoinable(false, swallowed)::run);
+    var _ = catchThrowable(unjoinable(false, swallowed)::run);
     failing(LockedDeclarationException.class, steps(unjoinable(false, locking("a"), deposit)))
         .run();
     get("a").unlock();
