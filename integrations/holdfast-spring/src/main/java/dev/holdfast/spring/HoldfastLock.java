@@ -53,8 +53,8 @@ public interface HoldfastLock extends Lock {
    * <p>Once the lock is lost, statements and commits throw {@link FencedRollbackException}, or
    * {@link PartialCommitException} if an earlier write may have been committed. They keep failing
    * until each hold has ended: by {@link #unlock}, by a false result of {@link
-   * #isHeldByCurrentThread}, or with its web request, scheduled or asynchronous task, or message.
-   * So do not fence a lock that is meant to expire, such as a cooldown.
+   * #isHeldByCurrentThread}, or with the web request, task or message delivery that is running. So
+   * do not fence a lock that is meant to expire, such as a cooldown.
    *
    * <p>It needs {@code holdfast.fencing.template=true} and the guard table. What cannot be fenced
    * throws {@link LockedDeclarationException} before it writes.

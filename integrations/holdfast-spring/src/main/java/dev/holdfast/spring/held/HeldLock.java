@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencedLease;
 import dev.holdfast.store.support.KeepableLease;
+import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -62,6 +63,9 @@ final class HeldLock {
   /** Protects the thread's work from the first fenced hold until no code uses the lock. */
   @Nullable FencedLease fence;
 
+  /** How many of the task's holds may remain when the fence ends; -1 if it outlasts every use. */
+  long holdsOutsideFence = -1;
+
   /** The last one that has ended. It also protects the callbacks of the transaction's commit. */
   @Nullable FencedLease endedFence;
 
@@ -93,7 +97,16 @@ final class HeldLock {
   }
 
   boolean hasFencedHold() {
-    return fence != null && taskHolds > 0;
+    return fence != null && taskHolds > Math.max(0, holdsOutsideFence);
+  }
+
+  boolean needsFence() {
+    return holdsOutsideFence < 0 ? calls + taskHolds > 0 : taskHolds > holdsOutsideFence;
+  }
+
+  /** Whether a hold may be a cooldown, which is meant to expire without an unlock. */
+  boolean mayHaveCooldown() {
+    return taskHolds > 0 && lease instanceof ManagedLease own && own.leaseTimeLeft().isPresent();
   }
 
   /** Whether it has lost holds that end without an unlock. Fenced ones never do. */
@@ -111,6 +124,7 @@ final class HeldLock {
 
   void addHold(LockNames names, Object lock, @Nullable Object running) {
     holds.merge(names, 1L, Long::sum);
+    holdsOutsideFence = Math.min(holdsOutsideFence, taskHolds);
     if (taskHolds++ == 0) {
       task = running;
       firstLock = lock;
@@ -132,15 +146,12 @@ final class HeldLock {
 
   /**
    * Whether an unlock through this object must leave the last fenced hold alone. Code that locks
-   * inside its {@code try} block also unlocks after a failed reentry. If the object does not show
-   * whose unlock this is, the end of the task ends the hold.
+   * inside its {@code try} block also unlocks after a failed reentry. Only an object other than
+   * that of the hold shows this.
    */
   @SuppressWarnings("ReferenceEquality") // The locks of one name are equal.
   boolean ignoresUnlock(Object lock) {
-    if (failedLock == null || fence == null || taskHolds != 1) {
-      return false;
-    }
-    return (lock == firstLock) == (lock == failedLock) ? task != null : lock == failedLock;
+    return fence != null && taskHolds == 1 && lock == failedLock && lock != firstLock;
   }
 
   /** Whether the end of the holds would discard changes of entities. */

@@ -80,10 +80,10 @@ final class KeptLocks {
     }
   }
 
-  /** Ends the extensions, because the commit's callbacks may wait for a lock's next holder. */
-  void afterCommit() {
+  /** The commit's callbacks may wait for a lock's next holder, unless that lock fences them. */
+  void stopExtensions() {
     for (HeldLock lock : owned()) {
-      if (lock.isOnlyKept() && lock.lease instanceof KeepableLease keepable) {
+      if (lock.isOnlyKept() && lock.fence == null && lock.lease instanceof KeepableLease keepable) {
         keepable.expectExpiry();
       }
     }

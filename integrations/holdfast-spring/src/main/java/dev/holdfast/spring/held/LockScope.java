@@ -209,12 +209,26 @@ public final class LockScope implements AutoCloseable {
       if (lock.fence == null) {
         lock.fence = new FencedLease(table.fence(), fenced, lock.lease, lock.exclusive, open);
         added.add(lock.fence);
+        lock.holdsOutsideFence = fencesEnclosingCode(lock, lock.fence) ? -1 : lock.taskHolds;
         lock.fence.prepare();
       }
     }
     if (open != null && release != null) {
       open.proveJoined();
     }
+  }
+
+  /**
+   * Whether a new fence lasts until the enclosing calls and holds of its lock end. It would refuse
+   * the work of a transaction that it has not joined, and a thread's later work after a cooldown. A
+   * partition's worker, which may never end, has a setting of its own.
+   */
+  private boolean fencesEnclosingCode(HeldLock lock, FencedLease fence) {
+    boolean enclosed = lock.calls + lock.taskHolds > 1;
+    boolean missesTransaction =
+        fence.excludesCaller()
+            || (table.transaction != null && table.transaction.hasSuspendedWork());
+    return !enclosed || !(missesTransaction || lock.mayHaveCooldown() || lock.release == null);
   }
 
   List<Lease> leases() {

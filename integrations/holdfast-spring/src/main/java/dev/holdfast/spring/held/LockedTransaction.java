@@ -42,6 +42,7 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
   private final int depth;
   private Phase phase = Phase.OPEN;
   private boolean suspended;
+  private boolean hasStoredWork;
   private volatile boolean endedElsewhere;
 
   /** Null until a listener has seen the transaction. */
@@ -127,6 +128,11 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
       protection = new TransactionProtection(table.fence(), !seenFromItsBegin);
     }
     return protection;
+  }
+
+  /** Whether this or an enclosing transaction will resume later. */
+  boolean hasSuspendedWork() {
+    return suspended || outer != null;
   }
 
   /** Whichever of the two ends last. */
@@ -282,17 +288,22 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
   @Override
   public void afterCommit() {
     phase = Phase.COMMITTED;
-    if (status != null && !status.isReadOnly()) {
+    hasStoredWork = status != null && !status.isReadOnly();
+    if (hasStoredWork) {
       CommitsUnderLock.recordCommit();
-      if (kept != null) {
-        kept.afterCommit();
-      }
     }
     if (protection != null) {
       protection.end();
       if (kept != null) {
         kept.resumeFences(protection);
       }
+    }
+    stopExtensions();
+  }
+
+  private void stopExtensions() {
+    if (kept != null && hasStoredWork) {
+      kept.stopExtensions();
     }
   }
 
@@ -308,6 +319,7 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
         // The later callbacks must not be fenced by a lock that is about to be released.
         protection.end();
         Optional.ofNullable(kept).ifPresent(KeptLocks::endFences);
+        stopExtensions();
       }
     } finally {
       if (status == null) {

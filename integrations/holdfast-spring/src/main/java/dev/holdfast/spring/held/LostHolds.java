@@ -8,6 +8,7 @@ import java.lang.System.Logger.Level;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ends the holds that no unlock will end. Code may let a lease time run out, or skip the unlock
@@ -146,14 +147,26 @@ record LostHolds(ThreadLocks table) {
     }
   }
 
-  /** Ends a task's lost holds. A lock that is still valid stays held, but without its fence. */
+  /**
+   * Ends a task's lost holds. A lock that is still valid stays held.
+   *
+   * @param heir takes over the valid fenced holds; if null, they lose their fences
+   */
   @SuppressWarnings("ReferenceEquality") // A task has no other identity.
-  void endTask(Object task) {
+  void endTask(Object task, @Nullable Object heir) {
     table.losses.markAllObserved(task);
     for (HeldLock lock : table.heldByTasks.stream().filter(it -> it.task == task).toList()) {
-      lock.taskHolds = 0;
       // After a failed reentry, the hold may have outlasted its unlock.
-      if (lock.failedLock != null || CommitsUnderLock.isKnownLost(lock.lease)) {
+      boolean unusable =
+          lock.failedLock != null
+              || CommitsUnderLock.isKnownLost(lock.lease)
+              || (heir != null && lock.fence != null && lock.fence.rejection() != null);
+      if (heir != null && !unusable && lock.hasFencedHold()) {
+        lock.task = heir;
+        continue;
+      }
+      lock.taskHolds = 0;
+      if (unusable) {
         end(lock);
       }
       quietly(List.of(lock));

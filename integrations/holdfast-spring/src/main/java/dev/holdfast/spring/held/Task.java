@@ -10,12 +10,16 @@ import org.jspecify.annotations.Nullable;
 public final class Task implements AutoCloseable {
   private static final ThreadLocal<@Nullable Task> CURRENT = new ThreadLocal<>();
 
+  /** Has the valid fenced holds of ended tasks. A later run of the same job may still use them. */
+  private static final Object THREAD = new Object();
+
   private final @Nullable Task outer = CURRENT.get();
 
   private Task() {}
 
   public static Task begin() {
     Task task = new Task();
+    task.endInheritedHolds();
     CURRENT.set(task);
     return task;
   }
@@ -24,16 +28,25 @@ public final class Task implements AutoCloseable {
   static @Nullable Object current() {
     Task task = CURRENT.get();
     // Tasks on other threads may share a request. Their holds are not in this thread's table.
-    return task != null ? task : WebRequests.atEnd(Task.class.getName(), Task::end);
+    return task != null ? task : WebRequests.atEnd(Task.class.getName(), Task::endRequest);
   }
 
   @Override
   public void close() {
     CURRENT.set(outer);
-    end(this);
+    new LostHolds(ThreadLocks.current()).endTask(this, THREAD);
+    endInheritedHolds();
   }
 
-  private static void end(Object task) {
-    new LostHolds(ThreadLocks.current()).endTask(task);
+  /** Ends those that are lost, unless an enclosing task may be using them. */
+  private void endInheritedHolds() {
+    if (outer == null) {
+      new LostHolds(ThreadLocks.current()).endTask(THREAD, THREAD);
+    }
+  }
+
+  /** No hook precedes the thread's next request, which a hold that is lost meanwhile would fail. */
+  private static void endRequest(Object request) {
+    new LostHolds(ThreadLocks.current()).endTask(request, /* heir= */ null);
   }
 }

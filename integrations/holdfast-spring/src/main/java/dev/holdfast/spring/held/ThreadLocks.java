@@ -180,7 +180,7 @@ public final class ThreadLocks {
       for (HeldLock lock : changed) {
         FencedLease ended = lock.fence;
         if (ended != null
-            && lock.calls + lock.taskHolds == 0
+            && !lock.needsFence()
             && ended.tryEnd(() -> settle(List.of(lock), reporting))) {
           lock.fence = null;
           lock.endedFence = ended;

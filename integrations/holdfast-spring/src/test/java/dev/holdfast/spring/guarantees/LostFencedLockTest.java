@@ -1,13 +1,18 @@
 package dev.holdfast.spring.guarantees;
 
+import static java.util.concurrent.TimeUnit.HOURS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.held.Task;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,24 +40,83 @@ class LostFencedLockTest extends FencedLockFixture {
     };
   }
 
-  private void lockAndUnlockThroughNewObjects() {
-    try {
-      fenced("a").lock();
-    } finally {
-      get("a").unlock();
+  private static Runnable task(Runnable... steps) {
+    return () -> {
+      try (var _ = Task.begin()) {
+        steps(steps).run();
+      }
+    };
+  }
+
+  @Test
+  void failedReentry_beforeItsTry_leavesTheRestOfItsTaskUsable() {
+    HoldfastLock shared = fenced("a");
+    Runnable sameObject =
+        under(shared, losing("a"), failing(LockLostException.class, shared::lock));
+    Runnable newObjects =
+        steps(
+            locking("a"),
+            losing("a"),
+            failing(LockLostException.class, locking("a")),
+            unlocking("a"));
+
+    for (Runnable item : List.of(sameObject, newObjects)) {
+      assertStores(
+          2, task(item, transaction(this::deposit), under("a", transaction(this::deposit))));
     }
   }
 
   @Test
-  void failedReentry_whoseUnlockIsAmbiguous_leavesTheTaskFenced() {
-    HoldfastLock shared = fenced("a");
-    Runnable sameObject = failing(LockLostException.class, lockingInsideTry(shared));
-    Runnable newObjects = failing(LockLostException.class, this::lockAndUnlockThroughNewObjects);
+  void validHold_fencesTheJobsNextRun() {
+    HoldfastLock lock = fenced("a");
+    Runnable stillHeld = () -> assertThat(lock.isHeldByCurrentThread()).isTrue();
 
-    for (Runnable reentry : List.of(sameObject, newObjects)) {
-      assertStores(0, () -> request(under(shared, losing("a"), reentry, reentry, rejected)));
-      assertStores(1, () -> request(under(shared, transaction(this::deposit))));
-    }
+    assertStores(
+        0,
+        task(lock::lock),
+        task(stillHeld),
+        task(stillHeld, this::read, losing("a"), task(), rejected));
+    assertStores(1, task(transaction(this::deposit)));
+  }
+
+  @Test
+  void holdThatIsLostBetweenTasks_failsNoneOfThem() {
+    assertStores(1, task(locking("a")), losing("a"), task(transaction(this::deposit)));
+  }
+
+  @Test
+  void rejectedHold_endsWithItsTask_althoughItsLeaseSeemsValid() {
+    assertStores(0, task(locking("a"), overtaking("a"), rejected), free("a"));
+  }
+
+  @Test
+  void cooldownAroundAFencedHold_expiresWithoutFailingLaterWork() {
+    get("a").lock(1, HOURS);
+
+    assertStores(
+        2, under("a", transaction(this::deposit)), losing("a"), transaction(this::deposit));
+    assertThat(get("a").isHeldByCurrentThread()).isFalse();
+  }
+
+  @Test
+  void innerFencedHold_inANewTransaction_leavesItsCallerUsable() {
+    Runnable inner = transaction(under("a", this::deposit));
+
+    assertStores(2, () -> lock("a").run(transaction(inner, this::deposit)));
+    assertStores(2, under(get("a"), transaction(inner, this::deposit)));
+  }
+
+  @Test
+  void commitCallbackThatOutlastsTheLeaseTime_stillHasTheLock() {
+    Runnable slow = () -> await().during(Duration.ofMillis(1_500)).until(() -> isLocked("a"));
+
+    assertStores(
+        2,
+        transaction(
+            () -> fenced("a").lock(1, SECONDS),
+            this::deposit,
+            unlocking("a"),
+            afterCommit(steps(slow, transaction(this::deposit)))));
   }
 
   @Test
@@ -64,11 +128,11 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
-  void validHold_whoseUnlockWasAmbiguous_isReleasedWithItsTask() {
-    HoldfastLock shared = fenced("b");
-    Runnable reentry = failing(LockLostException.class, lockingInsideTry(shared));
+  void validHold_whoseUnlockWasIgnored_isReleasedWithItsTask() {
+    HoldfastLock other = fenced("b");
+    Runnable reentry = failing(LockLostException.class, other::lock);
 
-    request(under("a", under(shared, losing("a"), reentry)));
+    request(under("a", locking("b"), losing("a"), reentry, other::unlock));
 
     free("b").run();
   }

@@ -101,6 +101,7 @@ class PartitionWorkerTest extends FencedLockFixture {
 
   @Test
   void withoutFence_lostLeaseCommits() throws Exception {
+    plainWorker.run(_ -> under("plain/0").run());
     plainWorker.run(it -> assertStores(1, transaction(this::deposit, () -> lose(it.lease()))));
   }
 
