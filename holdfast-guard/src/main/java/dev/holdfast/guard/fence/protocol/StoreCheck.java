@@ -69,10 +69,14 @@ final class StoreCheck {
   /** Whether the store answers this check, so that an earlier holder has had to pass it. */
   static boolean isAvailable(Claim claim) {
     try {
-      return claim.lease instanceof StoreLease lease && ask(claim, lease);
+      if (claim.lease instanceof StoreLease lease && ask(claim, lease)) {
+        return true;
+      }
     } catch (ExecutionException | TimeoutException unanswered) {
-      return false;
+      // Storing the token at once is safe with every store.
     }
+    claim.requireLeases();
+    return false;
   }
 
   private static boolean isHeld(Claim claim, StoreLease lease) {
