@@ -15,6 +15,7 @@ import dev.holdfast.testing.LogCapture;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -175,13 +176,22 @@ class KeptLeaseTest extends GetLockFixture {
     assertCommits(this::deposit, pass(5), get("a")::unlock, pass(60));
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"getLock", "fenced lock"})
-  void commit_endsTheExtensions_unlessAnOuterTransactionKeepsTheLock(String form) {
-    Runnable inner = transaction(use(form, NOTHING));
+  @Test
+  void commit_endsTheExtensions_unlessAnOuterTransactionKeepsTheLock() {
+    Runnable inner = transaction(use("getLock", NOTHING));
 
     assertCommits(
-        afterCommit(steps(pass(6), free("a"))), use(form, this::deposit), inner, pass(60));
+        afterCommit(steps(pass(6), free("a"))), use("getLock", this::deposit), inner, pass(60));
+  }
+
+  @Test
+  void fencedLock_isExtendedThroughTheCallbacksThatItFences_andNoLonger() {
+    List<Boolean> locked = new ArrayList<>();
+    Runnable look = steps(pass(6), () -> locked.add(isLocked("a")));
+
+    assertCommits(afterCommit(look), afterCompletion(look), use("fenced lock", this::deposit));
+
+    assertThat(locked).containsExactly(true, false);
   }
 
   @ParameterizedTest

@@ -2,17 +2,14 @@ package dev.holdfast.spring.guarantees;
 
 import static java.util.concurrent.TimeUnit.HOURS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.held.Task;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,19 +101,6 @@ class LostFencedLockTest extends FencedLockFixture {
 
     assertStores(2, () -> lock("a").run(transaction(inner, this::deposit)));
     assertStores(2, under(get("a"), transaction(inner, this::deposit)));
-  }
-
-  @Test
-  void commitCallbackThatOutlastsTheLeaseTime_stillHasTheLock() {
-    Runnable slow = () -> await().during(Duration.ofMillis(1_500)).until(() -> isLocked("a"));
-
-    assertStores(
-        2,
-        transaction(
-            () -> fenced("a").lock(1, SECONDS),
-            this::deposit,
-            unlocking("a"),
-            afterCommit(steps(slow, transaction(this::deposit)))));
   }
 
   @Test
