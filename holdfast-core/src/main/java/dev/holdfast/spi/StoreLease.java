@@ -85,5 +85,16 @@ public interface StoreLease {
    * @param id the request
    * @param sequence the {@link Grant#sequence sequence number} of its grant
    */
-  record OwnRequest(StoreSession session, ResourceId resource, RequestId id, long sequence) {}
+  record OwnRequest(StoreSession session, ResourceId resource, RequestId id, long sequence) {
+
+    /**
+     * Asks the store whether this request still holds its lock.
+     *
+     * @return the answer. Fails if the store has only exclusive locks
+     */
+    public CompletionStage<Boolean> isGranted() {
+      // Keeping all units changes nothing.
+      return session.shrink(resource, id, Request.ALL).thenApply(ShrinkAnswer.SHRUNK::equals);
+    }
+  }
 }

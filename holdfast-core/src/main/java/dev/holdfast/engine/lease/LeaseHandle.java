@@ -12,8 +12,6 @@ import dev.holdfast.engine.session.Callbacks;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.LockStore;
-import dev.holdfast.spi.Request;
-import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.Token;
 import dev.holdfast.store.support.ManagedLease;
@@ -201,12 +199,10 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     LockStore store = client.context().store();
-    // Keeping all units changes nothing, but reports whether the request holds the lock.
     return request
-        .session()
-        .shrink(request.resource(), request.id(), Request.ALL)
-        .thenCompose(answer ->
-            answer == ShrinkAnswer.SHRUNK
+        .isGranted()
+        .thenCompose(granted ->
+            granted
                 ? store
                     .highestSequence()
                     .thenApply(highest -> Token.of(Math.max(1, highest), Token.HANDOFFS_MAX))

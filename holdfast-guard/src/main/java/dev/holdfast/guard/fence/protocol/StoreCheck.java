@@ -5,8 +5,6 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LossReason;
 import dev.holdfast.StoreRefusedException;
-import dev.holdfast.spi.Request;
-import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.StoreLease.OwnRequest;
 import dev.holdfast.sql.KeptTransactionSql;
@@ -16,7 +14,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
@@ -101,11 +98,8 @@ final class StoreCheck {
       return false;
     }
     try {
-      // Keeping all units changes nothing, but reports whether the request holds the lock.
-      CompletionStage<ShrinkAnswer> answer =
-          request.session().shrink(request.resource(), request.id(), Request.ALL);
-      return Blocking.get(answer.toCompletableFuture(), claim.maxWait.toMillis(), MILLISECONDS)
-          == ShrinkAnswer.SHRUNK;
+      return Blocking.get(
+          request.isGranted().toCompletableFuture(), claim.maxWait.toMillis(), MILLISECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw claim.rejectAsRetryable("it was interrupted while the store confirmed its lease");
