@@ -72,7 +72,10 @@ final class StoreCheck {
     } catch (ExecutionException | TimeoutException unanswered) {
       // Storing the token at once is safe with every store.
     }
-    claim.requireLeases();
+    // Checking the whole chain for each new claim would be quadratic.
+    if (!claim.lease.isHeld()) {
+      claim.requireLeases();
+    }
     return false;
   }
 
