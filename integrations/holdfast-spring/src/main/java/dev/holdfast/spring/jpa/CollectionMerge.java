@@ -228,7 +228,7 @@ final class CollectionMerge {
               : values.toCallerValue(persister.getIndexType(), it.index(), null, owner.instance),
           values.toCallerValue(persister.getElementType(), it.value(), null, owner.instance));
     }
-    HibernateVersions.postInitialize(entry, instance, values.session);
+    entry.postInitialize(instance, values.session); // Makes these elements the snapshot.
     instance.clearDirty();
     evictFromSecondLevelCache();
     return instance;

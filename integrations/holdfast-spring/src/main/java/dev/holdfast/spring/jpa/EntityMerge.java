@@ -253,7 +253,7 @@ final class EntityMerge {
   void detachIfDeleted() {
     if (deleted) {
       collections.forEach(CollectionMerge::detach);
-      HibernateVersions.removeEntity(session.getPersistenceContextInternal(), entry.getEntityKey());
+      session.getPersistenceContextInternal().removeEntityHolder(entry.getEntityKey());
       session.getPersistenceContextInternal().removeEntry(instance);
       evictFromSecondLevelCache();
     }

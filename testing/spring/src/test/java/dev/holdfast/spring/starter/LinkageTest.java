@@ -27,9 +27,7 @@ class LinkageTest {
   /** References that are used only after a check of the version. */
   private static final Set<String> GUARDED =
       Set.of(
-          "HibernateVersions: CollectionEntry.postInitialize",
-          "HibernateVersions: LoadQueryInfluencers.getFilterParameterValue",
-          "HibernateVersions: PersistenceContext.removeEntityHolder",
+          "StoredState: LoadQueryInfluencers.getFilterParameterValue",
           "RedisDetailsAutoConfiguration: Cluster.getSslBundle",
           "RedisDetailsAutoConfiguration: Sentinel.getSslBundle",
           "RedisDetailsAutoConfiguration: Standalone.getSslBundle",
