@@ -41,18 +41,13 @@ final class BoundContexts {
     Map<Object, EntityManager> contexts = contexts(suspendsTransaction);
     List<AfterCall> actions = new ArrayList<>();
     // A bound context has an EntityWatch instead.
-    AfterCall unsaved =
-        HIBERNATE_SUPPORTED && endsAtReturn && contexts.isEmpty() && !ThreadTransaction.isActive()
-            ? new UnsavedEntities(methodName, reporter)
-            : returned -> {};
-    AfterCall afterCall =
-        returned -> {
-          try {
-            actions.forEach(it -> it.run(returned));
-          } finally {
-            unsaved.run(returned);
-          }
-        };
+    if (HIBERNATE_SUPPORTED
+        && endsAtReturn
+        && contexts.isEmpty()
+        && !ThreadTransaction.isActive()) {
+      actions.add(new UnsavedEntities(methodName, reporter));
+    }
+    AfterCall afterCall = returned -> actions.forEach(it -> it.run(returned));
     try {
       contexts.forEach(
           (key, manager) -> actions.add(refresh(key, manager, methodName, arguments, reporter)));

@@ -90,20 +90,18 @@ final class SessionRefresh implements Serializable {
   /** Adds the listeners that report a use. They run before Hibernate's own. */
   static void observe(SessionFactoryImplementor factory) {
     var listeners = factory.getEventEngine().getListenerRegistry();
-    listeners
-        .getEventListenerGroup(EventType.LOAD)
-        .prependListener((event, type) ->
+    listeners.prependListeners(
+        EventType.LOAD,
+        (event, type) ->
             onUse(
                 () -> event.isAssociationFetch() ? null : find(event.getSession()),
                 it -> it.beforeFind(event)));
-    listeners
-        .getEventListenerGroup(EventType.AUTO_FLUSH)
-        .prependListener(
-            event -> onUse(() -> find(event.getSession()), it -> it.beforeQuery(event)));
-    listeners
-        .getEventListenerGroup(EventType.FLUSH)
-        .prependListener(
-            event -> onUse(() -> find(event.getSession()), SessionRefresh::beforeFlush));
+    listeners.prependListeners(
+        EventType.AUTO_FLUSH,
+        event -> onUse(() -> find(event.getSession()), it -> it.beforeQuery(event)));
+    listeners.prependListeners(
+        EventType.FLUSH,
+        event -> onUse(() -> find(event.getSession()), SessionRefresh::beforeFlush));
     // These run after Hibernate's own, and so after the entities' callbacks.
     listeners.appendListeners(
         EventType.POST_LOAD,
