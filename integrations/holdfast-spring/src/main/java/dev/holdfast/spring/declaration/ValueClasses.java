@@ -11,7 +11,6 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.KotlinDetector;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
 /**
@@ -24,15 +23,6 @@ final class ValueClasses {
   /** A parameter with its properties and any projection (1), and optionally a default. */
   private static final Pattern PATH =
       Pattern.compile("(#\\w+(?:\\??\\.\\w+)*(?:\\.!\\[[\\w.]+])?)(?:\\s*\\?:.*)?");
-
-  private static final ClassValue<Boolean> IS_VALUE_CLASS =
-      new ClassValue<>() {
-        @Override
-        protected Boolean computeValue(Class<?> type) {
-          return KotlinDetector.isKotlinType(type)
-              && ReflectionUtils.findMethod(type, "unbox-impl") != null;
-        }
-      };
 
   private final Method method;
 
@@ -53,10 +43,10 @@ final class ValueClasses {
       return Optional.empty();
     }
     try {
-      boolean boxed = IS_VALUE_CLASS.get(value.getClass());
+      boolean boxed = KotlinDetector.isInlineClass(value.getClass());
       Class<?> type =
           boxed ? value.getClass() : declaredTypes.computeIfAbsent(expression, this::declaredType);
-      if (!IS_VALUE_CLASS.get(type) || !name.contains(value.toString())) {
+      if (!KotlinDetector.isInlineClass(type) || !name.contains(value.toString())) {
         return Optional.empty();
       }
       Method unbox = type.getMethod("unbox-impl");
