@@ -1,5 +1,7 @@
 package dev.holdfast.spring.advice;
 
+import static dev.holdfast.spring.support.Libraries.property;
+
 import dev.holdfast.LockFailure;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
@@ -13,7 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -51,18 +52,14 @@ record RetriedExceptions(
           (Optional<?>) type.getMethod("getConfiguration", String.class).invoke(registry, shared);
       Object config =
           instance.isPresent()
-              ? property(instance.get(), "retryConfig")
+              ? property(instance.get(), "getRetryConfig")
               : named.isPresent()
                   ? named.get()
                   : type.getMethod("getDefaultConfig").invoke(registry);
-      return probe(property(config, "exceptionPredicate"));
+      return probe(Objects.requireNonNull(property(config, "getExceptionPredicate")));
     } catch (ReflectiveOperationException | RuntimeException unreadable) {
       return new RetriedExceptions(library, List.of(), List.of(), /* hasPredicate= */ true);
     }
-  }
-
-  private static Object property(Object owner, String name) {
-    return Objects.requireNonNull(new BeanWrapperImpl(owner).getPropertyValue(name));
   }
 
   /** Resilience4j exposes its lists only as a predicate. */
