@@ -1,20 +1,15 @@
 package dev.holdfast.engine.multilock;
 
 import dev.holdfast.Lease;
-import dev.holdfast.LossReason;
 import dev.holdfast.engine.lease.LeaseHandle;
 import dev.holdfast.engine.lease.UncloseableLease;
 import dev.holdfast.engine.session.CallbackFutures;
+import dev.holdfast.store.support.LeaseGroup;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The lease of a multi-lock, which combines the leases of its member locks. It is held while all of
  * them are, and releases them together.
  */
-final class MultiLease implements Lease {
+final class MultiLease implements LeaseGroup {
 
   private final String name;
   private final List<LeaseHandle> leases;
@@ -40,79 +35,23 @@ final class MultiLease implements Lease {
   }
 
   @Override
-  public long fencingToken() {
-    throw new UnsupportedOperationException(
-        "A multi-lock has one fencing token per member: call fencingToken(lockName) "
-            + "with one of "
-            + name);
+  public List<LeaseHandle> leases() {
+    return leases;
   }
 
   @Override
-  public long fencingToken(String lockName) {
-    List<LeaseHandle> named = leasesByName().getOrDefault(lockName, List.of());
-    if (named.size() != 1) {
-      throw new IllegalArgumentException(
-          "This lease holds "
-              + (named.isEmpty() ? "no lock" : "locks of several clients")
-              + " named '"
-              + lockName
-              + "'; it holds "
-              + name);
-    }
-    return named.get(0).fencingToken();
-  }
-
-  private Map<String, List<LeaseHandle>> leasesByName() {
+  public List<LeaseHandle> leasesNamed(String lockName) {
     Map<String, List<LeaseHandle>> index = leasesByName;
     if (index == null) {
       index = leases.stream().collect(Collectors.groupingBy(LeaseHandle::name));
       leasesByName = index;
     }
-    return index;
+    return index.getOrDefault(lockName, List.of());
   }
 
   @Override
   public List<Lease> members() {
     return leases.stream().map(UncloseableLease::ofMember).toList();
-  }
-
-  @Override
-  public boolean isHeld() {
-    return leases.stream().allMatch(Lease::isHeld);
-  }
-
-  @Override
-  public Duration remaining() {
-    return firstToExpire().remaining();
-  }
-
-  @Override
-  public void requireRemaining(Duration atLeast) {
-    // Delegate, so that the exception names the member lock whose lease has ended or will end
-    // first.
-    firstToExpire().requireRemaining(atLeast);
-  }
-
-  private Lease firstToExpire() {
-    return Collections.min(leases, Comparator.comparing(Lease::remaining));
-  }
-
-  @Override
-  public void onLost(Runnable listener) {
-    Objects.requireNonNull(listener, "listener");
-    AtomicBoolean notified = new AtomicBoolean();
-    Runnable once =
-        () -> {
-          if (notified.compareAndSet(false, true)) {
-            listener.run();
-          }
-        };
-    leases.forEach(lease -> lease.onLost(once));
-  }
-
-  @Override
-  public Optional<LossReason> lossReason() {
-    return leases.stream().flatMap(lease -> lease.lossReason().stream()).findFirst();
   }
 
   @Override

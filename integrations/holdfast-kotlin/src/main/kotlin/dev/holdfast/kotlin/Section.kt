@@ -6,6 +6,7 @@ import dev.holdfast.LockNotAcquiredException
 import dev.holdfast.ReentrantWaitException
 import dev.holdfast.ReleaseUnknownException
 import dev.holdfast.spi.DurationText
+import dev.holdfast.store.support.CombinedLease
 import kotlinx.coroutines.CancellationException
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.Dispatchers
@@ -80,7 +81,7 @@ internal class Section(
 
     /** The lease to pass to the block. If it is a [CombinedLease], it gets this [name]. */
     fun lease(name: String): Lease = acquisition?.lease?.takeIf { reentered.isEmpty() }
-        ?: own.mapNotNull { it.lease }.let { it.singleOrNull() ?: CombinedLease(name, it) }
+        ?: CombinedLease.of(name, own.mapNotNull { it.lease })
 
     /** Acquires the claims, runs [block] and releases them. Losing a claim cancels the block. */
     suspend fun <T> execute(block: suspend () -> T): T {

@@ -13,6 +13,7 @@ import dev.holdfast.spring.support.Lists;
 import dev.holdfast.spring.support.Steps;
 import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.spring.support.Work;
+import dev.holdfast.store.support.CombinedLease;
 import dev.holdfast.store.support.KeepableLease;
 import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;

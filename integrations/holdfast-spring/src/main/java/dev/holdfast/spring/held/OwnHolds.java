@@ -5,6 +5,7 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.NotHeldException;
 import dev.holdfast.spring.support.Lists;
 import dev.holdfast.spring.support.ThreadTransaction;
+import dev.holdfast.store.support.CombinedLease;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.store.support.MemberNames;
 import java.lang.System.Logger;
