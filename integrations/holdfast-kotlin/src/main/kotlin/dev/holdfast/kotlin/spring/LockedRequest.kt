@@ -10,7 +10,7 @@ import dev.holdfast.kotlin.Request
 import dev.holdfast.kotlin.Resource
 import dev.holdfast.kotlin.Section
 import dev.holdfast.spring.intercept.CoroutineCall
-import dev.holdfast.store.support.MemberNames
+import dev.holdfast.spring.report.Warning
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.asExecutor
 import java.time.Duration
@@ -23,21 +23,25 @@ import java.util.concurrent.CompletableFuture
  */
 internal class LockedRequest(private val call: CoroutineCall, private val observation: Any?) :
     Request {
-    override val claims = call.names().map { name ->
+    private val locks = call.locks()
+    private val method = locks.method()
+
+    override val claims = locks.names().map { name ->
         val units =
             when {
-                call.usesPermits() -> 1
-                call.exclusive() -> Claim.WRITE
+                method.usesPermits() -> 1
+                method.exclusive() -> Claim.WRITE
                 else -> Claim.READ
             }
-        Claim(resource(call.client(), name, call.usesPermits()), units)
+        Claim(resource(locks.client(), name, method.usesPermits()), units)
     }
-    override val wait: Duration = call.waitFor()
-    override val failsOnLoss = call.failsOnLoss()
-    override val methodName: String = call.methodName()
-    override val expectsCommitBeforeRelease = call.expectsCommitBeforeRelease()
+    override val wait: Duration = locks.waitFor()
+    override val failsOnLoss = locks.failsOnLoss()
+    override val methodName: String = method.methodName()
+    override val expectsCommitBeforeRelease = method.expectsCommitBeforeRelease()
 
-    override fun onEarlyRelease(transaction: String) = call.onEarlyRelease(transaction)
+    override fun onEarlyRelease(transaction: String) =
+        locks.reportInTransaction(Warning.EARLY_REACTIVE_RELEASE, transaction)
 
     override fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*> {
         val held = reentered.associate { it.claim.resource.name to checkNotNull(it.lease) }
@@ -46,7 +50,7 @@ internal class LockedRequest(private val call: CoroutineCall, private val observ
             private val leases by lazy { handle.members().associateBy { it.name() } }
 
             override fun leaseOf(claim: Claim): Lease? = when {
-                call.usesPermits() -> null
+                method.usesPermits() -> null
                 claims.size == 1 -> handle
                 else -> leases.getValue(claim.resource.name)
             }
@@ -68,4 +72,4 @@ internal fun resource(client: LockClient, name: String, isSemaphore: Boolean) =
     Resource(Claim.clientOf(client.lock(name), otherwise = client), name, isSemaphore)
 
 internal fun Section.leaseFor(call: CoroutineCall): Lease? =
-    if (call.usesPermits()) null else lease(MemberNames.join(call.names()))
+    if (call.locks().method().usesPermits()) null else lease(call.locks().name())

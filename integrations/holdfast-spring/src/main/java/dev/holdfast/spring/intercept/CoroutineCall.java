@@ -1,13 +1,9 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.Lease;
-import dev.holdfast.LockClient;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.held.LockedCall;
-import dev.holdfast.spring.report.Warning;
 import java.lang.reflect.Method;
-import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -30,41 +26,9 @@ public final class CoroutineCall {
     this.call = cycle.call();
   }
 
-  public LockClient client() {
-    return call.client();
-  }
-
-  public List<String> names() {
-    return call.names();
-  }
-
-  public boolean usesPermits() {
-    return call.method().usesPermits();
-  }
-
-  public boolean exclusive() {
-    return call.method().exclusive();
-  }
-
-  public Duration waitFor() {
-    return call.waitFor();
-  }
-
-  public boolean failsOnLoss() {
-    return call.failsOnLoss();
-  }
-
-  public String methodName() {
-    return call.method().methodName();
-  }
-
-  /** Whether a release before the commit of the caller's transaction deserves a warning. */
-  public boolean expectsCommitBeforeRelease() {
-    return call.method().expectsCommitBeforeRelease();
-  }
-
-  public void onEarlyRelease(String transaction) {
-    call.reportInTransaction(Warning.EARLY_REACTIVE_RELEASE, transaction);
+  /** The locks that the call asks for. */
+  public LockedCall locks() {
+    return call;
   }
 
   public Object target() {
