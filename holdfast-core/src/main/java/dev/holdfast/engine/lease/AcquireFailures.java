@@ -6,9 +6,11 @@ import dev.holdfast.engine.queue.AcquireSpec;
 import dev.holdfast.engine.request.FailureDetails;
 import dev.holdfast.engine.session.Failures;
 import dev.holdfast.engine.session.SessionServices;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spi.QueueHead;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -34,7 +36,8 @@ public final class AcquireFailures {
       Optional<QueueHead> head,
       String extraDetail) {
     StringBuilder text = new StringBuilder(Failures.messagePrefix(resource));
-    text.append(spec.mayWait() ? "' was not granted within the wait" : "' is not free");
+    String wait = DurationText.of(Duration.ofNanos(spec.waitNanos()));
+    text.append(spec.mayWait() ? "' was not acquired within " + wait : "' is not free");
     head.ifPresent(queueHead -> describe(resource, spec, queueHead, text));
     text.append(extraDetail).append(". Wait longer, or try again later.");
     String message = text.toString();

@@ -9,7 +9,6 @@ import dev.holdfast.spring.fence.FencingSupport;
 import dev.holdfast.spring.held.EarlyReleases;
 import dev.holdfast.spring.held.TransactionManagerPostProcessor;
 import dev.holdfast.spring.intercept.Coroutines;
-import dev.holdfast.spring.intercept.LockAcquirer;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.intercept.LockedInterceptor;
 import dev.holdfast.spring.jpa.PersistenceContexts;
@@ -28,7 +27,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Role;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * The infrastructure beans for {@link Locked}. Application beans are resolved lazily, because the
@@ -95,18 +93,8 @@ class LockedConfiguration {
       ConfigurableListableBeanFactory factory,
       LockedMethods methods,
       FencingSupport fencing,
-      GuardedCalls calls,
-      ObjectProvider<LockedSettings> settings,
-      ObjectProvider<ReleaseSettings> releaseSettings,
-      ObjectProvider<LockAcquirer> acquirer) {
-    return new LockedInterceptor(
-        factory,
-        methods,
-        fencing,
-        calls,
-        SingletonSupplier.of(() -> settings.getIfAvailable(LockedSettings::defaults)),
-        SingletonSupplier.of(() -> releaseSettings.getIfAvailable(ReleaseSettings::defaults)),
-        SingletonSupplier.of(() -> acquirer.getIfAvailable(() -> LockAcquirer.UNDECORATED)));
+      GuardedCalls calls) {
+    return new LockedInterceptor(factory, methods, fencing, calls);
   }
 
   @Bean

@@ -2,13 +2,11 @@ package dev.holdfast.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
-import dev.holdfast.spring.intercept.LockAcquirer;
+import dev.holdfast.spring.intercept.WaitObserver;
 import dev.holdfast.spring.shutdown.GuardedCalls;
 import dev.holdfast.testing.LogCapture;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -56,12 +54,8 @@ class JobsTest {
 
   static class StopsAfterAcquiring {
     @Bean
-    LockAcquirer taker(GuardedCalls calls) {
-      return (client, lock, wait) -> {
-        Optional<Lease> lease = lock.tryAcquire(wait);
-        calls.stop();
-        return lease;
-      };
+    WaitObserver stopping(GuardedCalls calls) {
+      return (call, outcome, parent) -> outcome.whenComplete((_, _) -> calls.stop());
     }
   }
 

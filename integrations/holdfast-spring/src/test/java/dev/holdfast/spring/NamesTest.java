@@ -123,7 +123,8 @@ class NamesTest {
     try (Lease _ = locks.lock(name(999)).acquire()) {
       assertThatThrownBy(() -> shop.products(ids, count))
           .isInstanceOf(LockNotAcquiredException.class)
-          .hasMessageContaining(" and 997 others' was not acquired");
+          .hasMessageStartingWith("Lock '" + name(999) + "' ")
+          .hasMessageContaining("it is one of 1000 locks requested together");
     }
     assertThat(locks.status().held()).isEmpty();
   }

@@ -1,22 +1,17 @@
 package dev.holdfast.spring.boot;
 
-import dev.holdfast.DistributedLock;
-import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.micrometer.LockMetrics;
 import dev.holdfast.micrometer.LockObservations;
 import dev.holdfast.micrometer.LockWaitConvention;
 import dev.holdfast.spring.boot.store.StoreChoice;
-import dev.holdfast.spring.intercept.LockAcquirer;
+import dev.holdfast.spring.intercept.WaitObserver;
+import dev.holdfast.store.support.MemberNames;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
-import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -85,33 +80,12 @@ class HoldfastMetricsAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    LockAcquirer holdfastLockAcquirer(
-        ObservationRegistry registry, ObjectProvider<LockWaitConvention> convention) {
-      return new ObservedAcquirer(
-          registry, convention.getIfAvailable(() -> LockWaitConvention.DEFAULT));
-    }
-  }
-
-  private record ObservedAcquirer(ObservationRegistry registry, LockWaitConvention convention)
-      implements LockAcquirer {
-
-    private LockObservations observationsFor(LockClient client) {
-      return new LockObservations(registry, StoreChoice.storeLabel(client.store()), convention);
-    }
-
-    @Override
-    public Optional<Lease> tryAcquire(LockClient client, DistributedLock lock, Duration wait)
-        throws InterruptedException {
-      return observationsFor(client).tryAcquire(lock, wait);
-    }
-
-    @Override
-    public CompletableFuture<Lease> observe(
-        LockClient client,
-        String lockName,
-        CompletableFuture<Lease> acquisition,
-        @Nullable Object parent) {
-      return observationsFor(client).observe(lockName, acquisition, (Observation) parent);
+    WaitObserver holdfastWaitObserver(
+        ObservationRegistry registry, ObjectProvider<LockWaitConvention> conventions) {
+      LockWaitConvention convention = conventions.getIfAvailable(() -> LockWaitConvention.DEFAULT);
+      return (call, outcome, parent) ->
+          new LockObservations(registry, StoreChoice.storeLabel(call.client().store()), convention)
+              .observe(MemberNames.join(call.namesToAcquire()), outcome, (Observation) parent);
     }
   }
 }

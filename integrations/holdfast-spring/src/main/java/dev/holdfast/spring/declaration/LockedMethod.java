@@ -4,6 +4,7 @@ import static org.springframework.transaction.TransactionDefinition.PROPAGATION_
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
 
+import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.Locked.Release;
@@ -183,6 +184,14 @@ public record LockedMethod(
 
   public ResultKind result() {
     return declaration.result;
+  }
+
+  /** Whether a busy lock's exception reaches the caller or the fallback. */
+  public boolean reportsBusyLock() {
+    Method fallback = declaration.fallback;
+    return fallback == null
+        ? !options.skipIfBusy()
+        : List.of(fallback.getParameterTypes()).contains(LockNotAcquiredException.class);
   }
 
   public boolean usesPermits() {

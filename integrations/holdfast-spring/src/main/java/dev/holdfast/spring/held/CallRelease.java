@@ -66,7 +66,7 @@ public final class CallRelease {
     return running != null;
   }
 
-  Lease lease() {
+  public Lease lease() {
     return Objects.requireNonNull(lease);
   }
 

@@ -1,6 +1,8 @@
 package dev.holdfast.spring.intercept;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
+import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.shutdown.GuardedCalls;
@@ -13,21 +15,51 @@ import org.jspecify.annotations.Nullable;
 
 /** The first step of a call: waits for its lock or permit. Thread-safe. */
 public record Acquisition(
-    GuardedCalls calls, Semaphores semaphores, Supplier<LockAcquirer> acquirer) {
+    GuardedCalls calls, Semaphores semaphores, Supplier<Optional<WaitObserver>> observer) {
 
-  /** Waits for the lock or permit; returns empty if it stayed busy. */
-  public Optional<Lease> await(LockedCall call) throws InterruptedException {
+  /**
+   * Waits for the lock or permit, and throws a {@link LockNotAcquiredException} if it stays busy.
+   *
+   * @param required false to get an empty result for a lock instead, which saves the query for its
+   *     holder
+   */
+  public Optional<Lease> await(LockedCall call, boolean required) throws InterruptedException {
     PauseWait pause = pauseWait();
     for (; ; Thread.sleep(PauseWait.DELAY_MILLIS)) {
       try {
-        return call.method().usesPermits()
-            ? semaphores.tryAcquire(call, acquirer.get())
-            : acquirer.get().tryAcquire(call.client(), call.lock(), call.waitFor());
+        return observer.get().isEmpty() ? attempt(call, required) : observedAttempt(call, required);
       } catch (StoreUnavailableException failure) {
         if (!isJob(call) || !pause.repeats(failure)) {
           throw failure;
         }
       }
+    }
+  }
+
+  private Optional<Lease> attempt(LockedCall call, boolean required) throws InterruptedException {
+    if (call.method().usesPermits()) {
+      return Optional.of(semaphores.acquire(call));
+    }
+    DistributedLock lock = call.lock();
+    return required ? Optional.of(lock.acquire(call.waitFor())) : lock.tryAcquire(call.waitFor());
+  }
+
+  private Optional<Lease> observedAttempt(LockedCall call, boolean required)
+      throws InterruptedException {
+    CompletableFuture<Lease> outcome = new CompletableFuture<>();
+    var _ = observe(call, outcome, null);
+    try {
+      Optional<Lease> lease = attempt(call, required);
+      lease.ifPresentOrElse(
+          outcome::complete,
+          () ->
+              outcome.completeExceptionally(
+                  new LockNotAcquiredException(
+                      "The lock is busy", call.name(), call.client().store(), null)));
+      return lease;
+    } catch (InterruptedException | RuntimeException | Error failure) {
+      outcome.completeExceptionally(failure);
+      throw failure;
     }
   }
 
@@ -51,9 +83,9 @@ public record Acquisition(
         && Caller.isTaskRunner();
   }
 
-  /** See {@link LockAcquirer#observe}. */
+  /** See {@link WaitObserver#observe}. */
   CompletableFuture<Lease> observe(
       LockedCall call, CompletableFuture<Lease> request, @Nullable Object parent) {
-    return acquirer.get().observe(call.client(), call.name(), request, parent);
+    return observer.get().map(it -> it.observe(call, request, parent)).orElse(request);
   }
 }

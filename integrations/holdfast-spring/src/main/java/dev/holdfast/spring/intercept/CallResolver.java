@@ -40,16 +40,16 @@ public final class CallResolver {
 
   /** Clients and settings are looked up lazily. */
   CallResolver(
-      ConfigurableListableBeanFactory beans,
-      LockedMethods methods,
-      FencingSupport fencing,
-      Supplier<LockedSettings> settings,
-      Supplier<ReleaseSettings> releaseSettings) {
+      ConfigurableListableBeanFactory beans, LockedMethods methods, FencingSupport fencing) {
     this.beans = beans;
     this.methods = methods;
     this.fencing = fencing;
-    this.settings = settings;
-    this.releaseSettings = releaseSettings;
+    this.settings = lazily(LockedSettings.class, LockedSettings::defaults);
+    this.releaseSettings = lazily(ReleaseSettings.class, ReleaseSettings::defaults);
+  }
+
+  private <T> Supplier<T> lazily(Class<T> type, Supplier<T> defaults) {
+    return SingletonSupplier.of(() -> beans.getBeanProvider(type).getIfAvailable(defaults));
   }
 
   /** Empty if the method has no annotation. */

@@ -103,6 +103,6 @@ public final class CoroutineCall {
 
   /** Invokes the fallback of a function that does not suspend; null if the call is skipped. */
   public @Nullable Object invokeFallback(LockNotAcquiredException busy) throws Throwable {
-    return cycle.onBusy(() -> busy);
+    return cycle.onBusy(busy);
   }
 }

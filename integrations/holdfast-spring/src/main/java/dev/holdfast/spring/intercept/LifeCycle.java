@@ -15,10 +15,10 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -68,23 +68,27 @@ public record LifeCycle(
     if (call.namesToAcquire().isEmpty()) {
       return run(null, null);
     }
+    OpenTransactions.check(call);
+    Lease lease = null;
+    LockNotAcquiredException busy = null;
+    try {
+      lease = acquire().orElse(null);
+    } catch (LockNotAcquiredException failure) {
+      busy = failure;
+    }
     boolean returnsFuture = call.method().result() == ResultKind.STAGE;
-    Lease lease = acquire().orElse(null);
     if (lease == null) {
-      Object busy = onBusy(() -> BusyLocks.notAcquired(call));
-      return busy == null && returnsFuture ? CompletableFuture.completedFuture(null) : busy;
+      Object result = onBusy(busy);
+      return result == null && returnsFuture ? CompletableFuture.completedFuture(null) : result;
     }
     var _ = release.begin(lease);
-    return returnsFuture
-        ? StageCalls.run(() -> run(lease, null), lease, release)
-        : run(lease, release);
+    return returnsFuture ? StageCalls.run(this) : run(lease, release);
   }
 
   /** An interrupt becomes unchecked, unless the method declares it. */
   private Optional<Lease> acquire() throws InterruptedException {
     try {
-      OpenTransactions.check(call);
-      return acquisition.await(call);
+      return acquisition.await(call, call.method().reportsBusyLock());
     } catch (InterruptedException interrupted) {
       if (Arrays.asList(invocation.getMethod().getExceptionTypes())
           .contains(InterruptedException.class)) {
@@ -102,9 +106,10 @@ public record LifeCycle(
   /**
    * Calls the fallback, skips the call, or throws.
    *
-   * @param busy not called for a skipped call, because it may query the store
+   * @param busy null only if the method does not {@linkplain LockedMethod#reportsBusyLock report}
+   *     it
    */
-  @Nullable Object onBusy(Supplier<LockNotAcquiredException> busy) throws Throwable {
+  @Nullable Object onBusy(@Nullable LockNotAcquiredException busy) throws Throwable {
     LockedMethod method = call.method();
     Method fallback = method.declaration().fallback();
     KotlinBridge bridge = method.declaration().bridge();
@@ -115,12 +120,12 @@ public record LifeCycle(
       return returning.getReturnType() == Optional.class ? Optional.empty() : null;
     }
     if (fallback == null) {
-      throw busy.get();
+      throw Objects.requireNonNull(busy);
     }
     @Nullable Object[] args = method.declaration().declaredArguments(invocation.getArguments());
     if (fallback.getParameterCount() > args.length) {
       args = Arrays.copyOf(args, args.length + 1);
-      args[args.length - 1] = busy.get();
+      args[args.length - 1] = busy;
     }
     Object result = AopUtils.invokeJoinpointUsingReflection(invocation.getThis(), fallback, args);
     return bridge == null ? result : bridge.box(result);

@@ -1,18 +1,17 @@
 package dev.holdfast.spring.intercept;
 
-import dev.holdfast.spring.LockedSettings;
-import dev.holdfast.spring.ReleaseSettings;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.FencingSupport;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.shutdown.GuardedCalls;
-import java.util.function.Supplier;
+import java.util.Optional;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.util.function.SingletonSupplier;
 
 /** Starts the {@link LifeCycle} of each call of a {@code @Locked} method. Thread-safe. */
 public final class LockedInterceptor
@@ -26,13 +25,15 @@ public final class LockedInterceptor
       ConfigurableListableBeanFactory beans,
       LockedMethods methods,
       FencingSupport fencing,
-      GuardedCalls calls,
-      Supplier<LockedSettings> settings,
-      Supplier<ReleaseSettings> releaseSettings,
-      Supplier<LockAcquirer> acquirer) {
+      GuardedCalls calls) {
     this.beans = beans;
-    this.resolver = new CallResolver(beans, methods, fencing, settings, releaseSettings);
-    this.acquisition = new Acquisition(calls, new Semaphores(), acquirer);
+    this.resolver = new CallResolver(beans, methods, fencing);
+    var observer = beans.getBeanProvider(WaitObserver.class);
+    this.acquisition =
+        new Acquisition(
+            calls,
+            new Semaphores(),
+            SingletonSupplier.of(() -> Optional.ofNullable(observer.getIfAvailable())));
   }
 
   @Override
@@ -59,7 +60,7 @@ public final class LockedInterceptor
     if (event.getApplicationContext().getAutowireCapableBeanFactory() == beans) {
       acquisition.calls().closing = true;
     }
-    var _ = acquisition.acquirer().get();
+    var _ = acquisition.observer().get();
     resolver.rememberBeans();
   }
 

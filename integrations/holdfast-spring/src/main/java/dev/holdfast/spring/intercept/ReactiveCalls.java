@@ -82,7 +82,7 @@ final class ReactiveCalls {
         .onErrorResume(
             LockNotAcquiredException.class,
             // Once the method has begun, the exception is its own.
-            busy -> release.hasBegun() ? Mono.error(busy) : invoke(() -> cycle.onBusy(() -> busy)));
+            busy -> release.hasBegun() ? Mono.error(busy) : invoke(() -> cycle.onBusy(busy)));
   }
 
   private Mono<Lease> granted(CompletableFuture<Lease> request, ContextView context) {

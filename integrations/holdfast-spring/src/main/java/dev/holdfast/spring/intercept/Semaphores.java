@@ -3,8 +3,10 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.ClientOverloadedException;
 import dev.holdfast.DistributedSemaphore;
 import dev.holdfast.Lease;
+import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.Permits;
 import dev.holdfast.PermitsNotSetException;
+import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.held.LockId;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.store.support.Blocking;
@@ -44,6 +46,13 @@ final class Semaphores {
       Duration remaining = call.waitFor().minusNanos(System.nanoTime() - startNanos);
       return remaining.isNegative() ? Duration.ZERO : remaining;
     }
+
+    LockNotAcquiredException notAcquired() {
+      String message =
+          "No permit of semaphore '%s' became free within %s: at most %d calls run at once"
+              .formatted(call.name(), DurationText.of(call.waitFor()), call.options().permits());
+      return new LockNotAcquiredException(message, call.name(), call.client().store(), null);
+    }
   }
 
   private final KnownTotals totals = new KnownTotals();
@@ -66,23 +75,13 @@ final class Semaphores {
     totalSetter.allowCoreThreadTimeOut(true);
   }
 
-  /** Waits for a permit; returns empty if none became free. */
-  Optional<Lease> tryAcquire(LockedCall call, LockAcquirer observer) throws InterruptedException {
-    CompletableFuture<Lease> outcome = new CompletableFuture<>();
-    var _ = observer.observe(call.client(), call.name(), outcome, null);
-    try {
-      Optional<Lease> lease = tryAcquire(call).map(PermitLease::new);
-      lease.ifPresentOrElse(
-          outcome::complete, () -> outcome.completeExceptionally(BusyLocks.notAcquired(call)));
-      return lease;
-    } catch (InterruptedException | RuntimeException failure) {
-      outcome.completeExceptionally(failure);
-      throw failure;
-    }
+  /** Waits for a permit. Throws a {@link LockNotAcquiredException} if none becomes free. */
+  Lease acquire(LockedCall call) throws InterruptedException {
+    Wait wait = new Wait(call, System.nanoTime());
+    return new PermitLease(tryAcquire(call, wait).orElseThrow(wait::notAcquired));
   }
 
-  private Optional<Permits> tryAcquire(LockedCall call) throws InterruptedException {
-    Wait wait = new Wait(call, System.nanoTime());
+  private Optional<Permits> tryAcquire(LockedCall call, Wait wait) throws InterruptedException {
     if (totals.isSet(call)) {
       try {
         return semaphore(call).tryAcquire(1, call.waitFor());
@@ -167,7 +166,7 @@ final class Semaphores {
   private void retryLater(Wait wait, CompletableFuture<Lease> result) {
     Duration remaining = wait.remaining();
     if (remaining.isZero()) {
-      result.completeExceptionally(BusyLocks.notAcquired(wait.call()));
+      result.completeExceptionally(wait.notAcquired());
     } else if (!result.isDone()) {
       long pause = Collections.min(List.of(remaining, RESIZE_POLL)).toNanos();
       CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS, Runnable::run)

@@ -1,8 +1,6 @@
 package dev.holdfast.spring.intercept;
 
-import dev.holdfast.Lease;
 import dev.holdfast.spring.held.CallRelease;
-import dev.holdfast.spring.support.Work;
 import dev.holdfast.store.support.Blocking;
 import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CancellationException;
@@ -19,10 +17,11 @@ final class StageCalls {
 
   /** Invokes the method, and releases the lease when its work has ended. */
   @SuppressWarnings("FutureReturnValueIgnored") // The method's caller gets the future.
-  static @Nullable Object run(Work method, Lease lease, CallRelease release) throws Throwable {
+  static @Nullable Object run(LifeCycle cycle) throws Throwable {
+    CallRelease release = cycle.release();
     Object result;
     try {
-      result = method.run();
+      result = cycle.run(release.lease(), null);
       awaitPlainFuture(result);
     } catch (Throwable failure) {
       try (AutoCloseable _ = release::release) {
@@ -30,7 +29,7 @@ final class StageCalls {
       }
     }
     if (result instanceof CompletionStage<?> work) {
-      return thenRelease(work, lease, release);
+      return thenRelease(work, release);
     }
     release.release();
     return result;
@@ -55,11 +54,12 @@ final class StageCalls {
    * release begins on the thread that completed the work, which may not be allowed to block.
    */
   private static CompletableFuture<@Nullable Object> thenRelease(
-      CompletionStage<?> work, Lease lease, CallRelease release) {
+      CompletionStage<?> work, CallRelease release) {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     var _ =
         work.whenComplete((value, failure) -> {
-          CompletableFuture<Void> released = release.releaseAsync(lease, failure, Runnable::run);
+          CompletableFuture<Void> released =
+              release.releaseAsync(release.lease(), failure, Runnable::run);
           var _ =
               released.whenComplete((_, problem) -> {
                 if (problem == null && failure == null) {

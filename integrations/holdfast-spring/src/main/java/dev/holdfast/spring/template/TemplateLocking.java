@@ -14,7 +14,6 @@ import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.held.OwnHolds;
 import dev.holdfast.spring.intercept.Acquisition;
-import dev.holdfast.spring.intercept.BusyLocks;
 import dev.holdfast.spring.intercept.CallResolver;
 import dev.holdfast.spring.intercept.LifeCycle;
 import dev.holdfast.spring.partition.LockedWorker;
@@ -77,11 +76,14 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
     CallRelease release = null;
     if (!call.namesToAcquire().isEmpty()) {
       OpenTransactions.checkHold(call);
-      Lease lease = acquisition.await(call).orElse(null);
-      if (lease == null && mayDecline) {
+      Lease lease;
+      try {
+        lease = acquisition.await(call, /* required= */ !mayDecline).orElse(null);
+      } catch (LockNotAcquiredException busy) {
+        throw untimedLockFailure(busy);
+      }
+      if (lease == null) {
         return false;
-      } else if (lease == null) {
-        throw untimedLockFailure(call);
       }
       release = new CallRelease(acquisition.calls(), call).begin(lease);
       lease.onLost(release::end); // A lost lock may never be unlocked.
@@ -107,11 +109,10 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
         : FOREVER;
   }
 
-  private static LockNotAcquiredException untimedLockFailure(LockedCall call) {
-    LockNotAcquiredException busy = BusyLocks.notAcquired(call);
+  private static LockNotAcquiredException untimedLockFailure(LockNotAcquiredException busy) {
     String message =
         busy.getMessage()
-            + ". Inside a transaction, lock() has this timeout, because locks that are kept until"
+            + " Inside a transaction, lock() has this timeout, because locks that are kept until"
             + " the commit can deadlock. Acquire them in one order, or together with getMultiLock."
             + " For a longer wait, use tryLock";
     return new LockNotAcquiredException(

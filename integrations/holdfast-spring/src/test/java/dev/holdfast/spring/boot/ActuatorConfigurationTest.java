@@ -10,7 +10,7 @@ import dev.holdfast.LockListener;
 import dev.holdfast.micrometer.LockMetrics;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
-import dev.holdfast.spring.intercept.LockAcquirer;
+import dev.holdfast.spring.intercept.WaitObserver;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.Observation;
@@ -159,12 +159,12 @@ class ActuatorConfigurationTest {
             .withBean(ObservationRegistry.class, ObservationRegistry::create)
             .withBean(TestContexts.LockedService.class);
     observed.run(context -> {
-      assertThat(context).hasSingleBean(LockAcquirer.class);
+      assertThat(context).hasSingleBean(WaitObserver.class);
       assertThat(context.getBean(TestContexts.LockedService.class).name()).isEqualTo("guarded");
     });
     observed
         .withPropertyValues("holdfast.observations.enabled=false")
-        .run(context -> assertThat(context).doesNotHaveBean(LockAcquirer.class));
+        .run(context -> assertThat(context).doesNotHaveBean(WaitObserver.class));
   }
 
   static class ReactiveService {

@@ -14,6 +14,7 @@ import java.time.Duration;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Test;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 
@@ -44,7 +45,9 @@ class ZeroWaitTest {
     private static <T> T decorate(Class<T> type, T target) {
       MethodInterceptor forward =
           call -> {
-            Object result = call.getMethod().invoke(target, call.getArguments());
+            Object result =
+                AopUtils.invokeJoinpointUsingReflection(
+                    target, call.getMethod(), call.getArguments());
             return result instanceof DistributedLock lock
                 ? decorate(DistributedLock.class, lock)
                 : result;
@@ -61,7 +64,7 @@ class ZeroWaitTest {
         Lease _ =
             context.getBean(LockClient.class).lock("taken").note("report").acquire(Duration.ZERO)) {
       assertThatThrownBy(context.getBean(LockedService.class)::run)
-          .hasMessageContainingAll("is held by", "report");
+          .hasMessageContainingAll("held by", "report");
     }
   }
 

@@ -165,6 +165,7 @@ class CallKindsTest extends LockFixture {
   @EnumSource
   void storeFailure_isNeitherAGrantNorABusyLock(Kind kind) {
     var failure = new StoreUnavailableException("no answer", "a", store, null);
+    interceptions.failNext("acquire", failure);
     interceptions.failNext("tryAcquire", failure);
     interceptions.onNext("acquireAsync", call -> CompletableFuture.failedFuture(failure));
 

@@ -16,7 +16,7 @@ import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Locks;
-import dev.holdfast.spring.intercept.LockAcquirer;
+import dev.holdfast.spring.intercept.WaitObserver;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -50,11 +50,11 @@ class HoldfastTemplateTest extends CallsFixture {
   private List<String> recordWaits() {
     List<String> waits = new ArrayList<>();
     context.registerBean(
-        LockAcquirer.class,
+        WaitObserver.class,
         () ->
-            (client, lock, wait) -> {
-              waits.add(lock.name() + " " + wait);
-              return lock.tryAcquire(wait);
+            (call, outcome, parent) -> {
+              waits.add(call.name() + " " + call.waitFor());
+              return outcome;
             });
     return waits;
   }

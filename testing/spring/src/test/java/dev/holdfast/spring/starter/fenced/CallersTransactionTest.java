@@ -3,14 +3,16 @@ package dev.holdfast.spring.starter.fenced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.Store;
-import dev.holdfast.spring.intercept.LockAcquirer;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
-import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,23 +83,24 @@ class CallersTransactionTest {
     int locks = 500;
     AtomicInteger checks = new AtomicInteger();
     MethodInterceptor count =
-        call -> {
-          if (call.getMethod().getName().equals("requireRemaining")) {
-            checks.incrementAndGet();
+        new MethodInterceptor() {
+          @Override
+          public Object invoke(MethodInvocation call) throws Throwable {
+            if (call.getMethod().getName().equals("requireRemaining")) {
+              checks.incrementAndGet();
+            }
+            Class<?> type = call.getMethod().getReturnType();
+            Object result = call.proceed();
+            return type == DistributedLock.class || type == Lease.class
+                ? decorate(type, result, this)
+                : result;
           }
-          return call.proceed();
         };
-    LockAcquirer counting =
-        (client, lock, wait) -> {
-          ProxyFactory lease = new ProxyFactory(Lease.class, count);
-          lease.setTarget(lock.acquire(wait));
-          return Optional.of((Lease) lease.getProxy());
-        };
-    try (Bank bank =
-        new Bank.Setup(Database.H2.create(), Access.JDBC)
-            .with("holdfast.observations.enabled=false")
-            .beans(counting)
-            .start()) {
+    try (LockClient client = LockClient.connect("memory://" + UUID.randomUUID());
+        Bank bank =
+            new Bank.Setup(Database.H2.create(), Access.JDBC)
+                .beans(decorate(LockClient.class, client, count))
+                .start()) {
       JoiningCalls calls = bank.context.getBean(JoiningCalls.class);
       String id = bank.openAccount();
 
@@ -111,6 +114,12 @@ class CallersTransactionTest {
       assertThat(bank.committedBalance(id)).isEqualTo(locks);
       assertThat(checks).hasValueBetween(locks, 40 * locks);
     }
+  }
+
+  private static Object decorate(Class<?> type, Object target, MethodInterceptor advice) {
+    ProxyFactory factory = new ProxyFactory(type, advice);
+    factory.setTarget(target);
+    return factory.getProxy();
   }
 
   @Nested
