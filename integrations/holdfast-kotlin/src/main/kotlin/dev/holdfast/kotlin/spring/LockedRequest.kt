@@ -11,8 +11,6 @@ import dev.holdfast.kotlin.Resource
 import dev.holdfast.kotlin.Section
 import dev.holdfast.spring.intercept.CoroutineCall
 import dev.holdfast.spring.report.Warning
-import kotlinx.coroutines.Dispatchers
-import kotlinx.coroutines.asExecutor
 import java.time.Duration
 import java.util.concurrent.CompletableFuture
 
@@ -57,8 +55,7 @@ internal class LockedRequest(private val call: CoroutineCall, private val observ
 
             override fun begin() = narrowed.begin()
 
-            override fun release(began: Boolean): CompletableFuture<*> =
-                narrowed.release(handle, Dispatchers.IO.asExecutor())
+            override fun release(began: Boolean): CompletableFuture<*> = narrowed.release(handle)
         }
     }
 }

@@ -90,9 +90,11 @@ final class DefaultSource {
       throw new SQLTimeoutException("Too many calls are waiting for a connection to the primary");
     }
     CompletableFuture<Connection> result = new CompletableFuture<>();
-    Thread thread = new Thread(null, () -> deliver(result), "holdfast-fencing-borrow", 0, false);
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform()
+        .name("holdfast-fencing-borrow")
+        .daemon()
+        .inheritInheritableThreadLocals(false)
+        .start(() -> deliver(result));
     try {
       return Blocking.get(result, wait.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException | InterruptedException failure) {

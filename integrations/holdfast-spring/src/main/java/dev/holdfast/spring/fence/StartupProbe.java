@@ -12,11 +12,10 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -46,36 +45,31 @@ record StartupProbe(
   private static final Logger LOGGER = System.getLogger(StartupProbe.class.getName());
 
   /** How long startup waits for databases that it does not need. */
-  private static final int WAIT_SECONDS = 3;
+  private static final Duration WAIT = Duration.ofSeconds(3);
 
   /** ShardingSphere loads its metadata for the first connection, and may have to fail startup. */
-  private static final int SHARDING_WAIT_SECONDS = 60;
+  private static final Duration SHARDING_WAIT = Duration.ofSeconds(60);
 
   /** Probes each data source on a daemon thread, which its pool's timeout ends at the latest. */
   void runInBackground(List<DataSource> sources) {
-    CountDownLatch done = new CountDownLatch(sources.size());
-    for (DataSource source : sources) {
-      Runnable probe =
-          () -> {
-            try {
-              run(source, false);
-            } catch (SQLException | RuntimeException unavailable) {
-              LOGGER.log(Level.DEBUG, "Cannot probe a data source", unavailable);
-            } finally {
-              done.countDown();
-            }
-          };
-      Thread thread = new Thread(probe, "holdfast-fencing-probe");
-      thread.setDaemon(true);
-      thread.start();
-    }
+    var threads = Thread.ofPlatform().name("holdfast-fencing-probe").daemon();
+    List<Thread> probes = sources.stream().map(it -> threads.start(() -> runQuietly(it))).toList();
+    Duration wait = ParsingWrappers.hasShardingSphere() ? SHARDING_WAIT : WAIT;
+    long startNanos = System.nanoTime();
     try {
-      boolean _ =
-          done.await(
-              ParsingWrappers.hasShardingSphere() ? SHARDING_WAIT_SECONDS : WAIT_SECONDS,
-              TimeUnit.SECONDS);
+      for (Thread probe : probes) {
+        var _ = probe.join(wait.minusNanos(System.nanoTime() - startNanos));
+      }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private void runQuietly(DataSource source) {
+    try {
+      run(source, false);
+    } catch (SQLException | RuntimeException unavailable) {
+      LOGGER.log(Level.DEBUG, "Cannot probe a data source", unavailable);
     }
   }
 

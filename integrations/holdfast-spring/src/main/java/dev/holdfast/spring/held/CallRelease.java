@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,15 +123,10 @@ public final class CallRelease {
     }
   }
 
-  /**
-   * Like {@link #release}, without blocking.
-   *
-   * @param blocking used only if the method never began
-   */
-  public CompletableFuture<Void> releaseAsync(
-      Lease lease, @Nullable Throwable failure, Executor blocking) {
+  /** Like {@link #release}, without blocking. */
+  public CompletableFuture<Void> releaseAsync(Lease lease, @Nullable Throwable failure) {
     if (!hasBegun() && call.method().hasMinimumHold()) {
-      return CompletableFuture.runAsync(() -> cancelMinimumHold(lease), blocking);
+      return CompletableFuture.runAsync(() -> cancelMinimumHold(lease), Thread::startVirtualThread);
     }
     return CompletableFuture.completedFuture(lease)
         .thenCompose(Lease::closeAsync)

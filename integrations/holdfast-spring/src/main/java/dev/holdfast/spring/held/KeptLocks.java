@@ -146,7 +146,7 @@ final class KeptLocks {
   void abort() {
     for (HeldLock lock : locks) {
       if (lock.release != null) {
-        var _ = lock.release.releaseAsync(lock.release.lease(), null, Runnable::run);
+        var _ = lock.release.releaseAsync(lock.release.lease(), null);
       }
     }
   }

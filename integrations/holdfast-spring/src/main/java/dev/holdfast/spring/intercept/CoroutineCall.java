@@ -7,7 +7,6 @@ import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
@@ -77,14 +76,9 @@ public final class CoroutineCall {
         ((ProxyMethodInvocation) cycle.invocation()).invocableClone(filled));
   }
 
-  /**
-   * Releases the lease.
-   *
-   * @param blocking runs the release if it has to block. That is the case if the function never
-   *     started, so that the lock's minimum hold time must be cancelled
-   */
-  public CompletableFuture<Void> release(Lease lease, Executor blocking) {
-    return cycle.release().releaseAsync(lease, null, blocking);
+  /** Releases the lease, without its minimum hold time if the function has not begun. */
+  public CompletableFuture<Void> release(Lease lease) {
+    return cycle.release().releaseAsync(lease, null);
   }
 
   /** Whether a busy lock leads to the fallback or skips the call. */

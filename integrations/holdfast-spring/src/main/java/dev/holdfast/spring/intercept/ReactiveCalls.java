@@ -12,14 +12,12 @@ import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Work;
 import dev.holdfast.store.support.Futures;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 import reactor.util.context.ContextView;
 
 /**
@@ -116,12 +114,10 @@ final class ReactiveCalls {
     if (runOrEndCalled.compareAndSet(false, true)) {
       methodReturned.complete(null);
     }
-    Executor blocking = task -> Schedulers.boundedElastic().schedule(task);
+
     return Mono.fromFuture(methodReturned, true)
         .then(Mono.fromFuture(() -> work.end(completed), true))
-        .then(
-            Mono.fromFuture(
-                () -> release.releaseAsync(Futures.resultOf(request), null, blocking), true));
+        .then(Mono.fromFuture(() -> release.releaseAsync(Futures.resultOf(request), null), true));
   }
 
   /** Calls the method or its fallback. */

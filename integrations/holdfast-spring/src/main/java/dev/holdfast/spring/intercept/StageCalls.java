@@ -58,8 +58,7 @@ final class StageCalls {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     var _ =
         work.whenComplete((value, failure) -> {
-          CompletableFuture<Void> released =
-              release.releaseAsync(release.lease(), failure, Runnable::run);
+          CompletableFuture<Void> released = release.releaseAsync(release.lease(), failure);
           var _ =
               released.whenComplete((_, problem) -> {
                 if (problem == null && failure == null) {
