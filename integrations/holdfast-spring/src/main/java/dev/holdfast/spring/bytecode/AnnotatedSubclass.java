@@ -8,7 +8,9 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.attribute.RuntimeVisibleAnnotationsAttribute;
 import java.lang.reflect.InvocationHandler;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.cglib.core.DefaultGeneratorStrategy;
 import org.springframework.cglib.proxy.Enhancer;
 import org.springframework.cglib.proxy.Factory;
@@ -23,12 +25,22 @@ public final class AnnotatedSubclass extends Enhancer {
 
   private final Class<?> type;
 
-  public AnnotatedSubclass(Class<?> type) {
+  private AnnotatedSubclass(Class<?> type) {
     this.type = type;
   }
 
-  /** Creates the proxy without calling a constructor. */
-  public Object instantiate(ClassLoader loader, Class<?>[] interfaces, InvocationHandler handler) {
+  /** Creates the proxy without calling a constructor; empty if the class cannot be extended. */
+  public static Optional<Object> create(
+      Class<?> type, ClassLoader loader, Class<?>[] interfaces, InvocationHandler handler) {
+    try {
+      return Optional.of(new AnnotatedSubclass(type).instantiate(loader, interfaces, handler));
+    } catch (RuntimeException | LinkageError notExtensible) {
+      // It may be final, sealed or inaccessible. Objenesis needs jdk.unsupported.
+      return Optional.empty();
+    }
+  }
+
+  private Object instantiate(ClassLoader loader, Class<?>[] interfaces, InvocationHandler handler) {
     setClassLoader(loader);
     setSuperclass(type);
     setInterfaces(Stream.of(interfaces).filter(it -> it != Factory.class).toArray(Class<?>[]::new));
@@ -36,7 +48,9 @@ public final class AnnotatedSubclass extends Enhancer {
     setStrategy(generator -> annotate(DefaultGeneratorStrategy.INSTANCE.generate(generator)));
     Class<?> generated = createClass();
     Factory instance = (Factory) new SpringObjenesis().newInstance(generated);
-    MethodInterceptor callback = (self, method, args, _) -> handler.invoke(self, method, args);
+    MethodInterceptor callback =
+        (self, method, args, _) ->
+            AopUtils.isFinalizeMethod(method) ? null : handler.invoke(self, method, args);
     instance.setCallback(0, callback);
     return instance;
   }

@@ -2,12 +2,12 @@ package dev.holdfast.spring.cycle;
 
 import dev.holdfast.spring.bytecode.AnnotatedSubclass;
 import dev.holdfast.spring.declaration.LockedMethods;
+import dev.holdfast.spring.support.ClassProxies;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
-import java.util.stream.Stream;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
@@ -36,25 +36,18 @@ final class CallbackProxy implements InvocationHandler {
     ClassLoader loader = proxy.getClass().getClassLoader();
     Class<?>[] interfaces = proxy.getClass().getInterfaces();
     boolean byClass = !AopUtils.isJdkDynamicProxy(proxy);
-    try {
-      if (byClass
-          || Stream.of(type.getMethods())
-              .filter(it -> it.getDeclaringClass() != Object.class)
-              .noneMatch(it -> Modifier.isFinal(it.getModifiers()))) {
-        return new AnnotatedSubclass(type).instantiate(loader, interfaces, this);
-      }
-    } catch (RuntimeException | LinkageError notExtensible) {
-      // The class may be final, sealed or inaccessible, and Objenesis needs jdk.unsupported.
-    }
-    return byClass ? proxy : Proxy.newProxyInstance(loader, interfaces, this);
+    Optional<Object> subclass =
+        byClass || !ClassProxies.hasFinalMethod(type)
+            ? AnnotatedSubclass.create(type, loader, interfaces, this)
+            : Optional.empty();
+    return subclass.orElseGet(
+        () -> byClass ? proxy : Proxy.newProxyInstance(loader, interfaces, this));
   }
 
   @Override
   @SuppressWarnings("ReferenceEquality") // A proxy may equal its target.
   public @Nullable Object invoke(Object self, Method method, Object[] arguments) throws Throwable {
-    if (AopUtils.isFinalizeMethod(method)) {
-      return null;
-    }
+
     if (AopUtils.isEqualsMethod(method)) {
       return self == arguments[0];
     }

@@ -1,15 +1,14 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.guard.fence.proxy.FencedConnection;
+import dev.holdfast.spring.support.ClassProxies;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.scope.ScopedObject;
-import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
@@ -74,11 +73,9 @@ final class DataSourceProxy implements MethodInterceptor {
   }
 
   private static DataSource create(DataSource target, boolean replacesBean) {
-    ProxyFactory factory = new ProxyFactory(target);
-    factory.setProxyTargetClass(ClassProxies.canSubclass(target));
-    factory.addInterface(FencedDataSource.class);
-    factory.addAdvice(new DataSourceProxy(target, replacesBean));
-    return (DataSource) factory.getProxy(ClassProxies.loaderFor(target));
+    return (DataSource)
+        ClassProxies.create(
+            target, FencedDataSource.class, new DataSourceProxy(target, replacesBean));
   }
 
   @Override
@@ -95,9 +92,6 @@ final class DataSourceProxy implements MethodInterceptor {
           return replacesBean
               || (!isRoutingDataSource(target) && target.isWrapperFor(FencedDataSource.class));
         }
-      }
-      case "getWrappedObject" -> {
-        return target instanceof InfrastructureProxy proxy ? proxy.getWrappedObject() : target;
       }
       default -> {}
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.spring.support.ClassProxies;
 import dev.holdfast.spring.support.Switches;
 import java.util.List;
 import javax.sql.DataSource;

@@ -3,6 +3,7 @@ package dev.holdfast.spring.fence;
 import dev.holdfast.guard.fence.call.Framework;
 import dev.holdfast.guard.fence.call.ThreadCalls;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
+import dev.holdfast.spring.support.ClassProxies;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.lang.reflect.Modifier;
 import java.sql.Connection;

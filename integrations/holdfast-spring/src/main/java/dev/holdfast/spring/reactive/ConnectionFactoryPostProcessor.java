@@ -1,20 +1,16 @@
 package dev.holdfast.spring.reactive;
 
-import dev.holdfast.spring.fence.ClassProxies;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.ClassProxies;
 import io.r2dbc.spi.ConnectionFactory;
 import java.time.Duration;
 import java.util.function.Supplier;
-import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
-import org.springframework.aop.RawTargetAccess;
-import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.scope.ScopedObject;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.core.InfrastructureProxy;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
 
@@ -26,17 +22,6 @@ import reactor.core.publisher.Operators;
  */
 public record ConnectionFactoryPostProcessor(Supplier<Duration> timeout)
     implements BeanPostProcessor {
-
-  /** Makes transactions treat the proxy and the original as one resource. */
-  public interface FactoryProxy extends InfrastructureProxy, RawTargetAccess {
-
-    /**
-     * Redeclared so that it belongs to a {@link RawTargetAccess} interface. Otherwise Spring AOP
-     * would replace the returned factory with the proxy.
-     */
-    @Override
-    Object getWrappedObject();
-  }
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
@@ -52,21 +37,13 @@ public record ConnectionFactoryPostProcessor(Supplier<Duration> timeout)
           Warning.UNPROXIED_CONNECTION_FACTORY, name, bean.getClass().getName());
       return bean;
     }
-    ProxyFactory factory = new ProxyFactory(bean);
-    factory.setProxyTargetClass(ClassProxies.canSubclass(bean));
-    factory.addInterface(FactoryProxy.class);
-    factory.addAdvice((MethodInterceptor) invocation -> invoke(invocation, bean, limit));
-    return factory.getProxy(ClassProxies.loaderFor(bean));
+    return ClassProxies.create(bean, ClassProxies.Transparent.class, call -> invoke(call, limit));
   }
 
-  private static @Nullable Object invoke(MethodInvocation invocation, Object bean, Duration limit)
+  private static @Nullable Object invoke(MethodInvocation invocation, Duration limit)
       throws Throwable {
-    String method = invocation.getMethod().getName();
-    if (method.equals("getWrappedObject")) {
-      return bean instanceof InfrastructureProxy proxy ? proxy.getWrappedObject() : bean;
-    }
     Object result = invocation.proceed();
-    return method.equals("create")
+    return invocation.getMethod().getName().equals("create")
             && result instanceof Publisher<?> connections
             && invocation.getMethod().getReturnType().isAssignableFrom(Mono.class)
         ? trackUnderLock(Mono.fromDirect(connections), limit)

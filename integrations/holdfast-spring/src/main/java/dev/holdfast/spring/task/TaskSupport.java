@@ -7,9 +7,9 @@ import static org.springframework.aop.support.AopUtils.invokeJoinpointUsingRefle
 import dev.holdfast.spring.bytecode.AnnotatedSubclass;
 import dev.holdfast.spring.held.Task;
 import dev.holdfast.spring.jpa.MyBatisExceptions;
+import dev.holdfast.spring.support.ClassProxies;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -19,7 +19,6 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
-import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.support.MergedBeanDefinitionPostProcessor;
@@ -67,18 +66,9 @@ public final class TaskSupport implements DeferredImportSelector {
   /** A proxy that survives casts to the target's class; or the target, if there can be none. */
   private static Object subclass(Object target, InvocationHandler handler, Class<?>... interfaces) {
     Class<?> type = target.getClass();
-    InvocationHandler calls =
-        (self, it, values) ->
-            AopUtils.isFinalizeMethod(it) ? null : handler.invoke(self, it, values);
-    try {
-      return Stream.of(type.getMethods())
-              .filter(it -> it.getDeclaringClass() != Object.class)
-              .anyMatch(it -> Modifier.isFinal(it.getModifiers()))
-          ? target
-          : new AnnotatedSubclass(type).instantiate(type.getClassLoader(), interfaces, calls);
-    } catch (RuntimeException | LinkageError notExtensible) {
-      return target; // The class is final or inaccessible, or this is a native image.
-    }
+    return ClassProxies.hasFinalMethod(type)
+        ? target
+        : AnnotatedSubclass.create(type, type.getClassLoader(), interfaces, handler).orElse(target);
   }
 
   /** Spring creates a processor with these interfaces before ordinary ones, and runs it after. */
