@@ -7,23 +7,21 @@ import java.lang.reflect.Method;
 import java.util.function.IntSupplier;
 import org.aopalliance.aop.Advice;
 import org.springframework.aop.Advisor;
-import org.springframework.aop.Pointcut;
+import org.springframework.aop.ClassFilter;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
-import org.springframework.aop.support.AbstractPointcutAdvisor;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
-import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.core.annotation.AnnotationUtils;
 
 /** Applies the interceptor to annotated methods, outside the transaction advice. */
-public final class LockedAdvisor extends AbstractPointcutAdvisor {
+public final class LockedAdvisor extends StaticMethodMatcherPointcutAdvisor {
 
   private static final long serialVersionUID = 1L;
 
   private final transient LockedInterceptor interceptor;
   private final transient IntSupplier order;
-  private final transient Pointcut pointcut = new LockedPointcut();
 
   public LockedAdvisor(LockedInterceptor interceptor, IntSupplier order) {
     this.interceptor = interceptor;
@@ -31,8 +29,8 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
   }
 
   @Override
-  public Pointcut getPointcut() {
-    return pointcut;
+  public ClassFilter getClassFilter() {
+    return type -> AnnotationUtils.isCandidateClass(type, Locked.class);
   }
 
   @Override
@@ -51,7 +49,7 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
    */
   public void exposeInvocation(Advised proxy) {
     var advice = ExposeInvocationInterceptor.INSTANCE;
-    Advisor again = new DefaultPointcutAdvisor(pointcut, advice);
+    Advisor again = new DefaultPointcutAdvisor(this, advice);
     if (!proxy.isFrozen() && proxy.indexOf(advice) >= 0 && proxy.indexOf(again) < 0) {
       proxy.addAdvisor(proxy.indexOf(this) + 1, again);
     }
@@ -61,19 +59,12 @@ public final class LockedAdvisor extends AbstractPointcutAdvisor {
    * Matches methods that have the annotation, without parsing it. The pointcut also runs during AOT
    * processing, when the annotation's placeholders and bean references may not be resolvable.
    */
-  private static final class LockedPointcut extends StaticMethodMatcherPointcut {
-
-    LockedPointcut() {
-      setClassFilter(type -> AnnotationUtils.isCandidateClass(type, Locked.class));
-    }
-
-    @Override
-    public boolean matches(Method method, Class<?> targetClass) {
-      Method specific = AopUtils.getMostSpecificMethod(method, targetClass);
-      boolean locked = LockedMethods.annotation(specific, targetClass) != null;
-      // For beans whose definitions do not reveal their class.
-      PersistenceContexts.observeIf(() -> locked);
-      return locked;
-    }
+  @Override
+  public boolean matches(Method method, Class<?> targetClass) {
+    Method specific = AopUtils.getMostSpecificMethod(method, targetClass);
+    boolean locked = LockedMethods.annotation(specific, targetClass) != null;
+    // For beans whose definitions do not reveal their class.
+    PersistenceContexts.observeIf(() -> locked);
+    return locked;
   }
 }

@@ -19,20 +19,9 @@ import reactor.util.context.ContextView;
  */
 public final class LockedWork {
 
-  /** A connection that the work has opened and not yet closed. */
-  interface OpenConnection {
-
-    /**
-     * Completes, never exceptionally, when no cancelled statement is still running.
-     *
-     * @param completed whether the work ended normally
-     */
-    CompletableFuture<?> drain(boolean completed);
-  }
-
   private final @Nullable LockedWork enclosing;
   private final @Nullable RequestCancellation request;
-  private final Set<OpenConnection> connections = ConcurrentHashMap.newKeySet(1);
+  private final Set<TrackedConnection> connections = ConcurrentHashMap.newKeySet(1);
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
   /**
@@ -82,13 +71,13 @@ public final class LockedWork {
    * Registers the connection with this work and all enclosing ones. They are cancelled together, so
    * the release of an enclosing lock must wait for the connection too.
    */
-  void add(OpenConnection connection) {
+  void add(TrackedConnection connection) {
     for (LockedWork work = this; work != null; work = work.enclosing) {
       work.connections.add(connection);
     }
   }
 
-  void remove(OpenConnection connection) {
+  void remove(TrackedConnection connection) {
     for (LockedWork work = this; work != null; work = work.enclosing) {
       work.connections.remove(connection);
     }

@@ -33,7 +33,7 @@ import reactor.core.publisher.Operators;
  * executes its statements in order, so the reply to a later validation query proves that the
  * cancelled one has ended. That query is sent only after a cancellation. Thread-safe.
  */
-final class TrackedConnection implements LockedWork.OpenConnection {
+final class TrackedConnection {
 
   /** How long {@link #drain} waits for a close before it sends the validation query instead. */
   private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
@@ -104,8 +104,12 @@ final class TrackedConnection implements LockedWork.OpenConnection {
         .thenRun(this::markDrained);
   }
 
-  @Override
-  public CompletableFuture<?> drain(boolean completed) {
+  /**
+   * Completes, never exceptionally, when no cancelled statement is still running.
+   *
+   * @param completed whether the work ended normally
+   */
+  CompletableFuture<?> drain(boolean completed) {
     if (completed && !anyCancelled) {
       return CompletableFuture.completedFuture(null);
     }

@@ -85,6 +85,8 @@ final class Exemptions {
           "It observes a client on the caller's thread, which no public listener can.",
           "dev.holdfast.spring.boot.sql.LockTables",
           "It reads the session table before a move.",
+          "dev.holdfast.spring.boot.sql.Presence",
+          "It queries the SQL store's connections before a move.",
           "dev.holdfast.spring.boot.sql.SqlStore",
           "It gives the SQL store's provider an advice that names a Spring property.",
           "dev.holdfast.spring.boot.sql.DriverOpener",

@@ -143,9 +143,7 @@ final class LockTables {
     } catch (SQLException | RuntimeException outdated) {
       // Not logged, because a driver's message may contain the URL.
     }
-    if (earlier != null) {
-      close(earlier);
-    }
+    close(earlier);
     boolean sameSchema = known.place.schema.equals(found.place.schema);
     if (!vacant && !sameSchema) {
       throw notYet(change + ", where it cannot check whether other instances hold locks");
@@ -177,9 +175,7 @@ final class LockTables {
     } catch (SQLException | RuntimeException failure) {
       LOGGER.log(Level.DEBUG, "Cannot end the session in the earlier lock tables");
     } finally {
-      if (earlier != null) {
-        close(earlier);
-      }
+      close(earlier);
     }
   }
 
@@ -285,7 +281,9 @@ final class LockTables {
               + " WHERE c.oid = to_regclass('%s_resource')), current_schema())".formatted(prefix);
     }
     String sql = innoDb ? schema : "concat(current_database(), '.', " + schema + ")";
-    return Objects.toString(Presence.firstColumn(connection, "SELECT " + sql).getFirst(), "");
+    return new Sql(connection)
+        .query("SELECT " + sql, row -> Objects.toString(row.getString(1), ""))
+        .getFirst();
   }
 
   private static String hosts(Connection connection) throws SQLException {
@@ -302,9 +300,11 @@ final class LockTables {
   }
 
   /** Aborts first, because another thread may be using the connection. */
-  private static void close(Connection connection) {
+  private static void close(@Nullable Connection connection) {
     try (connection) {
-      connection.abort(Runnable::run);
+      if (connection != null) {
+        connection.abort(Runnable::run);
+      }
     } catch (SQLException | RuntimeException failure) {
       LOGGER.log(Level.DEBUG, "Cannot close a connection to the lock tables");
     }

@@ -1,13 +1,11 @@
 package dev.holdfast.spring.boot.sql;
 
+import dev.holdfast.jdbc.table.Sql;
 import dev.holdfast.sql.SqlDialect;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
@@ -46,7 +44,7 @@ final class Presence {
                   .formatted(forEachSlot("WHEN GET_LOCK(%s, 0) THEN 1", " ", schema))
               : "SELECT pg_backend_pid(), pg_try_advisory_lock_shared(%s, %s) WHERE pg_backend_pid() = %s"
                   .formatted(NAMESPACE, key(schema), announcedPid(connection));
-      firstColumn(connection, query).forEach(this::remember);
+      new Sql(connection).query(query, row -> row.getString(1)).forEach(this::remember);
     } catch (SQLException refused) {
       System.getLogger(Presence.class.getName())
           .log(Level.DEBUG, "Cannot take an advisory lock: SQLState {0}", refused.getSQLState());
@@ -73,7 +71,7 @@ final class Presence {
                 .formatted(forEachSlot("SELECT IS_USED_LOCK(%s) AS id", " UNION ", schema))
             : "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND classid = %s AND objid = %s"
                 .formatted(NAMESPACE, key(schema));
-    List<String> holders = firstColumn(connection, query);
+    List<String> holders = new Sql(connection).query(query, row -> row.getString(1));
     synchronized (this) {
       return !own.containsAll(holders);
     }
@@ -94,16 +92,5 @@ final class Presence {
 
   private int key(String schema) {
     return (schema + "." + tablePrefix).toLowerCase(Locale.ROOT).hashCode() & Integer.MAX_VALUE;
-  }
-
-  static List<String> firstColumn(Connection connection, String query) throws SQLException {
-    List<String> values = new ArrayList<>();
-    try (Statement statement = connection.createStatement();
-        ResultSet rows = statement.executeQuery(query)) {
-      while (rows.next()) {
-        values.add(rows.getString(1));
-      }
-    }
-    return values;
   }
 }
