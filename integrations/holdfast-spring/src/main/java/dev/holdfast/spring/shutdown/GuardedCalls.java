@@ -111,7 +111,7 @@ public final class GuardedCalls implements SmartLifecycle {
       if (nanos <= 0 && !inFlight.isEmpty()) {
         LOGGER.log(
             Level.WARNING,
-            "The application is shutting down with @Locked calls still running ({0})"
+            "The application is shutting down with locked calls or holds still running ({0})"
                 + " after {1}; their locks are left to expire unless they finish before the"
                 + " client shuts down",
             inFlight.size(),
