@@ -2,7 +2,6 @@ package dev.holdfast.spring;
 
 import dev.holdfast.spring.advice.AdvicePostProcessor;
 import dev.holdfast.spring.cycle.EarlyProxyPostProcessor;
-import dev.holdfast.spring.cycle.LateObjectChecks;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.DataSourcePostProcessor;
 import dev.holdfast.spring.fence.FencingSupport;
@@ -117,12 +116,6 @@ class LockedConfiguration {
   static EarlyProxyPostProcessor holdfastEarlyProxyPostProcessor(
       ConfigurableApplicationContext context) {
     return new EarlyProxyPostProcessor(context);
-  }
-
-  @Bean
-  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static LateObjectChecks holdfastLateObjectChecks(ConfigurableListableBeanFactory factory) {
-    return new LateObjectChecks(factory);
   }
 
   @Bean

@@ -2,24 +2,27 @@ package dev.holdfast.spring.advice;
 
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.intercept.LockedAdvisor;
+import dev.holdfast.spring.startup.LateObjectChecks;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
 import org.springframework.core.Ordered;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Has the advice of each locked proxy ordered and checked, on the threads that create beans. */
+/** Has each locked proxy checked, and its advice ordered, on the threads that create beans. */
 public final class AdvicePostProcessor
     implements SmartInstantiationAwareBeanPostProcessor, SmartInitializingSingleton, Ordered {
 
-  private final BeanFactory beans;
+  private final ConfigurableListableBeanFactory beans;
 
   /** Checks need other beans, which must not be created early. */
   private final Queue<AdviceChecks> pending = new ConcurrentLinkedQueue<>();
@@ -27,16 +30,22 @@ public final class AdvicePostProcessor
   /** Spares further instances of a prototype their checks. */
   private final Set<Class<?>> passed = ConcurrentHashMap.newKeySet();
 
-  private volatile boolean started;
+  /** Null until all singletons exist. */
+  private volatile @Nullable LateObjectChecks late;
 
-  public AdvicePostProcessor(BeanFactory beans) {
+  public AdvicePostProcessor(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
   }
 
   @Override
   public void afterSingletonsInstantiated() {
-    started = true;
-    for (AdviceChecks next = pending.poll(); next != null; next = pending.poll()) {
+    late = new LateObjectChecks(beans);
+    checkPending();
+  }
+
+  private void checkPending() {
+    for (AdviceChecks next; late != null && (next = pending.poll()) != null; ) {
+      late.checkOnce(next.proxy());
       next.run();
     }
   }
@@ -75,14 +84,21 @@ public final class AdvicePostProcessor
         var methods = SingletonSupplier.of(() -> beans.getBean(LockedMethods.class));
         AdviceChecks checks = new AdviceChecks(proxy, lock, beans, methods);
         Attempts.observe(proxy, lock, checks);
-        if (!started) {
+        if (late == null) {
           pending.add(checks);
+          checkPending(); // Startup may have ended meanwhile.
         } else if (!passed.contains(checks.type())) {
+          late.checkOnce(proxy);
           checks.run();
           passed.add(checks.type());
         }
       }
     }
     return bean;
+  }
+
+  private void check(AdviceChecks checks) {
+    Objects.requireNonNull(late).checkOnce(checks.proxy());
+    checks.run();
   }
 }

@@ -1,7 +1,4 @@
-/**
- * Handles objects that Spring creates in an unusual way: beans in circular references, and objects
- * whose class no bean definition shows. Not public API.
- */
+/** Locks the callbacks of beans in circular references. Not public API. */
 @NullMarked
 package dev.holdfast.spring.cycle;
 

@@ -3,12 +3,15 @@ package dev.holdfast.spring.startup;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.declaration.LockedMethods;
 import java.lang.reflect.Method;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Searches the application's beans for locked methods, without creating a bean. */
@@ -57,6 +60,18 @@ public final class LockedBeans {
       }
     }
     return false;
+  }
+
+  /** The class of each bean whose definition shows it, by name. */
+  static Map<String, Class<?>> classes(ConfigurableListableBeanFactory beans) {
+    Map<String, Class<?>> classes = new LinkedHashMap<>();
+    for (String name : beans.getBeanDefinitionNames()) {
+      Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
+      if (type != null) {
+        classes.put(name, ClassUtils.getUserClass(type));
+      }
+    }
+    return classes;
   }
 
   private static @Nullable Class<?> knownType(ConfigurableListableBeanFactory beans, String name) {

@@ -1,28 +1,19 @@
-package dev.holdfast.spring.cycle;
+package dev.holdfast.spring.startup;
 
 import dev.holdfast.spring.bytecode.SelfCalls;
 import dev.holdfast.spring.declaration.LockedMethods;
-import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
-import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.core.Ordered;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -34,60 +25,19 @@ import org.springframework.util.ClassUtils;
  *
  * <p>Runs on the threads that create objects.
  */
-public final class LateObjectChecks
-    implements BeanPostProcessor, SmartInitializingSingleton, Ordered {
+public final class LateObjectChecks {
 
-  private final ConfigurableListableBeanFactory beans;
   private final Reporter reporter;
   private final Set<Class<?>> checked = ConcurrentHashMap.newKeySet();
 
-  /** One proxy per class. They wait until it is known which classes startup checks. */
-  private final Map<Class<?>, Object> pending = new ConcurrentHashMap<>();
-
-  private volatile boolean started;
-
+  /** Call this once all singletons exist, when it is known which classes startup checks. */
   public LateObjectChecks(ConfigurableListableBeanFactory beans) {
-    this.beans = beans;
-    this.reporter = Reporter.of(beans);
+    reporter = Reporter.of(beans);
+    checked.addAll(LockedBeans.classes(beans).values());
   }
 
-  /** Runs after the auto-proxy creator. */
-  @Override
-  public int getOrder() {
-    return LOWEST_PRECEDENCE;
-  }
-
-  @Override
-  public void afterSingletonsInstantiated() {
-    for (String name : beans.getBeanDefinitionNames()) {
-      Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
-      if (type != null) {
-        checked.add(ClassUtils.getUserClass(type));
-      }
-    }
-    started = true;
-    pending.forEach(this::checkOnce);
-    pending.clear();
-  }
-
-  @Override
-  public Object postProcessAfterInitialization(Object bean, @Nullable String beanName) {
-    if (bean instanceof Advised proxy
-        && AopUtils.isAopProxy(bean)
-        && Stream.of(proxy.getAdvisors()).anyMatch(LockedAdvisor.class::isInstance)) {
-      Class<?> type = ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(bean));
-      if (!started) {
-        pending.put(type, bean);
-      }
-      // Read again, because startup may have missed that entry.
-      if (started) {
-        checkOnce(type, bean);
-      }
-    }
-    return bean;
-  }
-
-  private void checkOnce(Class<?> type, Object proxy) {
+  public void checkOnce(Object proxy) {
+    Class<?> type = ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(proxy));
     if (!checked.add(type)) {
       return;
     }
