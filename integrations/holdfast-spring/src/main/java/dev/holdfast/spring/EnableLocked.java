@@ -23,7 +23,7 @@ import org.springframework.context.annotation.Import;
 @Import({
   AutoProxyRegistrar.class,
   LockedConfiguration.class,
-  ReactiveSupport.class,
+  LibrarySupport.class,
   TaskSupport.class
 })
 public @interface EnableLocked {}

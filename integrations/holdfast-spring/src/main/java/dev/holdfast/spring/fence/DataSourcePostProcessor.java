@@ -19,8 +19,9 @@ public final class DataSourcePostProcessor implements BeanPostProcessor {
 
   static final boolean JPA_PRESENT =
       SPRING_JDBC_PRESENT
-          && Libraries.hasClass("org.springframework.orm.jpa.JpaTransactionManager")
-          && Libraries.hasClass("jakarta.persistence.EntityManager");
+          && Libraries.hasClass(
+              "org.springframework.orm.jpa.JpaTransactionManager",
+              "jakarta.persistence.EntityManager");
 
   private final Supplier<Boolean> hasFencedMethod;
 

@@ -22,8 +22,8 @@ import org.springframework.transaction.support.ResourceTransactionManager;
  */
 final class TransactionListener implements TransactionExecutionListener {
   private static final boolean HIBERNATE_PRESENT =
-      Libraries.hasClass("org.hibernate.Transaction")
-          && Libraries.hasClass("org.springframework.orm.jpa.EntityManagerHolder");
+      Libraries.hasClass(
+          "org.hibernate.Transaction", "org.springframework.orm.jpa.EntityManagerHolder");
 
   private final AbstractPlatformTransactionManager manager;
 

@@ -18,15 +18,16 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class PersistenceContexts {
 
   private static final boolean JPA_PRESENT =
-      Libraries.hasClass("jakarta.persistence.EntityManager")
-          && Libraries.hasClass("org.springframework.orm.jpa.EntityManagerHolder");
+      Libraries.hasClass(
+          "jakarta.persistence.EntityManager", "org.springframework.orm.jpa.EntityManagerHolder");
 
   private static final boolean INTEGRATOR_PRESENT =
       JPA_PRESENT && Libraries.hasClass("org.hibernate.integrator.spi.Integrator");
 
   private static final boolean MYBATIS_PRESENT =
-      Libraries.hasClass("org.mybatis.spring.SqlSessionHolder")
-          && Libraries.hasClass("org.springframework.transaction.support.ResourceHolder");
+      Libraries.hasClass(
+          "org.mybatis.spring.SqlSessionHolder",
+          "org.springframework.transaction.support.ResourceHolder");
 
   /** Runs on the method's thread when the method has ended. */
   public interface AfterCall {

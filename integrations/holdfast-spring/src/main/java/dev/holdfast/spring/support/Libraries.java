@@ -1,6 +1,7 @@
 package dev.holdfast.spring.support;
 
 import java.lang.reflect.Method;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -10,8 +11,10 @@ public final class Libraries {
 
   private Libraries() {}
 
-  public static boolean hasClass(String name) {
-    return ClassUtils.isPresent(name, Libraries.class.getClassLoader());
+  /** Whether the application has each of these classes. */
+  public static boolean hasClass(String... names) {
+    return Stream.of(names)
+        .allMatch(it -> ClassUtils.isPresent(it, Libraries.class.getClassLoader()));
   }
 
   /** Calls a getter, even one that is not public. Null if this version of the library lacks it. */

@@ -6,7 +6,6 @@ import static org.springframework.aop.support.AopUtils.invokeJoinpointUsingRefle
 
 import dev.holdfast.spring.bytecode.AnnotatedSubclass;
 import dev.holdfast.spring.held.Task;
-import dev.holdfast.spring.jpa.MyBatisExceptions;
 import dev.holdfast.spring.support.ClassProxies;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -55,10 +54,6 @@ public final class TaskSupport implements DeferredImportSelector {
     List<Class<?>> beans = new ArrayList<>(List.of(Async.class, Jobs.class, Listeners.class));
     if (hasClass("org.springframework.web.servlet.DispatcherServlet")) {
       beans.add(Callables.class);
-    }
-    if (hasClass("org.mybatis.spring.SqlSessionTemplate")
-        && hasClass("org.mybatis.spring.support.SqlSessionDaoSupport")) {
-      beans.add(MyBatisExceptions.class);
     }
     return beans.stream().map(Class::getName).toArray(String[]::new);
   }

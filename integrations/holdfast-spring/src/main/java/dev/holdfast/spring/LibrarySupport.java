@@ -1,5 +1,6 @@
 package dev.holdfast.spring;
 
+import dev.holdfast.spring.jpa.MyBatisExceptions;
 import dev.holdfast.spring.reactive.ConnectionFactoryPostProcessor;
 import dev.holdfast.spring.reactive.DisconnectFilter;
 import dev.holdfast.spring.support.Libraries;
@@ -13,20 +14,23 @@ import org.springframework.context.annotation.ImportSelector;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.type.AnnotationMetadata;
 
-/** Adds the beans for WebFlux and R2DBC, if the application has those libraries. */
-final class ReactiveSupport implements ImportSelector {
+/** Adds the beans for WebFlux, R2DBC and MyBatis, if the application has those libraries. */
+final class LibrarySupport implements ImportSelector {
 
   @Override
   public String[] selectImports(AnnotationMetadata importing) {
-    if (!Libraries.hasClass("reactor.core.publisher.Mono")) {
-      return new String[0];
-    }
     List<String> imports = new ArrayList<>();
-    if (Libraries.hasClass("org.springframework.web.reactive.DispatcherHandler")) {
+    if (Libraries.hasClass(
+        "org.springframework.web.reactive.DispatcherHandler", "reactor.core.publisher.Mono")) {
       imports.add(WebFlux.class.getName());
     }
-    if (Libraries.hasClass("io.r2dbc.spi.ConnectionFactory")) {
+    if (Libraries.hasClass("io.r2dbc.spi.ConnectionFactory", "reactor.core.publisher.Mono")) {
       imports.add(R2dbc.class.getName());
+    }
+    if (Libraries.hasClass(
+        "org.mybatis.spring.SqlSessionTemplate",
+        "org.mybatis.spring.support.SqlSessionDaoSupport")) {
+      imports.add(MyBatisExceptions.class.getName());
     }
     return imports.toArray(String[]::new);
   }
