@@ -3,7 +3,6 @@ package dev.holdfast.spring.advice;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.startup.LateObjectChecks;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -95,10 +94,5 @@ public final class AdvicePostProcessor
       }
     }
     return bean;
-  }
-
-  private void check(AdviceChecks checks) {
-    Objects.requireNonNull(late).checkOnce(checks.proxy());
-    checks.run();
   }
 }

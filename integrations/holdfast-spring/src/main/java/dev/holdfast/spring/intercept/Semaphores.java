@@ -9,24 +9,20 @@ import dev.holdfast.PermitsNotSetException;
 import dev.holdfast.spi.DurationText;
 import dev.holdfast.spring.held.LockId;
 import dev.holdfast.spring.held.LockedCall;
-import dev.holdfast.store.support.Blocking;
+import dev.holdfast.store.support.Futures;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
+import java.util.function.Supplier;
 
 /**
  * Acquires the permits of {@code @Locked(permits = ...)} calls. The store keeps each semaphore's
@@ -57,23 +53,14 @@ final class Semaphores {
 
   private final KnownTotals totals = new KnownTotals();
 
+  /** Bounds the non-blocking calls that wait for an attempt. */
+  private final Semaphore queue = new Semaphore(MAX_QUEUED);
+
   /**
    * The pending attempts to set a total. Concurrent non-blocking calls share one attempt; otherwise
    * each would queue behind the queries and timeouts of all earlier calls.
    */
-  private final Map<LockId, FutureTask<Boolean>> attempts = new ConcurrentHashMap<>();
-
-  /** Sets totals for callers that must not block. Its threads end when they are idle. */
-  private final ThreadPoolExecutor totalSetter;
-
-  Semaphores() {
-    var threads = new CustomizableThreadFactory("holdfast-permits-");
-    threads.setDaemon(true);
-    totalSetter =
-        new ThreadPoolExecutor(
-            4, 4, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(MAX_QUEUED), threads);
-    totalSetter.allowCoreThreadTimeOut(true);
-  }
+  private final Map<LockId, CompletableFuture<Boolean>> attempts = new ConcurrentHashMap<>();
 
   /** Waits for a permit. Throws a {@link LockNotAcquiredException} if none becomes free. */
   Lease acquire(LockedCall call) throws InterruptedException {
@@ -127,41 +114,49 @@ final class Semaphores {
 
   private void setTotalAndRequest(Wait wait, CompletableFuture<Lease> result) {
     LockedCall call = wait.call();
-    LockId key = call.lockId(call.name());
-    FutureTask<Boolean> attempt = attempts.computeIfAbsent(key, absent -> newAttempt(key, call));
-    try {
-      totalSetter.execute(() -> {
-        try {
-          // A FutureTask runs only once; the other callers wait for its result.
-          attempt.run();
-          boolean usable = Blocking.get(attempt);
-          totals.requireNoConflict(call);
-          if (!usable) {
-            retryLater(wait, result);
-          } else if (!result.isDone()) {
-            request(wait, result, false);
-          }
-        } catch (ExecutionException failed) {
-          result.completeExceptionally(Objects.requireNonNullElse(failed.getCause(), failed));
-        } catch (InterruptedException | RuntimeException failure) {
-          result.completeExceptionally(failure);
-        }
-      });
-    } catch (RejectedExecutionException full) {
-      attempts.remove(key, attempt);
+    if (!queue.tryAcquire()) {
+      String message =
+          "Cannot use semaphore '%s': %d calls wait for their totals to be set"
+              .formatted(call.name(), MAX_QUEUED);
       result.completeExceptionally(
-          new ClientOverloadedException(
-              "Cannot use semaphore '%s': %d calls wait for their totals to be set"
-                  .formatted(call.name(), MAX_QUEUED),
-              call.name(),
-              call.client().store(),
-              full));
+          new ClientOverloadedException(message, call.name(), call.client().store(), null));
+      return;
     }
+    var _ =
+        attempts
+            .computeIfAbsent(call.lockId(call.name()), key -> startAttempt(key, call))
+            .whenComplete((_, _) -> queue.release())
+            .thenAccept(usable -> {
+              totals.requireNoConflict(call);
+              if (!usable) {
+                retryLater(wait, result);
+              } else if (!result.isDone()) {
+                request(wait, result, false);
+              }
+            })
+            .exceptionally(failure -> {
+              result.completeExceptionally(Futures.cause(failure));
+              return null;
+            });
+  }
+
+  private CompletableFuture<Boolean> startAttempt(LockId key, LockedCall call) {
+    Supplier<Boolean> attempt =
+        () -> {
+          try {
+            return setTotal(call, Duration.ZERO);
+          } catch (InterruptedException interrupted) {
+            throw new CompletionException(interrupted);
+          } finally {
+            attempts.remove(key);
+          }
+        };
+    return CompletableFuture.supplyAsync(attempt, Thread::startVirtualThread);
   }
 
   /**
-   * Tries again after a pause, because another instance is changing the total. Waiting for that
-   * instance in a blocking call would occupy a pool thread that all semaphores share.
+   * Tries again after a pause, because another instance is changing the total. The shared attempt
+   * does not wait for it, because each call has its own wait time.
    */
   private void retryLater(Wait wait, CompletableFuture<Lease> result) {
     Duration remaining = wait.remaining();
@@ -172,16 +167,6 @@ final class Semaphores {
       CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS, Runnable::run)
           .execute(() -> setTotalAndRequest(wait, result));
     }
-  }
-
-  private FutureTask<Boolean> newAttempt(LockId key, LockedCall call) {
-    return new FutureTask<>(() -> {
-      try {
-        return setTotal(call, Duration.ZERO);
-      } finally {
-        attempts.remove(key);
-      }
-    });
   }
 
   /**
