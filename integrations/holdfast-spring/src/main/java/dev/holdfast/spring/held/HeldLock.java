@@ -49,6 +49,9 @@ final class HeldLock {
 
   @Nullable Object task;
 
+  /** What the task was a run of, once it has ended and left its holds behind. */
+  @Nullable Object job;
+
   /** What must end with the last hold. */
   final List<LockedEntities> entities = new ArrayList<>(0);
 
@@ -102,6 +105,16 @@ final class HeldLock {
 
   boolean needsFence() {
     return holdsOutsideFence < 0 ? calls + taskHolds > 0 : taskHolds > holdsOutsideFence;
+  }
+
+  /** Fences the thread again with the fence that has ended. Returns false if there is none. */
+  boolean resumeFence() {
+    if (fence != null || endedFence == null) {
+      return false;
+    }
+    fence = endedFence;
+    fence.resume();
+    return true;
   }
 
   /** Whether a hold may be a cooldown, which is meant to expire without an unlock. */

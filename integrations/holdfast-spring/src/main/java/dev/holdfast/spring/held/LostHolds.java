@@ -28,7 +28,13 @@ record LostHolds(ThreadLocks table) {
    */
   void beforeReentry(LockId id, boolean fenced) {
     HeldLock lock = table.locks.get(id);
-    if (lock != null) {
+    if (lock != null
+        && table.unreported.contains(lock)
+        && lock.fence != null
+        && lock.fence.rejection() == null) {
+      lock.taskHolds = 0; // This run has read nothing under it.
+      end(lock);
+    } else if (lock != null) {
       requireFenceHeld(lock);
     }
     if (lock != null && lock.hasLostPlainHolds()) {
@@ -49,7 +55,7 @@ record LostHolds(ThreadLocks table) {
   /** Throws if the oldest fenced hold is lost, so that a thread that never unlocks adds no more. */
   void beforeFencedLock() {
     for (HeldLock lock : table.heldByTasks) {
-      if (lock.fence != null) {
+      if (lock.fence != null && !table.unreported.contains(lock)) {
         requireFenceHeld(lock);
         return;
       }
@@ -127,6 +133,7 @@ record LostHolds(ThreadLocks table) {
         }
         if (lock.holds.isEmpty()) {
           lock.entities.clear();
+          table.unreported.remove(lock);
         }
       }
       steps.run(() -> table.leave(unlocked));
@@ -151,25 +158,46 @@ record LostHolds(ThreadLocks table) {
    * Ends a task's lost holds. A lock that is still valid stays held.
    *
    * @param heir takes over the valid fenced holds; if null, they lose their fences
+   * @param job that of the task which is beginning or ending
    */
-  @SuppressWarnings("ReferenceEquality") // A task has no other identity.
-  void endTask(Object task, @Nullable Object heir) {
+  @SuppressWarnings("ReferenceEquality") // Tasks and jobs have no other identity.
+  void endTask(Object task, @Nullable Object heir, @Nullable Object job) {
     table.losses.markAllObserved(task);
     for (HeldLock lock : table.heldByTasks.stream().filter(it -> it.task == task).toList()) {
+      lock.job = task == heir ? lock.job : job;
+      boolean lost = CommitsUnderLock.isKnownLost(lock.lease);
       // After a failed reentry, the hold may have outlasted its unlock.
-      boolean unusable =
+      boolean failed =
           lock.failedLock != null
-              || CommitsUnderLock.isKnownLost(lock.lease)
               || (heir != null && lock.fence != null && lock.fence.rejection() != null);
-      if (heir != null && !unusable && lock.hasFencedHold()) {
+      if (heir != null && !lost && !failed && lock.hasFencedHold()) {
         lock.task = heir;
         continue;
       }
+      boolean unaware =
+          lock.job != null
+              && lock.hasFencedHold()
+              && !lock.mayHaveCooldown()
+              && !(failed && lock.job == job);
       lock.taskHolds = 0;
-      if (unusable) {
+      if (lost && unaware) {
+        table.unreported.add(lock);
+      } else if (lost || failed) {
         end(lock);
       }
       quietly(List.of(lock));
+    }
+  }
+
+  /** Fences a job's run with the locks that it has lost, until one run has got an exception. */
+  @SuppressWarnings("ReferenceEquality") // A job has no other identity.
+  void resumeUnreported(Object task, @Nullable Object job) {
+    for (HeldLock lock : table.unreported) {
+      if (lock.job == job && lock.resumeFence()) {
+        lock.taskHolds = lock.holdCount(true) + lock.holdCount(false);
+        lock.task = task;
+        table.heldByTasks.add(lock);
+      }
     }
   }
 }

@@ -15,11 +15,17 @@ public final class Task implements AutoCloseable {
 
   private final @Nullable Task outer = CURRENT.get();
 
-  private Task() {}
+  private final @Nullable Object job;
 
-  public static Task begin() {
-    Task task = new Task();
+  private Task(@Nullable Object job) {
+    this.job = job;
+  }
+
+  /** The job is the same object for all runs of the same code; null if there is no such object. */
+  public static Task begin(@Nullable Object job) {
+    Task task = new Task(job);
     task.endInheritedHolds();
+    new LostHolds(ThreadLocks.current()).resumeUnreported(task, job);
     CURRENT.set(task);
     return task;
   }
@@ -34,19 +40,19 @@ public final class Task implements AutoCloseable {
   @Override
   public void close() {
     CURRENT.set(outer);
-    new LostHolds(ThreadLocks.current()).endTask(this, THREAD);
+    new LostHolds(ThreadLocks.current()).endTask(this, THREAD, job);
     endInheritedHolds();
   }
 
   /** Ends those that are lost, unless an enclosing task may be using them. */
   private void endInheritedHolds() {
     if (outer == null) {
-      new LostHolds(ThreadLocks.current()).endTask(THREAD, THREAD);
+      new LostHolds(ThreadLocks.current()).endTask(THREAD, THREAD, job);
     }
   }
 
   /** No hook precedes the thread's next request, which a hold that is lost meanwhile would fail. */
   private static void endRequest(Object request) {
-    new LostHolds(ThreadLocks.current()).endTask(request, /* heir= */ null);
+    new LostHolds(ThreadLocks.current()).endTask(request, /* heir= */ null, /* job= */ null);
   }
 }

@@ -37,6 +37,9 @@ public final class ThreadLocks {
   /** The locks that have {@linkplain HeldLock#taskHolds holds of a running task}, oldest first. */
   final Set<HeldLock> heldByTasks = new LinkedHashSet<>(2);
 
+  /** The lost locks whose {@linkplain HeldLock#job job} may still believe that it holds them. */
+  final Set<HeldLock> unreported = new LinkedHashSet<>(0);
+
   final RecentLosses losses = new RecentLosses();
 
   /** The innermost running call and transaction. Each refers to the one around it. */

@@ -44,7 +44,7 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 public final class TaskSupport implements DeferredImportSelector {
   private static final MethodInterceptor AS_TASK =
       call -> {
-        try (var _ = Task.begin()) {
+        try (var _ = Task.begin(call.getThis())) {
           return call.proceed();
         }
       };
@@ -131,7 +131,7 @@ public final class TaskSupport implements DeferredImportSelector {
   private record Job(Runnable job) implements SchedulingAwareRunnable {
     @Override
     public void run() {
-      try (var _ = Task.begin()) {
+      try (var _ = Task.begin(this)) {
         job.run();
       }
     }
@@ -178,7 +178,8 @@ public final class TaskSupport implements DeferredImportSelector {
                 if (!method.getDeclaringClass().isInstance(listener)) { // Or else isAsyncReplies.
                   return method.getName().equals("getDelegate") ? listener : false;
                 }
-                try (var _ = method.getName().startsWith("onMessage") ? Task.begin() : null) {
+                try (var _ =
+                    method.getName().startsWith("onMessage") ? Task.begin(listener) : null) {
                   return invokeJoinpointUsingReflection(listener, method, arguments);
                 }
               };
@@ -225,7 +226,7 @@ public final class TaskSupport implements DeferredImportSelector {
 
     @Override
     public <T> void preProcess(NativeWebRequest request, Callable<T> work) {
-      RUNNING.set(Task.begin());
+      RUNNING.set(Task.begin(/* job= */ null));
     }
 
     @Override

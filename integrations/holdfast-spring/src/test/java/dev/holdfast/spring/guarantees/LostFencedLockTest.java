@@ -37,9 +37,14 @@ class LostFencedLockTest extends FencedLockFixture {
     };
   }
 
+  /** The only run of a job. */
   private static Runnable task(Runnable... steps) {
+    return runOf(new Object(), steps);
+  }
+
+  private static Runnable runOf(Object job, Runnable... steps) {
     return () -> {
-      try (var _ = Task.begin()) {
+      try (var _ = Task.begin(job)) {
         steps(steps).run();
       }
     };
@@ -79,6 +84,55 @@ class LostFencedLockTest extends FencedLockFixture {
   @Test
   void holdThatIsLostBetweenTasks_failsNoneOfThem() {
     assertStores(1, task(locking("a")), losing("a"), task(transaction(this::deposit)));
+  }
+
+  @Test
+  void jobThatRemembersItsLock_writesNothingUntilItHasSeenTheLoss() {
+    Object job = new Object();
+    Runnable write = transaction(this::deposit);
+
+    for (Runnable loss : List.of(losing("a"), task(losing("a")), runOf(job, losing("a")))) {
+      steps(runOf(job, locking("a")), loss).run();
+
+      assertStores(1, runOf(job), task(write), runOf(job), runOf(job, rejected, rejected));
+      assertStores(1, runOf(job, write));
+    }
+  }
+
+  @Test
+  void jobThatRemembersItsLock_isStillFencedAfterAnotherJobHasSeenTheLoss() {
+    Object job = new Object();
+
+    assertStores(0, runOf(job, locking("a")), task(losing("a"), rejected), runOf(job, rejected));
+  }
+
+  @Test
+  void jobThatLocksOrAsksInEachRun_doesNotFailAfterALoss() {
+    Object job = new Object();
+    Runnable write = transaction(this::deposit);
+    Runnable notHeld = () -> assertThat(get("a").isHeldByCurrentThread()).isFalse();
+    Runnable twoRuns = steps(runOf(job, locking("a")), runOf(job, locking("a")));
+
+    assertStores(1, twoRuns, losing("a"), runOf(job, under("a", write)), free("a"));
+    assertStores(1, runOf(job, locking("a")), losing("a"), runOf(job, notHeld, write));
+  }
+
+  @Test
+  void jobThatMissedAnUnlock_failsAtMostOnce_althoughItNeverLocksThatNameAgain() {
+    Object job = new Object();
+    steps(runOf(job, locking("a")), losing("a")).run();
+
+    assertStores(0, runOf(job, under("b", rejected)), free("b"));
+    assertStores(1, runOf(job, under("c", transaction(this::deposit))));
+  }
+
+  @Test
+  void jobThatLetsItsLeaseTimeRunOut_failsNoLaterRun() {
+    Object job = new Object();
+    runOf(job, () -> fenced("a").lock(100, MILLISECONDS)).run();
+    awaitEnd("a");
+
+    assertStores(1, runOf(job, transaction(this::deposit)));
   }
 
   @Test

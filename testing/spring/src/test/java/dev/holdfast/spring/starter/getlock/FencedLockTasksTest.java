@@ -266,6 +266,28 @@ class FencedLockTasksTest {
   }
 
   @Test
+  void jobThatRemembersItsLock_isRejectedAfterALossBetweenItsRuns() throws Exception {
+    String id = web.newProduct();
+    ThrowingCallable sell = () -> web.transaction(() -> web.sell(id));
+    var kept = new AtomicReference<Lease>();
+    run(web, Kind.SCHEDULED, () -> kept.set(lock(web, id, -1)));
+    run(web, Kind.SCHEDULED, sell);
+
+    assertThat(web.holdfast.getLock(id).forceUnlock()).isTrue();
+    await().until(() -> !kept.get().isHeld());
+
+    run(web, Kind.CONFIGURED, sell);
+    run(
+        web,
+        Kind.SCHEDULED,
+        () ->
+            assertThatThrownBy(sell)
+                .isInstanceOf(FencedRollbackException.class)
+                .hasMessageContaining(id));
+    assertThat(web.stored(id)).isEqualTo(2);
+  }
+
+  @Test
   void asyncMethodThatOutlivesItsLease_doesNotCommitItsTransaction() {
     String id = web.newProduct();
     Background background = web.bean(Background.class);
