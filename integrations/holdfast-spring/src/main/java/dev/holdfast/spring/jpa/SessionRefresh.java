@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Consumer;
@@ -92,52 +93,37 @@ final class SessionRefresh implements Serializable {
     var listeners = factory.getEventEngine().getListenerRegistry();
     listeners.prependListeners(
         EventType.LOAD,
-        (event, type) ->
-            onUse(
-                () -> event.isAssociationFetch() ? null : find(event.getSession()),
-                it -> it.beforeFind(event)));
+        (e, _) ->
+            onUse(() -> e.isAssociationFetch() ? null : e.getSession(), it -> it.beforeFind(e)));
     listeners.prependListeners(
-        EventType.AUTO_FLUSH,
-        event -> onUse(() -> find(event.getSession()), it -> it.beforeQuery(event)));
+        EventType.AUTO_FLUSH, e -> onUse(() -> e.getSession(), it -> it.beforeQuery(e)));
     listeners.prependListeners(
-        EventType.FLUSH,
-        event -> onUse(() -> find(event.getSession()), SessionRefresh::beforeFlush));
+        EventType.FLUSH, e -> onUse(() -> e.getSession(), SessionRefresh::beforeFlush));
     // These run after Hibernate's own, and so after the entities' callbacks.
     listeners.appendListeners(
         EventType.POST_LOAD,
-        event -> onWrites(() -> find(event.getSession()), it -> it.afterLoad(event.getEntity())));
+        e -> lookUp(() -> e.getSession()).ifPresent(it -> it.writes.afterLoad(e.getEntity())));
     listeners.appendListeners(
-        EventType.FLUSH,
-        event -> onWrites(() -> find(event.getSession()), SessionWrites::afterReset));
+        EventType.FLUSH, e -> lookUp(() -> e.getSession()).ifPresent(it -> it.writes.afterReset()));
     listeners.appendListeners(
-        EventType.CLEAR,
-        event -> onWrites(() -> find(event.getSession()), SessionWrites::afterReset));
+        EventType.CLEAR, e -> lookUp(() -> e.getSession()).ifPresent(it -> it.writes.afterReset()));
     UnsavedEntities.observe(factory);
   }
 
   private static void onUse(
-      Supplier<@Nullable SessionRefresh> lookup, Consumer<SessionRefresh> action) {
-    SessionRefresh it = lookUp(lookup);
-    if (it != null && !it.unverified.isEmpty() && !it.refreshing && !it.isHibernateBusy()) {
-      action.accept(it);
-    }
+      Supplier<@Nullable SessionImplementor> session, Consumer<SessionRefresh> action) {
+    lookUp(session)
+        .filter(it -> !it.unverified.isEmpty() && !it.refreshing && !it.isHibernateBusy())
+        .ifPresent(action);
   }
 
-  private static void onWrites(
-      Supplier<@Nullable SessionRefresh> lookup, Consumer<SessionWrites> action) {
-    SessionRefresh it = lookUp(lookup);
-    if (it != null) {
-      action.accept(it.writes);
-    }
-  }
-
-  private static @Nullable SessionRefresh lookUp(Supplier<@Nullable SessionRefresh> lookup) {
+  private static Optional<SessionRefresh> lookUp(Supplier<@Nullable SessionImplementor> session) {
     try {
-      return lookup.get();
+      return Optional.ofNullable(session.get()).map(SessionRefresh::find);
     } catch (LinkageError incompatible) {
       // The lookup also runs for code that takes no lock, which must not fail.
       HibernateIntegrator.reportFailure(incompatible);
-      return null;
+      return Optional.empty();
     }
   }
 

@@ -2,17 +2,16 @@ package dev.holdfast.spring.startup;
 
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.declaration.LockedMethods;
-import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** Searches the application's beans for locked methods, without creating a bean. */
 public final class LockedBeans {
@@ -26,40 +25,41 @@ public final class LockedBeans {
    *     bean has such a method
    */
   public static Optional<String> findFenced(ConfigurableListableBeanFactory beans) {
-    String uninspectable = null;
-    for (String name : beans.getBeanDefinitionNames()) {
-      try {
-        Class<?> type = knownType(beans, name);
-        if (type != null && AnnotationUtils.isCandidateClass(type, Locked.class)) {
-          for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
-            Locked locked = LockedMethods.annotation(method, type);
-            if (locked != null && locked.fenced()) {
-              return Optional.of(LockedMethods.describe(method, type));
-            }
-          }
-        }
-      } catch (RuntimeException | LinkageError failure) {
-        uninspectable =
-            "The bean '%s', which cannot be inspected (%s) and so may have a fenced method,"
-                .formatted(name, NestedExceptionUtils.getMostSpecificCause(failure));
-      }
-    }
-    return Optional.ofNullable(uninspectable);
+    List<String> uninspectable = new ArrayList<>();
+    return find(beans, Locked::fenced, uninspectable).or(() -> uninspectable.stream().findFirst());
   }
 
   /** Whether a bean whose class is already known has a {@code @Locked} method. */
   public static boolean declaresLocked(ConfigurableListableBeanFactory beans) {
+    // The advisor inspects the other beans if they are ever created.
+    return find(beans, _ -> true, new ArrayList<>()).isPresent();
+  }
+
+  private static Optional<String> find(
+      ConfigurableListableBeanFactory beans, Predicate<Locked> wanted, List<String> uninspectable) {
     for (String name : beans.getBeanDefinitionNames()) {
       try {
-        Class<?> type = knownType(beans, name);
-        if (type != null && !LockedMethods.annotations(type).isEmpty()) {
-          return true;
+        // Avoid instantiating factory beans, which could need the data source that is being
+        // created.
+        Class<?> type =
+            beans.containsSingleton(name)
+                ? AutoProxyUtils.determineTargetClass(beans, name)
+                : beans.getType(name, false);
+        if (type == null) {
+          continue;
         }
-      } catch (RuntimeException | LinkageError ignored) {
-        // The advisor inspects the bean if it is ever created.
+        for (var method : LockedMethods.annotations(type).entrySet()) {
+          if (wanted.test(method.getValue())) {
+            return Optional.of(LockedMethods.describe(method.getKey(), type));
+          }
+        }
+      } catch (RuntimeException | LinkageError failure) {
+        uninspectable.add(
+            "The bean '%s', which cannot be inspected (%s) and so may have a fenced method,"
+                .formatted(name, NestedExceptionUtils.getMostSpecificCause(failure)));
       }
     }
-    return false;
+    return Optional.empty();
   }
 
   /** The class of each bean whose definition shows it, by name. */
@@ -72,12 +72,5 @@ public final class LockedBeans {
       }
     }
     return classes;
-  }
-
-  private static @Nullable Class<?> knownType(ConfigurableListableBeanFactory beans, String name) {
-    // Avoid instantiating factory beans, which could need the data source that is being created.
-    return beans.containsSingleton(name)
-        ? AutoProxyUtils.determineTargetClass(beans, name)
-        : beans.getType(name, false);
   }
 }
