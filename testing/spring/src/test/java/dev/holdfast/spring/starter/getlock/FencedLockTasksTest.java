@@ -282,7 +282,7 @@ class FencedLockTasksTest {
         Kind.SCHEDULED,
         () ->
             assertThatThrownBy(sell)
-                .isInstanceOf(FencedRollbackException.class)
+                .isInstanceOf(PartialCommitException.class)
                 .hasMessageContaining(id));
     assertThat(web.stored(id)).isEqualTo(2);
   }
