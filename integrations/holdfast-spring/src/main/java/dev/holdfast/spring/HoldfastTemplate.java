@@ -191,7 +191,7 @@ public class HoldfastTemplate {
      * @param wait the longest wait for the lock
      */
     public Call waitFor(Duration wait) {
-      return with(it -> it.options().waitFor = checked("waitFor", wait));
+      return with(it -> it.options.waitFor = checked("waitFor", wait));
     }
 
     /**
@@ -201,7 +201,7 @@ public class HoldfastTemplate {
      *     the lock, the lease is extended until that transaction ends, for up to 10 minutes
      */
     public Call lease(Duration time) {
-      return with(it -> it.options().lease(checked("lease", time)));
+      return with(it -> it.options.lease(checked("lease", time)));
     }
 
     /**
@@ -210,7 +210,7 @@ public class HoldfastTemplate {
      * @param time the maximum hold time, which is not extended for a transaction
      */
     public Call atMost(Duration time) {
-      return with(it -> it.options().atMost(checked("atMost", time)));
+      return with(it -> it.options.atMost(checked("atMost", time)));
     }
 
     /**
@@ -219,7 +219,7 @@ public class HoldfastTemplate {
      * @param time the minimum hold time
      */
     public Call atLeast(Duration time) {
-      return with(it -> it.options().atLeast = checked("atLeast", time));
+      return with(it -> it.options.atLeast = checked("atLeast", time));
     }
 
     private static Optional<Duration> checked(String option, Duration time) {
@@ -239,7 +239,7 @@ public class HoldfastTemplate {
       if (permits < 1) {
         throw new IllegalArgumentException("permits must be positive, but is " + permits);
       }
-      return with(it -> it.options().permits = permits);
+      return with(it -> it.options.permits = permits);
     }
 
     /**
@@ -248,12 +248,12 @@ public class HoldfastTemplate {
      * @param mode whether readers share the lock
      */
     public Call mode(Locked.Mode mode) {
-      return with(it -> it.options().mode = Objects.requireNonNull(mode, "mode"));
+      return with(it -> it.options.mode = Objects.requireNonNull(mode, "mode"));
     }
 
     /** {@return this call with {@link Locked#fair}, for FIFO order across processes} */
     public Call fair() {
-      return with(it -> it.options().fair = true);
+      return with(it -> it.options.fair = true);
     }
 
     /**
@@ -262,7 +262,7 @@ public class HoldfastTemplate {
      * @param policy what to do if the lock is lost
      */
     public Call onLost(Locked.OnLost policy) {
-      return with(it -> it.options().onLost = Objects.requireNonNull(policy, "onLost"));
+      return with(it -> it.options.onLost = Objects.requireNonNull(policy, "onLost"));
     }
 
     /**
@@ -271,7 +271,7 @@ public class HoldfastTemplate {
      * @param policy whether the caller's transaction keeps the lock
      */
     public Call release(Locked.Release policy) {
-      return with(it -> it.options().release = Objects.requireNonNull(policy, "release"));
+      return with(it -> it.options.release = Objects.requireNonNull(policy, "release"));
     }
 
     /**
@@ -280,7 +280,7 @@ public class HoldfastTemplate {
      * @param refresh false to leave loaded JPA entities as they are
      */
     public Call refreshEntities(boolean refresh) {
-      return with(it -> it.options().refreshEntities = refresh);
+      return with(it -> it.options.refreshEntities = refresh);
     }
 
     /**
@@ -289,7 +289,7 @@ public class HoldfastTemplate {
      * @param client replaces the only or primary bean
      */
     public Call client(LockClient client) {
-      return with(it -> it.setClient(Objects.requireNonNull(client, "client")));
+      return with(it -> it.client = Objects.requireNonNull(client, "client"));
     }
 
     /**
@@ -297,7 +297,7 @@ public class HoldfastTemplate {
      * holdfast.fencing.template=true}, running it throws {@link LockedDeclarationException}.
      */
     public Call fenced() {
-      return with(it -> it.options().fenced = true);
+      return with(it -> it.options.fenced = true);
     }
 
     /**
@@ -306,7 +306,7 @@ public class HoldfastTemplate {
      * @param transaction runs the work inside the lock; even a checked exception rolls it back
      */
     public Call inTransaction(TransactionTemplate transaction) {
-      return with(it -> it.setTransaction(Objects.requireNonNull(transaction, "transaction")));
+      return with(it -> it.transaction = Objects.requireNonNull(transaction, "transaction"));
     }
 
     /**

@@ -127,7 +127,13 @@ class LockedConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static ClientShutdown holdfastClientShutdown(
-      ConfigurableListableBeanFactory factory, GuardedCalls calls) {
-    return new ClientShutdown(factory, calls, LockedAdvisor.class::isInstance);
+      ConfigurableListableBeanFactory factory,
+      GuardedCalls calls,
+      ObjectProvider<LockedInterceptor> interceptor) {
+    return new ClientShutdown(
+        factory,
+        calls,
+        LockedAdvisor.class::isInstance,
+        () -> interceptor.getObject().rememberBeans());
   }
 }

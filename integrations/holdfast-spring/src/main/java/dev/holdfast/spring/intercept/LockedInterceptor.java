@@ -9,14 +9,10 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.context.ApplicationListener;
-import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Starts the {@link LifeCycle} of each call of a {@code @Locked} method. Thread-safe. */
-public final class LockedInterceptor
-    implements MethodInterceptor, ApplicationListener<ContextClosedEvent> {
-  private final ConfigurableListableBeanFactory beans;
+public final class LockedInterceptor implements MethodInterceptor {
   private final CallResolver resolver;
   private final Acquisition acquisition;
 
@@ -26,7 +22,7 @@ public final class LockedInterceptor
       LockedMethods methods,
       FencingSupport fencing,
       GuardedCalls calls) {
-    this.beans = beans;
+
     this.resolver = new CallResolver(beans, methods, fencing);
     var observer = beans.getBeanProvider(WaitObserver.class);
     this.acquisition =
@@ -54,19 +50,8 @@ public final class LockedInterceptor
   }
 
   /** Looks up the beans that calls need during shutdown, while Spring still provides them. */
-  @Override
-  @SuppressWarnings("ReferenceEquality") // Compares identities.
-  public void onApplicationEvent(ContextClosedEvent event) {
-    if (event.getApplicationContext().getAutowireCapableBeanFactory() == beans) {
-      acquisition.calls().closing = true;
-    }
+  public void rememberBeans() {
     var _ = acquisition.observer().get();
     resolver.rememberBeans();
-  }
-
-  /** With an asynchronous multicaster, the event could arrive after the beans are destroyed. */
-  @Override
-  public boolean supportsAsyncExecution() {
-    return false;
   }
 }

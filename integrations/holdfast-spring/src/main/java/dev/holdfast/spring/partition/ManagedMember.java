@@ -74,11 +74,11 @@ public final class ManagedMember implements Partitions {
 
   /** The client's threads are daemons, and the workers may be all that the application does. */
   private void keepJvmAlive() {
-    Runnable wait = () -> Blocking.join(ended);
-    Thread thread =
-        new Thread(null, wait, "holdfast-keep-alive", 0, /* inheritThreadLocals= */ false);
-    thread.setDaemon(false);
-    thread.start();
+    Thread.ofPlatform()
+        .name("holdfast-keep-alive")
+        .daemon(false)
+        .inheritInheritableThreadLocals(false)
+        .start(() -> Blocking.join(ended));
   }
 
   /** Runs on a worker's thread, as a call that a shutdown waits for. */

@@ -29,9 +29,13 @@ import org.springframework.util.ClassUtils;
  *
  * @param factory provides the bean definitions; this applies to every client that it closes
  * @param calls provides the remaining shutdown timeout
+ * @param onClosing runs before any bean is destroyed
  */
 public record ClientShutdown(
-    ConfigurableListableBeanFactory factory, GuardedCalls calls, Predicate<Advisor> isLockAdvisor)
+    ConfigurableListableBeanFactory factory,
+    GuardedCalls calls,
+    Predicate<Advisor> isLockAdvisor,
+    Runnable onClosing)
     implements DestructionAwareBeanPostProcessor, ApplicationListener<ContextClosedEvent> {
 
   /** The types of the beans that a client or its last holders use. Some are optional. */
@@ -52,6 +56,8 @@ public record ClientShutdown(
     if (event.getApplicationContext().getAutowireCapableBeanFactory() != factory) {
       return;
     }
+    calls.closing = true;
+    onClosing.run();
     List<String> newestFirst = List.of(factory.getSingletonNames()).reversed();
     for (String client : namesOf(LockClient.class)) {
       newestFirst.stream().filter(this::runsTasks).forEach(it -> destroyInOrder(it, client));

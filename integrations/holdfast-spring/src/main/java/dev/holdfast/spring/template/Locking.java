@@ -1,7 +1,6 @@
 package dev.holdfast.spring.template;
 
 import dev.holdfast.PartitionWorker;
-import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.held.Holds;
 import java.time.Duration;
 import java.util.Optional;
@@ -10,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Serves the calls and locks of {@code HoldfastTemplate}, on the caller's thread. Thread-safe. */
 public interface Locking {
   /** Lets the call proceed under its lock, unless that stays busy. */
-  @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable;
+  @Nullable Object run(TemplateCall call) throws Throwable;
 
   /**
    * Adds a hold of the thread. Returns false if the lock stays busy.

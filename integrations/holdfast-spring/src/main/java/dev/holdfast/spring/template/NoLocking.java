@@ -6,7 +6,6 @@ import dev.holdfast.NotHeldException;
 import dev.holdfast.PartitionWorker;
 import dev.holdfast.spring.Locked.Mode;
 import dev.holdfast.spring.LockedDeclarationException;
-import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.held.Holds;
 import dev.holdfast.spring.partition.WorkerPartition;
 import dev.holdfast.spring.template.TemplatePartitions.Plan;
@@ -67,9 +66,9 @@ public final class NoLocking implements Locking {
   }
 
   @Override
-  public @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable {
-    requireFenceable(options.fenced());
-    return isFree(call.names, /* required= */ !options.skipIfBusy()) ? call.proceed() : null;
+  public @Nullable Object run(TemplateCall call) throws Throwable {
+    requireFenceable(call.options.fenced);
+    return isFree(call.names, /* required= */ !call.options.skipIfBusy) ? call.proceed() : null;
   }
 
   private void requireFenceable(boolean fenced) {

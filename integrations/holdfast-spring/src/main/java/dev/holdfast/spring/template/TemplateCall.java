@@ -21,9 +21,9 @@ public final class TemplateCall implements MethodInvocation {
 
   private final Locking locking;
   final List<String> names;
-  private final LockOptions.Builder builder = new LockOptions.Builder();
-  private @Nullable LockClient client;
-  private @Nullable TransactionTemplate transaction;
+  public final LockOptions.Builder options = new LockOptions.Builder();
+  public @Nullable LockClient client;
+  public @Nullable TransactionTemplate transaction;
   private Work work = () -> null;
   private boolean ran;
 
@@ -32,34 +32,18 @@ public final class TemplateCall implements MethodInvocation {
     this.names = names;
   }
 
-  public LockOptions.Builder options() {
-    return builder;
-  }
-
-  public void setClient(LockClient client) {
-    this.client = client;
-  }
-
-  public void setTransaction(TransactionTemplate transaction) {
-    this.transaction = transaction;
-  }
-
   /** Runs the work, or else {@code ifBusy} if there is one. Their exceptions pass unchanged. */
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // Both return a T.
   public <T extends @Nullable Object, E extends Throwable> T execute(
       Work work, @Nullable Work ifBusy) throws E {
     this.work = work;
-    builder.skipIfBusy = ifBusy != null;
+    options.skipIfBusy = ifBusy != null;
     try {
-      Object result = locking.run(this, builder.build());
+      Object result = locking.run(this);
       return (T) (ran || ifBusy == null ? result : ifBusy.run());
     } catch (Throwable failure) {
       throw (E) failure;
     }
-  }
-
-  @Nullable LockClient client() {
-    return client;
   }
 
   /** That of the work's own transaction; null if the call declares none. */

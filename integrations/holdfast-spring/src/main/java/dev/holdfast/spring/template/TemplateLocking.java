@@ -42,9 +42,10 @@ public record TemplateLocking(CallResolver resolver, Acquisition acquisition) im
   private static final Duration FOREVER = ChronoUnit.FOREVER.getDuration();
 
   @Override
-  public @Nullable Object run(TemplateCall call, LockOptions options) throws Throwable {
-    var method = LockedMethod.ofTemplate(Place.ofCaller(), options, call.propagation());
-    LockedCall resolved = resolver.ofTemplate(method, call.client(), call.names);
+  public @Nullable Object run(TemplateCall call) throws Throwable {
+    var method =
+        LockedMethod.ofTemplate(Place.ofCaller(), call.options.build(), call.propagation());
+    LockedCall resolved = resolver.ofTemplate(method, call.client, call.names);
     return new LifeCycle(resolved, call, acquisition).start();
   }
 
