@@ -39,11 +39,10 @@ internal class LockedCoroutines : CoroutineSupport {
         }
     }
 
-    override fun isAnyHeld(): Boolean = Holds.onThisThread().isNotEmpty()
-
     override fun conflicts(client: LockClient, name: String, exclusive: Boolean): Boolean {
+        val holds = Holds.onThisThread().ifEmpty { return false }
         val resource = resource(client, name, isSemaphore = false)
-        return Holds.onThisThread().any {
+        return holds.any {
             it.claim.resource == resource && (exclusive || !it.claim.isRead)
         }
     }

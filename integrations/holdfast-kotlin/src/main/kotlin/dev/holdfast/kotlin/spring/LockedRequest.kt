@@ -70,3 +70,7 @@ internal fun resource(client: LockClient, name: String, isSemaphore: Boolean) =
 
 internal fun Section.leaseFor(call: CoroutineCall): Lease? =
     if (call.locks().method().usesPermits()) null else lease(call.locks().name())
+
+/** Whether a busy lock leads to the fallback or skips the call. */
+internal fun CoroutineCall.handlesBusyLock(): Boolean =
+    locks().method().declaration().fallback() != null || locks().options().skipIfBusy()

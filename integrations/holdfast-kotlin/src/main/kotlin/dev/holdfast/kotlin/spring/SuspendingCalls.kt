@@ -4,6 +4,7 @@ import dev.holdfast.LockNotAcquiredException
 import dev.holdfast.kotlin.Holds
 import dev.holdfast.kotlin.Section
 import dev.holdfast.spring.intercept.CoroutineCall
+import dev.holdfast.spring.intercept.WaitObserver
 import kotlinx.coroutines.CancellationException
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.NonCancellable
@@ -30,7 +31,7 @@ internal fun lockedMono(call: CoroutineCall): Any {
     val enclosing = Holds.of(caller)
     return mono(caller.minusKey(Job)) {
         val reactor = caller[ReactorContext]?.context ?: Context.empty()
-        val observation = reactor.getOrDefault<Any>(CoroutineCall.OBSERVATION_KEY, null)
+        val observation = reactor.getOrDefault<Any>(WaitObserver.OBSERVATION_KEY, null)
         val section = Section(LockedRequest(call, observation), enclosing)
         try {
             section.execute { proceed(call, section) }
@@ -72,8 +73,9 @@ private suspend fun invokeFallback(
     busy: LockNotAcquiredException,
     holds: Holds,
 ): Any? {
-    val fallback = call.fallback() ?: return null
-    val arguments = call.fallbackArguments().toMutableList()
+    val declaration = call.locks().method().declaration()
+    val fallback = declaration.fallback() ?: return null
+    val arguments = declaration.declaredArguments(call.arguments()).toMutableList()
     if (fallback.parameterCount > arguments.size) {
         arguments.add(arguments.lastIndex, busy)
     }

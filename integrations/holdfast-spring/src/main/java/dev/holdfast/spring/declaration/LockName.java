@@ -3,9 +3,9 @@ package dev.holdfast.spring.declaration;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
-import dev.holdfast.spring.support.Lists;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -208,7 +208,7 @@ public final class LockName {
             args,
             PARAMETER_NAMES);
     context.setBeanResolver(new BeanFactoryResolver(beans));
-    List<String> names = List.of("");
+    List<String> names = new ArrayList<>(List.of(""));
     boolean expanded = false;
     for (Expression part : parts) {
       Object value = valueOf(part, context);
@@ -218,17 +218,14 @@ public final class LockName {
         if (part.getExpressionString().contains("toString()")) {
           Arrays.stream(args).forEach(it -> warnIfValueClass(part, "", it, text));
         }
-        names = Lists.map(names, name -> name + text);
+        names.replaceAll(name -> name + text);
       } else if (expanded) {
         throw new IllegalArgumentException(
             messagePrefix(part) + "is its second collection; use one template for each");
       } else {
         expanded = true;
-        String prefix = names.getFirst();
-        names =
-            elements.stream()
-                .map(it -> prefix + validate(part, "has an element that ", it))
-                .toList();
+        String prefix = names.removeFirst();
+        elements.forEach(it -> names.add(prefix + validate(part, "has an element that ", it)));
         warnIfVarying(part, String.join(" ", names), elements, context);
         elements.stream()
             .limit(1)

@@ -9,7 +9,6 @@ import dev.holdfast.spring.fence.CallScope;
 import dev.holdfast.spring.fence.FencedLease;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.TransactionProtection;
-import dev.holdfast.spring.support.Lists;
 import dev.holdfast.spring.support.Steps;
 import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.spring.support.Work;
@@ -233,7 +232,7 @@ public final class LockScope implements AutoCloseable {
   }
 
   List<Lease> leases() {
-    return Lists.map(locks, it -> it.lease);
+    return locks.stream().map(it -> it.lease).toList();
   }
 
   /** Leaves the locks, which releases those that nothing else needs. */

@@ -36,17 +36,6 @@ public record LockedCall(
     Map<String, Lease> reentered,
     boolean keepsLocks) {
 
-  /** A call that nothing encloses. */
-  public LockedCall(
-      LockedMethod method,
-      Reporter reporter,
-      @Nullable FencedMethod fenced,
-      LockClient client,
-      List<String> names,
-      Duration waitFor) {
-    this(method, reporter, fenced, client, names, waitFor, Map.of(), false);
-  }
-
   /** This call inside the calls and the transaction that enclose it. */
   public LockedCall within(Map<String, Lease> held, boolean keeps) {
     return new LockedCall(method, reporter, fenced, client, names, waitFor, held, keeps);

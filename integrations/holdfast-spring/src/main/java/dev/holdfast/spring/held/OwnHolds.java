@@ -3,7 +3,6 @@ package dev.holdfast.spring.held;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.NotHeldException;
-import dev.holdfast.spring.support.Lists;
 import dev.holdfast.spring.support.ThreadTransaction;
 import dev.holdfast.store.support.CombinedLease;
 import dev.holdfast.store.support.ManagedLease;
@@ -322,7 +321,9 @@ public final class OwnHolds implements Holds {
   public Optional<Lease> currentLease() {
     List<HeldLock> held = held();
     List<Lease> views =
-        Lists.map(held, it -> it.lease instanceof ManagedLease own ? own.uncloseable() : it.lease);
+        held.stream()
+            .map(it -> it.lease instanceof ManagedLease own ? own.uncloseable() : it.lease)
+            .toList();
     return isComplete(held)
         ? Optional.of(CombinedLease.of(MemberNames.join(names.names()), views))
         : Optional.empty();

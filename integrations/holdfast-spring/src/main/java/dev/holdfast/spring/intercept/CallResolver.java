@@ -115,7 +115,8 @@ public final class CallResolver {
         method.options().fenced()
             ? new FencedMethod(method, fencing.of(method), client.store(), wait)
             : null;
-    return new LockedCall(method, methods.reporter(), fenced, client, fullNames, wait);
+    return new LockedCall(
+        method, methods.reporter(), fenced, client, fullNames, wait, Map.of(), false);
   }
 
   public List<String> fullNames(List<String> names) {

@@ -3,7 +3,6 @@ package dev.holdfast.spring.intercept;
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.held.LockedCall;
-import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -13,9 +12,6 @@ import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 
 /** Adapts the {@link LifeCycle} for {@link CoroutineSupport}. No step blocks. */
 public final class CoroutineCall {
-
-  /** The Reactor context key of Micrometer's current observation. */
-  public static final String OBSERVATION_KEY = ReactiveCalls.OBSERVATION_KEY;
 
   private final LifeCycle cycle;
   private final LockedCall call;
@@ -79,20 +75,6 @@ public final class CoroutineCall {
   /** Releases the lease, without its minimum hold time if the function has not begun. */
   public CompletableFuture<Void> release(Lease lease) {
     return cycle.release().releaseAsync(lease, null);
-  }
-
-  /** Whether a busy lock leads to the fallback or skips the call. */
-  public boolean handlesBusyLock() {
-    return fallback() != null || call.options().skipIfBusy();
-  }
-
-  public @Nullable Method fallback() {
-    return call.method().declaration().fallback();
-  }
-
-  /** Like {@link #arguments}, in the form that the fallback declares. */
-  public @Nullable Object[] fallbackArguments() {
-    return call.method().declaration().declaredArguments(arguments());
   }
 
   /** Invokes the fallback of a function that does not suspend; null if the call is skipped. */

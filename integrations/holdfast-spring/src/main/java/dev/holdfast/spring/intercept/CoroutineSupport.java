@@ -25,13 +25,6 @@ public interface CoroutineSupport {
   Object lockedFlow(CoroutineCall call);
 
   /**
-   * Whether the calling thread runs a coroutine that holds a lock or permit.
-   *
-   * @return false outside coroutines
-   */
-  boolean isAnyHeld();
-
-  /**
    * Whether the coroutine on the calling thread holds a lock that conflicts with this request.
    *
    * @param client the lock's client

@@ -34,12 +34,11 @@ public final class Coroutines {
    * @throws ReentrantWaitException if the call would block on a lock that its own coroutine holds
    */
   static void refuseIfHeldByCoroutine(LockedCall call) {
-    if (SUPPORT == null || !SUPPORT.isAnyHeld()) {
+    if (SUPPORT == null || call.method().usesPermits()) {
       return;
     }
     for (String name : call.names()) {
-      if (!call.method().usesPermits()
-          && SUPPORT.conflicts(call.client(), name, call.method().exclusive())) {
+      if (SUPPORT.conflicts(call.client(), name, call.method().exclusive())) {
         throw new ReentrantWaitException(
             "%s: the calling coroutine holds '%s' and would wait for itself; make this a suspend"
                     .formatted(call.method().methodName(), name)

@@ -27,9 +27,6 @@ import reactor.util.context.ContextView;
  */
 final class ReactiveCalls {
 
-  /** The Reactor context key of Micrometer's current observation. */
-  static final String OBSERVATION_KEY = "micrometer.observation";
-
   private final LifeCycle cycle;
   private final LockedCall call;
   private final CallRelease release;
@@ -84,7 +81,7 @@ final class ReactiveCalls {
   }
 
   private Mono<Lease> granted(CompletableFuture<Lease> request, ContextView context) {
-    Object parent = context.getOrDefault(OBSERVATION_KEY, null);
+    Object parent = context.getOrDefault(WaitObserver.OBSERVATION_KEY, null);
     // Cancelling the subscription does not cancel the future; end() does that.
     Mono<Lease> granted =
         Mono.fromFuture(() -> cycle.acquisition().observe(call, request, parent), true);

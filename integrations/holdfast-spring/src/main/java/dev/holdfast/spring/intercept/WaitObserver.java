@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface WaitObserver {
 
+  /** The Reactor context key of Micrometer's current observation. */
+  String OBSERVATION_KEY = "micrometer.observation";
+
   /**
    * Called when a wait begins.
    *

@@ -17,6 +17,7 @@ import dev.holdfast.spring.support.Place;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /** Implements {@code Locks.acquireForTransaction}, as a call that only hands its lock over. */
@@ -39,7 +40,9 @@ public final class TransactionLocks {
     var options = new LockOptions.Builder();
     options.release = Release.AFTER_TRANSACTION;
     var method = LockedMethod.ofTemplate(new Place(place, Object.class), options.build(), null);
-    var request = new LockedCall(method, Reporter.LOG_ONLY, null, client, List.of(name), wait);
+    var request =
+        new LockedCall(
+            method, Reporter.LOG_ONLY, null, client, List.of(name), wait, Map.of(), false);
     LockedCall call = ThreadLocks.within(request, Release.DEFAULT);
     Lease acquired = call.reentered().isEmpty() ? lock.acquire(wait) : null;
     CallRelease release = acquired == null ? null : new CallRelease(null, call).begin(acquired);
