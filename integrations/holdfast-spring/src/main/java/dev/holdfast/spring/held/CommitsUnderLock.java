@@ -19,6 +19,10 @@ public final class CommitsUnderLock {
   private static final String POSSIBLE_COMMIT =
       ". Other work has run under this lock, and may have been committed" + NO_RETRY;
 
+  private static final String LEASE_TIME_ADVICE =
+      ". A lease time must last until the unlock, and atMost until the commit. After the unlock,"
+          + " the transaction has up to %d minutes".formatted(HeldLock.KEEP_MAX.toMinutes());
+
   // Values of System.nanoTime. A Long does not keep our class loader in a pooled thread.
   private static final ThreadLocal<@Nullable Long> LAST_COMMIT = new ThreadLocal<>();
   private static final ThreadLocal<@Nullable Long> LAST_POSSIBLE_COMMIT = new ThreadLocal<>();
@@ -44,18 +48,29 @@ public final class CommitsUnderLock {
     try {
       lease.requireRemaining(Duration.ZERO);
     } catch (LockLostException lost) {
-      if (warning(lease).isEmpty()) {
-        throw lost;
-      }
-      // The lease's own message is meant for work that has yet to start.
-      String message =
-          isKnownLost(lease)
-              ? "Lock '%s' was lost (%s)%s"
-                  .formatted(
-                      lost.lockName(), lost.reason(), LeaseTimes.sentence(lease, lost.lockName()))
-              : lost.getMessage();
-      throw withMessage(lost, message, warning(lease));
+      String message = describe(lost, lease, /* atCommit= */ false);
+      throw warning(lease).isEmpty() ? lost : withMessage(lost, message, warning(lease));
     }
+  }
+
+  static void requireHeldAtCommit(Lease lease) {
+    try {
+      lease.requireRemaining(Duration.ZERO);
+    } catch (LockLostException lost) {
+      String message = describe(lost, lease, /* atCommit= */ true);
+      throw withMessage(lost, message, warningAfterRollback(lease));
+    }
+  }
+
+  /** The lease's own message is meant for work that has yet to start. */
+  private static String describe(LockLostException lost, Lease lease, boolean atCommit) {
+    String leaseTime = LeaseTimes.sentence(lease, lost.lockName());
+    String advice = atCommit && !leaseTime.isEmpty() ? LEASE_TIME_ADVICE : "";
+    String when = atCommit ? " before the commit, so its transaction is rolled back" : "";
+    return isKnownLost(lease)
+        ? "Lock '%s' was lost (%s)%s"
+            .formatted(lost.lockName(), lost.reason(), when + leaseTime + advice)
+        : String.valueOf(lost.getMessage());
   }
 
   /** Adds what was committed under the lease to the failure of its release on this thread. */
@@ -75,7 +90,7 @@ public final class CommitsUnderLock {
     return hasLeaseTimeEnded(lease) || lease.lossReason().isPresent();
   }
 
-  static LockLostException withMessage(
+  private static LockLostException withMessage(
       LockLostException lost, @Nullable String message, String warning) {
     String text = String.valueOf(message);
     if (!warning.isEmpty()) {

@@ -1,13 +1,10 @@
 package dev.holdfast.spring.held;
 
-import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.fence.TransactionProtection;
 import dev.holdfast.store.support.KeepableLease;
-import dev.holdfast.store.support.LeaseTimes;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
@@ -20,10 +17,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  */
 final class KeptLocks {
   private static final Logger LOGGER = System.getLogger(KeptLocks.class.getName());
-
-  private static final String LEASE_TIME_ADVICE =
-      ". A lease time must last until the unlock, and atMost until the commit. After the unlock,"
-          + " the transaction has up to %d minutes".formatted(HeldLock.KEEP_MAX.toMinutes());
 
   private final ThreadLocks table;
   private final LockedTransaction transaction;
@@ -56,28 +49,10 @@ final class KeptLocks {
   void check() {
     for (HeldLock lock : required) {
       if (!lock.lease.isHeld() && !CommitsUnderLock.warning(lock.lease).isEmpty()) {
-        check(lock.lease);
+        CommitsUnderLock.requireHeldAtCommit(lock.lease);
       }
     }
-    required.forEach(it -> check(it.lease));
-  }
-
-  private static void check(Lease lease) {
-    try {
-      lease.requireRemaining(Duration.ZERO);
-    } catch (LockLostException lost) {
-      String message = lost.getMessage();
-      if (CommitsUnderLock.isKnownLost(lease)) {
-        // The lease's own message is meant for work that has yet to start.
-        String leaseTime = LeaseTimes.sentence(lease, lost.lockName());
-        String advice = leaseTime.isEmpty() ? "" : leaseTime + LEASE_TIME_ADVICE;
-        message =
-            "Lock '%s' was lost (%s) before the commit, so its transaction is rolled back%s"
-                .formatted(lost.lockName(), lost.reason(), advice);
-      }
-      throw CommitsUnderLock.withMessage(
-          lost, message, CommitsUnderLock.warningAfterRollback(lease));
-    }
+    required.forEach(it -> CommitsUnderLock.requireHeldAtCommit(it.lease));
   }
 
   /** The commit's callbacks may wait for a lock's next holder, unless that lock fences them. */
