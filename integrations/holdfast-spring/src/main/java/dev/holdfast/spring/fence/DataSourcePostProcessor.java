@@ -14,15 +14,6 @@ import org.springframework.util.function.SingletonSupplier;
  */
 public final class DataSourcePostProcessor implements BeanPostProcessor {
 
-  private static final boolean SPRING_JDBC_PRESENT =
-      Libraries.hasClass("org.springframework.jdbc.core.JdbcTemplate");
-
-  static final boolean JPA_PRESENT =
-      SPRING_JDBC_PRESENT
-          && Libraries.hasClass(
-              "org.springframework.orm.jpa.JpaTransactionManager",
-              "jakarta.persistence.EntityManager");
-
   private final Supplier<Boolean> hasFencedMethod;
 
   /** Evaluates {@code hasFencedMethod} once, when the first data source is created. */
@@ -36,7 +27,7 @@ public final class DataSourcePostProcessor implements BeanPostProcessor {
 
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
-    if (JPA_PRESENT) {
+    if (Libraries.SPRING_JDBC && Libraries.JPA) {
       Jpa.proxyDataSourceOfFactory(bean, hasFencedMethod);
     }
     return bean;
@@ -44,7 +35,7 @@ public final class DataSourcePostProcessor implements BeanPostProcessor {
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    return SPRING_JDBC_PRESENT && bean instanceof DataSource source && hasFencedMethod.get()
+    return Libraries.SPRING_JDBC && bean instanceof DataSource source && hasFencedMethod.get()
         ? DataSourceProxy.forBean(source)
         : bean;
   }

@@ -140,7 +140,8 @@ public final class FencedLease {
 
   /** Fences a partition's worker. Throws a rejection that it has swallowed. */
   public void runWorker(Worker worker) throws Exception {
-    describeAs(Subject.WORKER);
+    subject = Subject.WORKER;
+    call.subject = subject;
     MethodCall own = call;
     try (AutoCloseable _ = () -> thread.rollBackTransactionsUnder(own)) {
       worker.run();
@@ -148,11 +149,6 @@ public final class FencedLease {
       thread.requireNoTransactionUnder(own);
       Objects.requireNonNull(thread.get()).throwIfCallChainRejected();
     }
-  }
-
-  private void describeAs(Subject next) {
-    subject = next;
-    call.subject = next;
   }
 
   /**

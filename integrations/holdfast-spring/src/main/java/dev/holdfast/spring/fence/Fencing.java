@@ -12,6 +12,7 @@ import dev.holdfast.spring.FencingTimeouts;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.Libraries;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
@@ -340,7 +341,7 @@ public final class Fencing {
     DataSource source =
         manager instanceof DataSourceTransactionManager jdbc
             ? jdbc.getDataSource()
-            : DataSourcePostProcessor.JPA_PRESENT ? Jpa.dataSource(manager) : null;
+            : Libraries.JPA ? Jpa.dataSource(manager) : null;
     // Without synchronization, a fenced call could not detect its caller's open transaction.
     if (source != null
         && manager instanceof AbstractPlatformTransactionManager platform

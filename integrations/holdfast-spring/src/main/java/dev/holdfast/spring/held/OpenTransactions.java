@@ -24,9 +24,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class OpenTransactions {
 
-  static final boolean SPRING_JDBC_PRESENT =
-      Libraries.hasClass("org.springframework.jdbc.datasource.ConnectionHolder");
-
   private static final String CALLBACK_ADVICE =
       "This transaction manager cannot keep a lock that a completion callback acquires. If the"
           + " locked method writes, give it @Transactional(propagation = REQUIRES_NEW), and remove"
@@ -117,7 +114,7 @@ public final class OpenTransactions {
 
   /** Warns if a commit callback's lock has been released while its writes may be uncommitted. */
   static void checkReleaseInCallback() {
-    if (SPRING_JDBC_PRESENT && Snapshots.isAutoCommitOff()) {
+    if (Libraries.SPRING_JDBC && Snapshots.isAutoCommitOff()) {
       Reporter.LOG_ONLY.report(Warning.RELEASE_IN_CALLBACK, currentName(), CALLBACK_ADVICE);
     }
   }
@@ -141,9 +138,9 @@ public final class OpenTransactions {
   public static void checkSnapshot(Place place, Reporter reporter) {
     Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
     if ((declared == null
-            ? !SPRING_JDBC_PRESENT
+            ? !Libraries.SPRING_JDBC
             : declared <= TransactionDefinition.ISOLATION_READ_COMMITTED)
-        || (SPRING_JDBC_PRESENT && Snapshots.isTransactionUnused())) {
+        || (Libraries.SPRING_JDBC && Snapshots.isTransactionUnused())) {
       return;
     }
     String caller = place.name();
@@ -152,7 +149,7 @@ public final class OpenTransactions {
     if (declared != null
         || (reporter.needsCheck(Warning.STALE_SNAPSHOT, caller, transaction)
             && Snapshots.isolationKeepsSnapshot())) {
-      boolean untracked = SPRING_JDBC_PRESENT && Snapshots.hasUntrackedConnection();
+      boolean untracked = Libraries.SPRING_JDBC && Snapshots.hasUntrackedConnection();
       List<String> details =
           List.of(
               untracked ? TRACKING_ADVICE : "Acquire",

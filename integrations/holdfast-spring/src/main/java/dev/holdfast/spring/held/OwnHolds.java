@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,15 +53,6 @@ public final class OwnHolds implements Holds {
 
   private boolean isComplete(List<HeldLock> held) {
     return held.size() == names.names().size();
-  }
-
-  private static boolean any(List<HeldLock> locks, Predicate<HeldLock> condition) {
-    for (HeldLock lock : locks) {
-      if (condition.test(lock)) {
-        return true;
-      }
-    }
-    return false;
   }
 
   /** Throws if the thread has lost a fenced lock, and must not take another one. */
@@ -143,7 +133,7 @@ public final class OwnHolds implements Holds {
     if (!isComplete(held)) {
       throw failureOfUnlock(held);
     }
-    if (any(held, it -> it.ignoresUnlock(lockObject))) {
+    if (held.stream().anyMatch(it -> it.ignoresUnlock(lockObject))) {
       return;
     }
     boolean quiet = mustNotThrow(held);
@@ -198,8 +188,8 @@ public final class OwnHolds implements Holds {
    * thrown, or skip the unlock of another fenced lock. The release then logs the loss.
    */
   private boolean mustNotThrow(List<HeldLock> held) {
-    if (!any(held, it -> it.fence != null && !it.lease.isHeld())) {
-      return any(held, it -> it.fence != null && it.fence.rejection() != null);
+    if (!held.stream().anyMatch(it -> it.fence != null && !it.lease.isHeld())) {
+      return held.stream().anyMatch(it -> it.fence != null && it.fence.rejection() != null);
     }
     Set<HeldLock> own = Set.copyOf(held);
     return table.fence().hasFailed()
@@ -233,10 +223,11 @@ public final class OwnHolds implements Holds {
   @Override
   public boolean isHeld() {
     List<HeldLock> held = held();
-    if (any(held, it -> it.ignoresUnlock(lockObject))) {
+    if (held.stream().anyMatch(it -> it.ignoresUnlock(lockObject))) {
       return false;
     }
-    if (isComplete(held) && any(held, it -> it.hasFencedHold() && !it.lease.isHeld())) {
+    if (isComplete(held)
+        && held.stream().anyMatch(it -> it.hasFencedHold() && !it.lease.isHeld())) {
       removeLost(held);
       lost.observe(names);
       return false;
@@ -249,7 +240,7 @@ public final class OwnHolds implements Holds {
   public boolean isLocked() {
     List<HeldLock> held = held();
     // A lost fenced hold counts, because only the query that follows in such code may end it.
-    if ((isComplete(held) && any(held, it -> it.hasFencedHold() || it.lease.isHeld()))
+    if ((isComplete(held) && held.stream().anyMatch(it -> it.hasFencedHold() || it.lease.isHeld()))
         || names.lock().isLocked()) {
       return true;
     }
@@ -303,7 +294,7 @@ public final class OwnHolds implements Holds {
 
   private boolean forceUnlockSingle() {
     lost.observe(names);
-    boolean own = any(held(), it -> it.lease.isHeld());
+    boolean own = held().stream().anyMatch(it -> it.lease.isHeld());
     for (List<HeldLock> held = held(); !held.isEmpty(); held = held()) {
       if (own) {
         endHold(held);

@@ -22,8 +22,7 @@ import org.springframework.transaction.support.ResourceTransactionManager;
  */
 final class TransactionListener implements TransactionExecutionListener {
   private static final boolean HIBERNATE_PRESENT =
-      Libraries.hasClass(
-          "org.hibernate.Transaction", "org.springframework.orm.jpa.EntityManagerHolder");
+      Libraries.JPA && Libraries.hasClass("org.hibernate.Transaction");
 
   private final AbstractPlatformTransactionManager manager;
 
@@ -127,7 +126,7 @@ final class TransactionListener implements TransactionExecutionListener {
     }
     LockedTransaction transaction = LockedTransaction.of(ThreadLocks.current());
     transaction.beforeEnd(
-        status, OpenTransactions.SPRING_JDBC_PRESENT ? ConnectionReset.of(manager, status) : null);
+        status, Libraries.SPRING_JDBC ? ConnectionReset.of(manager, status) : null);
     return transaction;
   }
 

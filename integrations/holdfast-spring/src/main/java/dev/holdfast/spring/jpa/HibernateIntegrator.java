@@ -77,25 +77,20 @@ public final class HibernateIntegrator implements Integrator {
       return;
     }
     synchronized (WAITING) {
-      if (!active) {
-        WAITING.add(factory);
-        prepare(factory);
-        return;
+      try {
+        if (active) {
+          SessionRefresh.observe(factory);
+        } else {
+          WAITING.add(factory);
+        }
+        NativeQueries.install(factory, active);
+      } catch (RuntimeException | LinkageError incompatible) {
+        // The application may never lock. The activation tries another way, and reports its
+        // failure.
+        if (active) {
+          reportFailure(incompatible);
+        }
       }
-    }
-    try {
-      SessionRefresh.observe(factory);
-      NativeQueries.install(factory, /* active= */ true);
-    } catch (RuntimeException | LinkageError incompatible) {
-      reportFailure(incompatible);
-    }
-  }
-
-  private static void prepare(SessionFactoryImplementor factory) {
-    try {
-      NativeQueries.install(factory, /* active= */ false);
-    } catch (RuntimeException | LinkageError incompatible) {
-      // The application may never lock. The activation tries another way, and reports its failure.
     }
   }
 

@@ -17,12 +17,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class PersistenceContexts {
 
-  private static final boolean JPA_PRESENT =
-      Libraries.hasClass(
-          "jakarta.persistence.EntityManager", "org.springframework.orm.jpa.EntityManagerHolder");
-
   private static final boolean INTEGRATOR_PRESENT =
-      JPA_PRESENT && Libraries.hasClass("org.hibernate.integrator.spi.Integrator");
+      Libraries.JPA && Libraries.hasClass("org.hibernate.integrator.spi.Integrator");
 
   private static final boolean MYBATIS_PRESENT =
       Libraries.hasClass(
@@ -73,14 +69,14 @@ public final class PersistenceContexts {
     // A lock that is tied to a transaction by hand has no annotation to announce it.
     observeIf(() -> true);
     clearSessionCaches();
-    return JPA_PRESENT
+    return Libraries.JPA
         ? BoundContexts.refresh(methodName, arguments, suspendsTransaction, endsAtReturn, reporter)
         : returned -> {};
   }
 
   /** Whether the calling thread has a persistence context. */
   public static boolean isAnyOpen() {
-    return JPA_PRESENT && !BoundContexts.contexts(false).isEmpty();
+    return Libraries.JPA && !BoundContexts.contexts(false).isEmpty();
   }
 
   /** The part of {@link #refresh} that needs no persistence context. */
@@ -103,7 +99,7 @@ public final class PersistenceContexts {
    * @return null if the thread has no persistence context
    */
   public static @Nullable EntityWatch watch(boolean suspendsTransaction, Runnable onAbandoned) {
-    return JPA_PRESENT
+    return Libraries.JPA
         ? EntityWatch.begin(
             BoundContexts.contexts(suspendsTransaction).values(),
             /* includesTransaction= */ false,
@@ -113,7 +109,7 @@ public final class PersistenceContexts {
 
   /** Watches the contexts of the thread's transaction, also for changes that it would flush. */
   public static @Nullable EntityWatch watchTransaction() {
-    return JPA_PRESENT
+    return Libraries.JPA
         ? EntityWatch.begin(
             BoundContexts.ofTransaction(), /* includesTransaction= */ true, () -> {})
         : null;

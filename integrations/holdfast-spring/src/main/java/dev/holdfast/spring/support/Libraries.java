@@ -9,6 +9,12 @@ import org.springframework.util.ReflectionUtils;
 /** Reaches optional libraries without linking to them. */
 public final class Libraries {
 
+  public static final boolean SPRING_JDBC = hasClass("org.springframework.jdbc.core.JdbcTemplate");
+
+  public static final boolean JPA =
+      hasClass(
+          "jakarta.persistence.EntityManager", "org.springframework.orm.jpa.EntityManagerHolder");
+
   private Libraries() {}
 
   /** Whether the application has each of these classes. */
