@@ -19,7 +19,7 @@ final class AddressParser {
 
   private static final Pattern SCHEME = Pattern.compile("([A-Za-z][A-Za-z0-9+.-]*):");
   private static final Pattern JDBC_PREFIX = Pattern.compile("(?i)jdbc:(?=[a-z])");
-  private static final String SQL_SCHEMES = "postgres(ql)?|mariadb|mysql";
+  static final String SQL_SCHEMES = "postgres(ql)?|mariadb|mysql";
   private static final String SCHEME_SUFFIXES = "s?(-sentinel|-cluster|-plain)?";
   private static final Pattern MISPLACED_PASSWORD = Pattern.compile("(?i)[?&;,/\\s]\\w*password=");
   private static final Set<String> FREE_TEXT_OPTIONS =

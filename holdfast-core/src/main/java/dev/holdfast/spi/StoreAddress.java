@@ -61,6 +61,16 @@ public record StoreAddress(
   }
 
   /**
+   * Whether a text stands for a SQL store.
+   *
+   * @param text a scheme, or an address without secrets
+   * @return true for a JDBC URL too
+   */
+  public static boolean isSql(String text) {
+    return text.matches("(?is)(jdbc|" + AddressParser.SQL_SCHEMES + ")(:.*)?");
+  }
+
+  /**
    * Masks whatever could be a password in text that may contain an address, even a malformed one.
    *
    * @param text a command-line argument or a property value

@@ -7,7 +7,6 @@ import dev.holdfast.spring.fence.DataSourcePostProcessor;
 import dev.holdfast.spring.fence.FencingSupport;
 import dev.holdfast.spring.held.EarlyReleases;
 import dev.holdfast.spring.held.TransactionManagerPostProcessor;
-import dev.holdfast.spring.intercept.Coroutines;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.intercept.LockedInterceptor;
 import dev.holdfast.spring.jpa.PersistenceContexts;
@@ -26,6 +25,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Role;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * The infrastructure beans for {@link Locked}. Application beans are resolved lazily, because the
@@ -41,16 +41,17 @@ class LockedConfiguration {
   static LockedMethods holdfastLockedMethods(ConfigurableListableBeanFactory factory) {
     Reporter.forgetAll();
     PersistenceContexts.observeIf(() -> LockedBeans.declaresLocked(factory));
-    return new LockedMethods(factory, Coroutines::areSupported);
+    return new LockedMethods(factory);
   }
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static DataSourcePostProcessor holdfastDataSourcePostProcessor(
       ConfigurableListableBeanFactory factory) {
-    return new DataSourcePostProcessor(() ->
-        Switches.isOn(factory, Switches.FENCED_TEMPLATE)
-            || LockedBeans.findFenced(factory).isPresent());
+    return new DataSourcePostProcessor(
+        SingletonSupplier.of(() ->
+            Switches.isOn(factory, Switches.FENCED_TEMPLATE)
+                || LockedBeans.findFenced(factory).isPresent()));
   }
 
   @Bean

@@ -40,13 +40,12 @@ record AnnotationParser(
 
   private static final Pattern POSITIVE_NUMBER = Pattern.compile("0*[1-9][0-9]{0,8}");
 
-  LockedMethod parse(boolean coroutinesSupported, Reporter reporter) {
+  LockedMethod parse(Reporter reporter) {
     boolean scheduled =
         AnnotatedElementUtils.hasAnnotation(method, Scheduled.class)
             || AnnotatedElementUtils.hasAnnotation(method, Schedules.class);
     Method returning = bridge != null && bridge.boxesResult() ? bridge.method() : method;
-    ResultKind result =
-        ResultKind.of(returning, targetClass, methodName(), coroutinesSupported, reporter);
+    ResultKind result = ResultKind.of(returning, targetClass, methodName(), reporter);
     boolean skip = locked.ifBusy() == IfBusy.SKIP || (locked.ifBusy() == IfBusy.AUTO && scheduled);
     Class<?> type = method.getReturnType();
     if (skip && type.isPrimitive() && type != void.class) {

@@ -85,19 +85,15 @@ final class KotlinFunctions {
         .orElse(null);
   }
 
-  /**
-   * Refuses a {@code suspend} function or a {@code Flow} if a library for it is missing.
-   *
-   * @param coroutinesSupported whether the application has {@code holdfast-kotlin}
-   */
-  static void requireLibraries(Method method, String methodName, boolean coroutinesSupported) {
+  /** Refuses a {@code suspend} function or a {@code Flow} if a library for it is missing. */
+  static void requireLibraries(Method method, String methodName) {
     boolean suspending = isSuspending(method);
     if (suspending && !KotlinDetector.isSuspendingFunction(method)) {
       throw new LockedDeclarationException(
           methodName + ": Spring cannot proxy a suspend function that is not written in Kotlin");
     }
     List<String> missing = new ArrayList<>();
-    if (!coroutinesSupported) {
+    if (!Libraries.hasClass("dev.holdfast.kotlin.spring.LockedCoroutines")) {
       missing.add("dev.holdfast:holdfast-kotlin");
     }
     // Spring's proxies need these two to invoke a suspend function.

@@ -11,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
@@ -31,20 +30,15 @@ public final class LockedMethods {
   public static final String TEMPLATE = "dev.holdfast.spring.HoldfastTemplate";
 
   private final ConfigurableBeanFactory beans;
-  private final BooleanSupplier coroutinesSupported;
+
   private final Reporter reporter;
 
   private final Map<MethodClassKey, Optional<LockedMethod>> cache = new ConcurrentHashMap<>();
 
-  /**
-   * Creates an empty cache.
-   *
-   * @param beans resolves placeholders and bean references
-   * @param coroutinesSupported whether the application has {@code holdfast-kotlin}
-   */
-  public LockedMethods(ConfigurableBeanFactory beans, BooleanSupplier coroutinesSupported) {
+  /** The factory resolves placeholders and bean references. */
+  public LockedMethods(ConfigurableBeanFactory beans) {
     this.beans = beans;
-    this.coroutinesSupported = coroutinesSupported;
+
     this.reporter = Reporter.of(beans);
   }
 
@@ -71,7 +65,7 @@ public final class LockedMethods {
       found =
           Optional.ofNullable(annotation(called, targetClass))
               .map(locked -> new AnnotationParser(locked, called, bridge, targetClass, beans))
-              .map(it -> it.parse(coroutinesSupported.getAsBoolean(), reporter));
+              .map(it -> it.parse(reporter));
       cache.put(key, found);
     }
     return found;

@@ -31,12 +31,8 @@ public enum ResultKind {
    *
    * @throws LockedDeclarationException if the lock cannot be held until the method's work ends
    */
-  static ResultKind of(
-      Method method,
-      Class<?> targetClass,
-      String methodName,
-      boolean coroutinesSupported,
-      Reporter reporter) {
+  static ResultKind of(Method method, Class<?> targetClass, String methodName, Reporter reporter) {
+
     ResultKind kind = classify(method, methodName);
     ResolvableType declared = ResolvableType.forMethodReturnType(method, targetClass);
     // The lock is released when this value is delivered, so it must not represent unfinished work.
@@ -62,7 +58,7 @@ public enum ResultKind {
       reporter.report(Warning.CALLERS_SCOPE, methodName);
     }
     if (kind == SUSPEND || kind == FLOW) {
-      KotlinFunctions.requireLibraries(method, methodName, coroutinesSupported);
+      KotlinFunctions.requireLibraries(method, methodName);
     }
     return kind;
   }

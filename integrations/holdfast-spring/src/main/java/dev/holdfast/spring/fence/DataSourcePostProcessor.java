@@ -1,29 +1,19 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.spring.support.Libraries;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Proxies the application's data sources so that commits can be checked against fencing tokens, but
  * only if the application has a {@code @Locked(fenced = true)} method, or enables fenced template
  * calls. Thread-safe.
+ *
+ * @param hasFencedMethod first asked when a data source is created
  */
-public final class DataSourcePostProcessor implements BeanPostProcessor {
-
-  private final Supplier<Boolean> hasFencedMethod;
-
-  /** Evaluates {@code hasFencedMethod} once, when the first data source is created. */
-  public DataSourcePostProcessor(BooleanSupplier hasFencedMethod) {
-    this.hasFencedMethod = SingletonSupplier.of(hasFencedMethod::getAsBoolean);
-  }
-
-  boolean proxiesBeans() {
-    return hasFencedMethod.get();
-  }
+public record DataSourcePostProcessor(Supplier<Boolean> hasFencedMethod)
+    implements BeanPostProcessor {
 
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {

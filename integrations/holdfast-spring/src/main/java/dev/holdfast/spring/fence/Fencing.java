@@ -6,6 +6,7 @@ import dev.holdfast.guard.fence.call.FencedCall;
 import dev.holdfast.guard.fence.protocol.Fencer;
 import dev.holdfast.guard.jdbc.JdbcGuard;
 import dev.holdfast.guard.spring.JdbcTemplateGuard;
+import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spring.FencingSettings;
 import dev.holdfast.spring.FencingSettings.InitializeSchema;
 import dev.holdfast.spring.FencingTimeouts;
@@ -28,6 +29,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -145,7 +148,7 @@ public final class Fencing {
             .getIfUnique(() -> new StoreMove(null))
             .previousStore();
     String[] clients = beans.getBeanNamesForType(LockClient.class, false, false);
-    List<String> lockTables = sqlClients(clients).map(it -> LockRows.table(it.location())).toList();
+    List<String> lockTables = sqlClients(clients).map(Fencing::lockTable).toList();
     boolean onlySqlStores = clients.length > 0 && lockTables.size() == clients.length;
     boolean needsTable = previousStore != null || !onlySqlStores || declaresGuard();
     StartupProbe probe =
@@ -173,7 +176,7 @@ public final class Fencing {
     // the rollout before it replaces the instances that still work.
     if (primary != null
         && previousStore != null
-        && LockRows.isSqlStore(previousStore)
+        && StoreAddress.isSql(previousStore)
         && probe.lacksTable(primary.source)) {
       throw LockedMethod.unfenceable(
           methodName,
@@ -217,9 +220,14 @@ public final class Fencing {
         .flatMap(name ->
             beans instanceof SingletonBeanRegistry registry
                     && registry.getSingleton(name) instanceof LockClient client
-                    && LockRows.isSqlStore(String.valueOf(client.store()))
+                    && StoreAddress.isSql(String.valueOf(client.store()))
                 ? Stream.of(client)
                 : Stream.empty());
+  }
+
+  private static String lockTable(LockClient client) {
+    Matcher prefix = Pattern.compile("(?i)[?&]prefix=([\\w.]+)").matcher(client.location());
+    return (prefix.find() ? prefix.group(1) : "holdfast") + "_resource";
   }
 
   private boolean declaresGuard() {
@@ -270,7 +278,8 @@ public final class Fencing {
     DataSourcePostProcessor proxies =
         beans.getBeanProvider(DataSourcePostProcessor.class).getIfUnique();
     ProxyAdvice advice =
-        new ProxyAdvice(singletons(DataSource.class), proxies == null || proxies.proxiesBeans());
+        new ProxyAdvice(
+            singletons(DataSource.class), proxies == null || proxies.hasFencedMethod().get());
     proxyTemplates(advice);
     FencingTimeouts timeouts =
         beans.getBeanProvider(FencingTimeouts.class).getIfAvailable(FencingTimeouts::defaults);

@@ -11,19 +11,11 @@ import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 
 /** Adapts the {@link LifeCycle} for {@link CoroutineSupport}. No step blocks. */
-public final class CoroutineCall {
-
-  private final LifeCycle cycle;
-  private final LockedCall call;
-
-  CoroutineCall(LifeCycle cycle) {
-    this.cycle = cycle;
-    this.call = cycle.call();
-  }
+public record CoroutineCall(LifeCycle cycle) {
 
   /** The locks that the call asks for. */
   public LockedCall locks() {
-    return call;
+    return cycle.call();
   }
 
   public Object target() {
@@ -41,7 +33,7 @@ public final class CoroutineCall {
    * @param held the leases that the coroutine already holds, by lock name
    */
   public CoroutineCall narrow(Map<String, Lease> held) {
-    LockedCall narrowed = call.within(held, false);
+    LockedCall narrowed = locks().within(held, false);
     return new CoroutineCall(new LifeCycle(narrowed, cycle.invocation(), cycle.acquisition()));
   }
 
@@ -51,8 +43,8 @@ public final class CoroutineCall {
    * @param observation the parent of the wait's observation
    */
   public CompletableFuture<Lease> acquire(@Nullable Object observation) {
-    CompletableFuture<Lease> request = cycle.acquisition().acquireAsync(call);
-    var _ = cycle.acquisition().observe(call, request, observation);
+    CompletableFuture<Lease> request = cycle.acquisition().acquireAsync(locks());
+    var _ = cycle.acquisition().observe(locks(), request, observation);
     return request;
   }
 
@@ -65,7 +57,7 @@ public final class CoroutineCall {
   public @Nullable Object proceed(@Nullable Object[] arguments, @Nullable Lease lease)
       throws Throwable {
     @Nullable Object[] filled =
-        lease == null ? arguments : call.method().withLease(arguments, () -> lease);
+        lease == null ? arguments : locks().method().withLease(arguments, () -> lease);
     // Expose the invocation on this thread again. AspectJ advice reads it from a thread-local,
     // which Spring's proxy has cleared by the time that the coroutine gets here.
     return ExposeInvocationInterceptor.INSTANCE.invoke(

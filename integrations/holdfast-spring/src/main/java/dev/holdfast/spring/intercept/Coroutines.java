@@ -15,14 +15,9 @@ public final class Coroutines {
 
   private Coroutines() {}
 
-  /** Whether the application has {@code holdfast-kotlin}. */
-  public static boolean areSupported() {
-    return SUPPORT != null;
-  }
-
-  /** Only for {@code suspend} functions and flows, whose parsing requires {@link #areSupported}. */
+  /** Only for {@code suspend} functions and flows, whose parsing has found the library. */
   static CoroutineSupport support() {
-    return Objects.requireNonNull(SUPPORT);
+    return Objects.requireNonNull(SUPPORT, "The service file of holdfast-kotlin is missing");
   }
 
   /**

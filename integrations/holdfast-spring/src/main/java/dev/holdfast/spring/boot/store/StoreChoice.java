@@ -35,7 +35,6 @@ public record StoreChoice(
   /** The name of the auto-configured client, which uses the chosen store. */
   public static final String CLIENT_BEAN = "holdfastLockClient";
 
-  private static final String SQL_SCHEMES = "jdbc|postgres(ql)?|mariadb|mysql";
   private static final String REDIS_ONLY_ADVICE = "Remove it; it applies only to Redis.";
   private static final String DRIVER_TLS_ADVICE =
       "Remove it, and use the JDBC driver's TLS options.";
@@ -68,7 +67,7 @@ public record StoreChoice(
     }
 
     public boolean isSql() {
-      return address().scheme().matches(SQL_SCHEMES);
+      return StoreAddress.isSql(address().scheme());
     }
 
     /** Whether this is any store on Redis, including plain locks and Redlock. */
@@ -319,7 +318,7 @@ public record StoreChoice(
    */
   private String withCredentials(String url, StoreAddress address) {
     String password = properties.password();
-    if (address.scheme().matches(SQL_SCHEMES)) {
+    if (StoreAddress.isSql(address.scheme())) {
       return withSqlLogin(address).withSecrets();
     }
     if (password == null) {
@@ -391,9 +390,6 @@ public record StoreChoice(
   public static String storeLabel(String address) {
     String scheme =
         address.substring(0, Math.max(0, address.indexOf(':'))).toLowerCase(Locale.ROOT);
-    if (scheme.matches(SQL_SCHEMES)) {
-      return "jdbc";
-    }
-    return scheme.startsWith("redis") ? "redis" : scheme;
+    return StoreAddress.isSql(address) ? "jdbc" : scheme.startsWith("redis") ? "redis" : scheme;
   }
 }
