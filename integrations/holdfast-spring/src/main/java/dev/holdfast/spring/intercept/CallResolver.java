@@ -139,8 +139,8 @@ public final class CallResolver {
   }
 
   /**
-   * Looks up the beans that calls need during shutdown. Spring 6.1 no longer provides a bean while
-   * it destroys those that depend on it. Lazy clients are not created.
+   * Looks up the beans that calls need from the shutdown on. Spring creates no bean meanwhile, and
+   * afterwards it would create a second client. Lazy clients are not created.
    */
   void rememberBeans() {
     var _ = List.of(settings.get(), releaseSettings.get());
