@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -134,11 +135,11 @@ final class ActivityScanner {
   private QueueSample sample() {
     QueueSample sample = new QueueSample(time.nanos(), AGE_NANOS_MIN);
     Set<LocalQueue> sampled = new HashSet<>();
-    addSlice(remembered.iterator(), sampled, sample);
+    addSlice(remembered.iterator(), sampled::add, sample);
     if (!cursor.hasNext()) {
       cursor = queues.iterator();
     }
-    addSlice(cursor, sampled, sample);
+    addSlice(cursor, queue -> !sampled.contains(queue), sample);
     if (!cursor.hasNext()) {
       // An exhausted iterator would retain its last queue.
       cursor = Collections.emptyIterator();
@@ -147,11 +148,11 @@ final class ActivityScanner {
   }
 
   private static void addSlice(
-      Iterator<LocalQueue> source, Set<LocalQueue> sampled, QueueSample sample) {
+      Iterator<LocalQueue> source, Predicate<LocalQueue> isNew, QueueSample sample) {
     int end = sample.examined() + EXAMINED_PER_SLICE;
     while (source.hasNext() && sample.examined() < end) {
       LocalQueue queue = source.next();
-      if (sampled.add(queue)) {
+      if (isNew.test(queue)) {
         sample.add(queue);
       }
     }

@@ -17,7 +17,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * round in a batch. An extension joins a round that is a little earlier than it needs, or else
  * begins a new one. Leases that were extended together therefore stay together.
  *
- * <p>Thread-safe. Its mutex may be acquired under a queue's mutex, so tasks run without it.
+ * <p>Thread-safe. Its mutex may be acquired under a queue's mutex, so keepers run without it.
  */
 public final class ExtensionTimer {
 
@@ -35,8 +35,8 @@ public final class ExtensionTimer {
     originNanos = time.nanos();
   }
 
-  /** Runs a task on the timer thread, after a delay within these bounds. */
-  Timer schedule(Runnable task, long delayNanosMin, long delayNanosMax) {
+  /** Calls a keeper on the timer thread, after a delay within these bounds. */
+  Timer schedule(LeaseKeeper keeper, long delayNanosMin, long delayNanosMax) {
     mutex.lock();
     try {
       long nowNanos = time.nanos() - originNanos;
@@ -45,8 +45,8 @@ public final class ExtensionTimer {
           before != null && before.getKey() >= nowNanos + delayNanosMin
               ? before.getValue()
               : begin(nowNanos + delayNanosMax, delayNanosMax);
-      round.tasks.add(task);
-      return () -> cancel(round, task);
+      round.keepers.add(keeper);
+      return () -> cancel(round, keeper);
     } finally {
       mutex.unlock();
     }
@@ -59,10 +59,10 @@ public final class ExtensionTimer {
     return round;
   }
 
-  private void cancel(Round round, Runnable task) {
+  private void cancel(Round round, LeaseKeeper keeper) {
     mutex.lock();
     try {
-      if (round.tasks.remove(task) && round.tasks.isEmpty()) {
+      if (round.keepers.remove(keeper) && round.keepers.isEmpty()) {
         rounds.remove(round.atNanos, round);
         round.timer.cancel();
       }
@@ -72,12 +72,13 @@ public final class ExtensionTimer {
   }
 
   private void run(Round round) {
+    ExtensionBatches batches = new ExtensionBatches();
     List<Runnable> tasks;
     mutex.lock();
     try {
       rounds.remove(round.atNanos, round);
-      tasks = List.copyOf(round.tasks);
-      round.tasks.clear();
+      tasks = round.keepers.stream().<Runnable>map(it -> () -> it.onTimer(batches)).toList();
+      round.keepers.clear();
     } finally {
       mutex.unlock();
     }
@@ -87,7 +88,7 @@ public final class ExtensionTimer {
   /** Guarded by the mutex. */
   private static final class Round {
     final long atNanos;
-    final Set<Runnable> tasks = new LinkedHashSet<>();
+    final Set<LeaseKeeper> keepers = new LinkedHashSet<>();
     Timer timer = () -> {};
 
     Round(long atNanos) {

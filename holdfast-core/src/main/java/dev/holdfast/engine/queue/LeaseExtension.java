@@ -112,16 +112,21 @@ public final class LeaseExtension {
             if (!repeated || answer != HoldAnswer.STORED) {
               apply(answer, lease, sentNanos, leaseTime, effects);
             }
-            // During a move, one store can fail over while the other is still responding.
-            if (session.serverChanges() != serverChanges) {
-              repeatIfExtended(lease, effects);
-            }
+            repeatIfServerChanged(lease, serverChanges, effects);
           });
       return answer;
     });
   }
 
-  private static void apply(
+  /** During a move, one store can fail over while the other is still responding. */
+  static void repeatIfServerChanged(EngineLease lease, int serverChangesAtSend, Effects effects) {
+    if (lease.request().session().serverChanges() != serverChangesAtSend) {
+      repeatIfExtended(lease, effects);
+    }
+  }
+
+  /** Handles the store's answer. Called under the queue's mutex. */
+  static void apply(
       HoldAnswer answer, EngineLease lease, long sentNanos, Duration leaseTime, Effects effects) {
     // A lease that has been invalid never becomes valid again.
     if (lease.remainingNanos(lease.queue().client().nanos()) <= 0) {

@@ -1,9 +1,9 @@
 package dev.holdfast.engine.queue;
 
-import dev.holdfast.engine.request.Effects;
 import dev.holdfast.engine.time.Waits;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.Scheduler.Timer;
+import dev.holdfast.store.support.BatchExtender;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +37,10 @@ public final class LeaseKeeper {
   private long limitNanos;
   private boolean extending;
   private Timer timer = () -> {};
+
+  // Belong to the extension in progress, which reads them without the mutex.
+  private long stepNanos;
+  private BatchExtender.@Nullable Holder holder;
 
   LeaseKeeper(EngineLease lease, Duration leaseTime) {
     this.lease = lease;
@@ -117,27 +121,60 @@ public final class LeaseKeeper {
           client
               .extensionTimer()
               .schedule(
-                  () -> lease.queue().transition(this::onTimer),
+                  this,
                   Math.max(delayNanosMin, untilDueNanos - leaseNanos / EARLY_DIVISOR),
                   Math.max(delayNanosMin, untilDueNanos));
     }
   }
 
-  private void onTimer(Effects effects) {
+  EngineLease lease() {
+    return lease;
+  }
+
+  /** Called without the mutex. */
+  void onTimer(ExtensionBatches batches) {
+    if (lease.queue().read(this::beginStep)) {
+      batches.add(this);
+    }
+  }
+
+  private boolean beginStep() {
     long nowNanos = client.nanos();
     long nanos = extensionNanos(nowNanos);
     // A cancelled timer may still run, and a reentry may have moved the deadline.
     if (extending || nanos == 0 || untilDueNanos(nowNanos) > leaseNanos / EARLY_DIVISOR) {
       schedule(0);
-    } else {
-      extending = true;
-      effects.add(() -> extend(Duration.ofNanos(nanos)));
+      return false;
     }
+    extending = true;
+    stepNanos = nanos;
+    return true;
   }
 
-  private void extend(Duration time) {
+  /** The extension in progress, for a batch of the lease's session. Called without the mutex. */
+  BatchExtender.Extension extensionFor(BatchExtender store) {
+    if (holder == null) {
+      holder = store.holder(lease.request().resource(), lease.request().id());
+    }
+    return new BatchExtender.Extension(holder, stepNanos);
+  }
+
+  /** Completes the extension in progress. Called without the mutex. */
+  void onStoredInBatch(long sentNanos, int serverChangesAtSend) {
+    lease
+        .queue()
+        .transition(effects -> {
+          LeaseExtension.apply(
+              HoldAnswer.STORED, lease, sentNanos, Duration.ofNanos(stepNanos), effects);
+          LeaseExtension.repeatIfServerChanged(lease, serverChangesAtSend, effects);
+          onResult(HoldAnswer.STORED);
+        });
+  }
+
+  /** Sends the extension in progress as a call of its own. Called without the mutex. */
+  void extendAlone() {
     var _ =
-        LeaseExtension.startStep(lease, time)
+        LeaseExtension.startStep(lease, Duration.ofNanos(stepNanos))
             .result()
             .whenComplete((answer, failure) -> lease.queue().transition(_ -> onResult(answer)));
   }

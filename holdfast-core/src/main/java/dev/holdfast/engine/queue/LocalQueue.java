@@ -96,6 +96,11 @@ public final class LocalQueue {
     return lockState;
   }
 
+  /** The exclusive lease, if the queue has dropped its other state. Called under the mutex. */
+  @Nullable EngineLease soleLease() {
+    return soleLease;
+  }
+
   private void compactAndUnlock() {
     EngineLease lease =
         lockState == null || mutex.getHoldCount() > 1 ? null : lockState.soleLease();

@@ -84,20 +84,27 @@ public final class QueueSample {
     if (queue.resource().kind() == ResourceKind.LOCK) {
       var _ =
           queue.read(() -> {
-            addState(queue.lockState());
+            // Every scan visits every held lock, so it must not rebuild a dropped state.
+            EngineLease soleLease = queue.soleLease();
+            if (soleLease != null) {
+              addLease(soleLease, /* hasLocalWaiters= */ false);
+            } else {
+              addState(queue.lockState());
+            }
             return true;
           });
     }
   }
 
   private void addState(LockState state) {
+    boolean hasLocalWaiters = state.waiterCount() > 0;
     EngineLease writer = state.exclusive().current();
     if (writer != null) {
-      addLease(writer);
+      addLease(writer, hasLocalWaiters);
     }
     if (state.isSharedHeld()) {
       int before = held.size();
-      state.shared().leases().limit(PER_MODE_MAX).forEach(this::addLease);
+      state.shared().leases().limit(PER_MODE_MAX).forEach(it -> addLease(it, hasLocalWaiters));
       truncated |= held.size() - before == PER_MODE_MAX;
     }
     if (!state.exclusive().waiters.isEmpty()) {
@@ -108,7 +115,7 @@ public final class QueueSample {
     }
   }
 
-  private void addLease(EngineLease lease) {
+  private void addLease(EngineLease lease, boolean hasLocalWaiters) {
     examined++;
     if (nowNanos - lease.acquiredNanos() >= ageNanos && lease.remainingNanos(nowNanos) > 0) {
       held.add(
@@ -116,7 +123,7 @@ public final class QueueSample {
               lease,
               lease.handoffs() == 0 && lease.spec().equals(lease.request().spec()),
               (lease.request().budget().waiterReported() && notifiesHolder(lease))
-                  || lease.queue().lockState().waiterCount() > 0));
+                  || hasLocalWaiters));
     }
   }
 

@@ -13,9 +13,13 @@ public final class Effects {
 
   private static final Logger LOGGER = System.getLogger(Effects.class.getName());
 
-  private final List<Runnable> actions = new ArrayList<>(4);
+  // Many transitions have no effect, and so need no list.
+  private List<Runnable> actions = List.of();
 
   public void add(Runnable effect) {
+    if (actions.isEmpty()) {
+      actions = new ArrayList<>(4);
+    }
     actions.add(effect);
   }
 

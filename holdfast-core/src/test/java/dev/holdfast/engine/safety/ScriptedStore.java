@@ -6,12 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
 import dev.holdfast.memory.MemoryStoreProvider;
+import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.LockStore;
 import dev.holdfast.spi.Request;
+import dev.holdfast.spi.RequestId;
+import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.SessionListener;
 import dev.holdfast.spi.StoreAddress;
 import dev.holdfast.spi.StoreContext;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.BatchExtender;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -19,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +52,7 @@ final class ScriptedStore {
   private SessionListener listener;
   private Request lastRequest;
   private boolean dropsNotifications;
+  private boolean extendsInBatches;
 
   ScriptedStore(String spaceName, InlineDelivery delivery) {
     this.spaceName = spaceName;
@@ -74,6 +80,11 @@ final class ScriptedStore {
 
   Request lastRequest() {
     return lastRequest;
+  }
+
+  /** Makes each session that opens from now on a {@link BatchExtender}. */
+  void extendInBatches() {
+    extendsInBatches = true;
   }
 
   void dropNotifications() {
@@ -166,7 +177,7 @@ final class ScriptedStore {
 
   private static String checked(String method) {
     assertThat(
-            Stream.of(LockStore.class, StoreSession.class)
+            Stream.of(LockStore.class, StoreSession.class, BatchExtender.class)
                 .flatMap(type -> Arrays.stream(type.getMethods()))
                 .map(Method::getName))
         .contains(method);
@@ -190,7 +201,46 @@ final class ScriptedStore {
         .thenApply(this::scripted);
   }
 
+  private record Batches(StoreSession session) implements BatchExtender {
+    private record Held(ResourceId resource, RequestId id) implements Holder {}
+
+    @Override
+    public Holder holder(ResourceId resource, RequestId id) {
+      return new Held(resource, id);
+    }
+
+    @Override
+    public CompletionStage<BitSet> extendLeaseTimes(List<Extension> extensions) {
+      CompletionStage<BitSet> result = CompletableFuture.completedFuture(new BitSet());
+      for (int i = 0; i < extensions.size(); i++) {
+        int index = i;
+        Held held = (Held) extensions.get(i).holder();
+        Duration leaseTime = Duration.ofNanos(extensions.get(i).leaseNanos());
+        result =
+            result.thenCombine(
+                session.extendLeaseTime(held.resource(), held.id(), leaseTime),
+                (stored, answer) -> {
+                  stored.set(index, answer == HoldAnswer.STORED);
+                  return stored;
+                });
+      }
+      return result;
+    }
+  }
+
   private StoreSession scripted(StoreSession session) {
+    if (extendsInBatches) {
+      Batches batches = new Batches(session);
+      return (StoreSession)
+          Proxy.newProxyInstance(
+              StoreSession.class.getClassLoader(),
+              new Class<?>[] {StoreSession.class, BatchExtender.class},
+              (self, method, arguments) ->
+                  forward(
+                      method.getDeclaringClass() == BatchExtender.class ? batches : session,
+                      method,
+                      arguments));
+    }
     return proxy(
         StoreSession.class, (self, method, arguments) -> forward(session, method, arguments));
   }

@@ -6,10 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.StoreRefusedException;
 import dev.holdfast.StoreUnavailableException;
+import dev.holdfast.redis.session.RedisSession;
 import dev.holdfast.spi.HoldAnswer;
 import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.SessionListener.Known;
+import dev.holdfast.store.support.BatchExtender;
+import dev.holdfast.store.support.BatchExtender.Extension;
 import dev.holdfast.store.support.CallBurst;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.testing.proxy.AfterDrop;
@@ -87,6 +90,47 @@ class BatchingTest {
           .isEqualTo(i == 0 ? HoldAnswer.NOT_HOLDING : HoldAnswer.STORED);
     }
     assertThat(raw.commandStats()).containsEntry("evalsha", 3L);
+  }
+
+  @Test
+  void batchOfExtensions_isOneCall_withATimeAndAResultForEach() throws Exception {
+    // A holder's remaining time is at most that of its session.
+    try (Peer holding = Peer.connect(server.uri(), "holding", Duration.ofHours(4))) {
+      for (int i = 0; i < 4; i++) {
+        holding.request(Peer.leasedRequest("r" + i, "n" + i, Duration.ofMinutes(10)));
+      }
+      holding.release("r1", "n1");
+      BatchExtender session = (BatchExtender) holding.session();
+      List<Integer> hours = List.of(1, 1, 3, 3);
+      List<Extension> extensions = new ArrayList<>();
+      for (int i = 0; i < 4; i++) {
+        var holder = session.holder(Peer.lock("n" + i), new RequestId("r" + i));
+        extensions.add(new Extension(holder, Duration.ofHours(hours.get(i)).toNanos()));
+      }
+      raw.resetStats();
+      assertThat(Peer.get(session.extendLeaseTimes(extensions)).stream()).containsExactly(0, 2, 3);
+      assertThat(raw.commandStats()).containsEntry("evalsha", 1L);
+      for (int i : List.of(0, 2, 3)) {
+        Duration time = Duration.ofHours(hours.get(i));
+        assertThat(
+                Peer.get(holding.store().inspect(Peer.lock("n" + i)))
+                    .holders()
+                    .getFirst()
+                    .remaining())
+            .isBetween(time.minusMinutes(5), time);
+      }
+    }
+  }
+
+  @Test
+  void batchOfExtensions_skipsALeaseThatAnOldPrimaryMayEnd() throws Exception {
+    peer.request(Peer.leasedRequest("r", "n", Duration.ofMinutes(10)));
+    RedisSession session = (RedisSession) peer.session();
+    RequestId id = new RequestId("r");
+    session.endingSoon().add(id);
+    var extension =
+        new Extension(session.holder(Peer.lock("n"), id), Duration.ofHours(1).toNanos());
+    assertThat(Peer.get(session.extendLeaseTimes(List.of(extension))).stream()).isEmpty();
   }
 
   @Test

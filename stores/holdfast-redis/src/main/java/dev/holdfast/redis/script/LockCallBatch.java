@@ -71,12 +71,13 @@ public final class LockCallBatch {
    * must be resent separately.
    */
   public CompletionStage<List<String>> call(ScriptRunner runner) {
-    if (!extensions) {
-      arguments.add(COMMON_ARGUMENTS, argumentCounts.toString());
+    String[] allKeys = keys.toArray(String[]::new);
+    if (extensions) {
+      return runner
+          .run(Script.BATCH_EXTENSIONS, allKeys, arguments.toArray(String[]::new))
+          .thenApply(ExtensionBatch::replies);
     }
-    return runner.runForList(
-        extensions ? Script.BATCH_EXTENSIONS : Script.BATCH_LOCKS,
-        keys.toArray(String[]::new),
-        arguments.toArray(String[]::new));
+    arguments.add(COMMON_ARGUMENTS, argumentCounts.toString());
+    return runner.runForList(Script.BATCH_LOCKS, allKeys, arguments.toArray(String[]::new));
   }
 }

@@ -4,6 +4,7 @@ import dev.holdfast.redis.connection.ShardConnection;
 import dev.holdfast.redis.error.RedisErrors;
 import dev.holdfast.redis.layout.LeaseMillis;
 import dev.holdfast.redis.layout.LockKeys;
+import dev.holdfast.redis.script.ExtensionBatch;
 import dev.holdfast.redis.script.LockScripts;
 import dev.holdfast.redis.script.ScriptResult;
 import dev.holdfast.spi.HoldAnswer;
@@ -14,7 +15,10 @@ import dev.holdfast.spi.RequestAnswer;
 import dev.holdfast.spi.RequestId;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.SettleAnswer;
+import dev.holdfast.store.support.BatchExtender;
 import java.time.Duration;
+import java.util.BitSet;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -170,6 +174,25 @@ final class LockOperations {
                 current.connection(), keys, current.identity(), id, millis));
   }
 
+  BatchExtender.Holder holder(ResourceId resource, RequestId id) {
+    return ExtensionBatch.Holder.of(shard.keys.lock(resource), id);
+  }
+
+  CompletionStage<BitSet> extendLeaseTimes(List<BatchExtender.Extension> extensions) {
+    ExtensionBatch batch = new ExtensionBatch(extensions);
+    if (batch.includesAny(session.endingSoon())) {
+      // Separate calls refuse those, and extend the others.
+      return CompletableFuture.completedFuture(new BitSet());
+    }
+    return session.call(
+        /* lockName= */ "",
+        new BitSet(),
+        current ->
+            batch
+                .call(current.connection(), shard.keys, current.identity())
+                .thenCompose(stored -> afterReplicationIf(!stored.isEmpty(), current, stored)));
+  }
+
   private CompletionStage<HoldAnswer> storeTime(
       ResourceId resource,
       boolean durable,
@@ -183,11 +206,16 @@ final class LockOperations {
                 .thenApply(result ->
                     session.unwrapResult(current, resource.name(), HoldAnswer.NOT_HOLDING, result))
                 .thenCompose(reply ->
-                    shard.requiresReplicas && durable && reply == HoldAnswer.STORED
-                        ? current
-                            .connection()
-                            .awaitReplication(shard.keys.replicationMarker())
-                            .thenApply(confirmed -> reply)
-                        : CompletableFuture.completedFuture(reply)));
+                    afterReplicationIf(durable && reply == HoldAnswer.STORED, current, reply)));
+  }
+
+  private <T> CompletionStage<T> afterReplicationIf(
+      boolean needed, SessionState stateAtSend, T reply) {
+    return needed && shard.requiresReplicas
+        ? stateAtSend
+            .connection()
+            .awaitReplication(shard.keys.replicationMarker())
+            .thenApply(confirmed -> reply)
+        : CompletableFuture.completedFuture(reply);
   }
 }

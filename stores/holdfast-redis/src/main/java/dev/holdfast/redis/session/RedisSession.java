@@ -28,11 +28,13 @@ import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.ShrinkAnswer;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.BatchExtender;
 import dev.holdfast.store.support.ForwardingSessionListener;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.ReclaimingListener;
 import dev.holdfast.store.support.SessionEventDispatcher;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -54,7 +56,7 @@ import java.util.function.Function;
  *
  * <p>Thread-safe: the state is one immutable record in an atomic reference.
  */
-public final class RedisSession implements StoreSession, SessionScriptRunner {
+public final class RedisSession implements StoreSession, BatchExtender, SessionScriptRunner {
 
   private final ShardContext shard;
   private final Duration ttl;
@@ -230,6 +232,16 @@ public final class RedisSession implements StoreSession, SessionScriptRunner {
   public CompletionStage<HoldAnswer> extendLeaseTime(
       ResourceId resource, RequestId id, Duration leaseTime) {
     return lockOperations.extendLeaseTime(resource, id, leaseTime, /* durable= */ true);
+  }
+
+  @Override
+  public Holder holder(ResourceId resource, RequestId id) {
+    return lockOperations.holder(resource, id);
+  }
+
+  @Override
+  public CompletionStage<BitSet> extendLeaseTimes(List<Extension> extensions) {
+    return lockOperations.extendLeaseTimes(extensions);
   }
 
   @Override

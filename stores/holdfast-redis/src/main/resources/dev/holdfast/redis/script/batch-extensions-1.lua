@@ -8,8 +8,9 @@ ARGV[1] session    the caller's session
 ARGV[2] epoch      number of the caller's connection, 1 or more
 Further ones       two for each operation: request, lease
 
-Returns a list: the replies in order. An operation whose reply is empty or missing must be sent on
-        its own, which also reports its error, if any
+Returns one letter for each operation, in order: s for stored, n for not holding, e for an error.
+        It is empty if the caller is rejected. An operation with an e, or without a letter, must be
+        sent on its own, which also reports the reason
 
 Complexity  O(n) with n operations; each O(log m) with m sharers
 Tested by   BatchExtensionsScriptTest
@@ -21,7 +22,7 @@ local session, epoch = ARGV[1], ARGV[2]
 
 local shard = readShard(sessions, session)
 if checkCaller(shard, epoch) then
-  return {}
+  return ''
 end
 
 local function extend(k)
@@ -30,9 +31,9 @@ local function extend(k)
   return extendLease(shard, record, waiters, holders, request, lease)
 end
 
-local replies = {}
+local letters = {}
 for k = 1, (#KEYS - 1) / 3 do
   local ok, reply = pcall(extend, k)
-  replies[k] = ok and reply or ''
+  letters[k] = not ok and 'e' or reply == 'stored' and 's' or 'n'
 end
-return replies
+return table.concat(letters)

@@ -17,10 +17,10 @@ class BatchExtensionsScriptTest extends ScriptTestBase {
       keys.addAll(lockKeys.subList(1, lockKeys.size()));
       arguments.addAll(List.of(operation.split(" ", -1)));
     }
-    Object replies =
+    Object letters =
         fixture.run(
             Script.BATCH_EXTENSIONS, keys.toArray(String[]::new), arguments.toArray(String[]::new));
-    return ((List<?>) replies).stream().map(String::valueOf).toList();
+    return ExtensionBatch.replies((String) letters);
   }
 
   private long sharerBound(String request) {

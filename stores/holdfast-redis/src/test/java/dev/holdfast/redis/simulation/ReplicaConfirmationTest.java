@@ -75,6 +75,7 @@ class ReplicaConfirmationTest extends NativeScenario {
     long sequence = holder.acquire(ofSeconds(10));
     inject(failure);
     assertFails(() -> holder.extendLeaseTime(TTL));
+    assertFails(() -> holder.extendInABatch(TTL));
     assertFails(() -> holder.holdAtLeast(TTL));
     assertFails(() -> holder.get(holder.store.raiseSequences(sequence)));
   }

@@ -16,6 +16,7 @@ import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.spi.SessionListener.Known;
 import dev.holdfast.spi.SettleAnswer;
 import dev.holdfast.spi.StoreSession;
+import dev.holdfast.store.support.BatchExtender;
 import dev.holdfast.tck.fixture.SessionLog;
 import dev.holdfast.tck.fixture.SessionLog.Event;
 import dev.holdfast.tck.time.VirtualTime;
@@ -126,6 +127,13 @@ final class SimulatedSession {
 
   HoldAnswer extendLeaseTime(Duration leaseTime) {
     return get(session.extendLeaseTime(LOCK, id, leaseTime));
+  }
+
+  /** Returns whether the extension is confirmed. */
+  boolean extendInABatch(Duration leaseTime) {
+    BatchExtender batches = (BatchExtender) session;
+    var extension = new BatchExtender.Extension(batches.holder(LOCK, id), leaseTime.toNanos());
+    return get(batches.extendLeaseTimes(List.of(extension))).get(0);
   }
 
   HoldAnswer holdAtLeast(Duration minimum) {
