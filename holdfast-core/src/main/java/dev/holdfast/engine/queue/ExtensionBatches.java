@@ -5,8 +5,10 @@ import dev.holdfast.engine.session.ClientSession;
 import dev.holdfast.store.support.BatchExtender;
 import dev.holdfast.store.support.BatchExtender.Extension;
 import dev.holdfast.store.support.CallBurst;
+import dev.holdfast.store.support.CallLimiter;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExtensionBatches {
 
+  /**
+   * For each session. This bounds the work ahead of a renewal. It also gives the later batches
+   * later deadlines, which splits a round that is too large for the store to serve at once.
+   */
+  private static final int IN_FLIGHT_MAX = 8;
+
+  private final Map<ClientSession, CallLimiter> limiters = new HashMap<>();
   private final Map<ClientSession, Batch> unsent = new LinkedHashMap<>();
   // One instance, so that a burst runs it once.
   private final Runnable flush = this::flush;
@@ -42,15 +51,25 @@ final class ExtensionBatches {
     batch.keepers.add(keeper);
     if (batch.keepers.size() == BatchExtender.BATCH_MAX) {
       unsent.remove(session);
-      batch.submit();
+      submit(batch);
     } else {
       CallBurst.flush(flush);
     }
   }
 
   private void flush() {
-    unsent.values().forEach(Batch::submit);
+    unsent.values().forEach(this::submit);
     unsent.clear();
+  }
+
+  private void submit(Batch batch) {
+    if (batch.keepers.size() == 1) {
+      batch.keepers.getFirst().extendAlone();
+    } else {
+      limiters
+          .computeIfAbsent(batch.session, _ -> new CallLimiter(IN_FLIGHT_MAX))
+          .submit(batch, batch::call);
+    }
   }
 
   /** Passes from the timer to the thread that sends it, and then to that of the response. */
@@ -66,16 +85,15 @@ final class ExtensionBatches {
       this.store = store;
     }
 
-    void submit() {
-      if (keepers.size() == 1) {
-        keepers.getFirst().extendAlone();
-      } else {
-        var _ =
-            session
-                .calls()
-                .submit(Priority.LEASE, this::send)
-                .whenComplete((stored, _) -> onResponse(stored));
-      }
+    /** Never completes exceptionally. */
+    CompletionStage<Boolean> call() {
+      return session
+          .calls()
+          .submit(Priority.LEASE, this::send)
+          .handle((stored, _) -> {
+            onResponse(stored);
+            return true;
+          });
     }
 
     private CompletionStage<BitSet> send() {

@@ -135,6 +135,18 @@ class ExtensionBatchesTest extends SafetyFixture {
   }
 
   @Test
+  void largeRound_hasEightBatchesInFlight_andLaterOnesCountFromTheirOwnCall() {
+    List<Lease> leases = kept(1100);
+    List<Runnable> responses =
+        IntStream.range(0, 8).mapToObj(_ -> store.delayNextResponse(BATCH)).toList();
+    time.advance(UNTIL_DUE.plusMillis(500));
+    assertThat(remainingInStore("k1024")).isEqualTo(ofMillis(530));
+    responses.forEach(Runnable::run);
+    assertThat(leases.get(1023).remaining()).isEqualTo(ofMillis(2470));
+    assertThat(leases.get(1024).remaining()).isEqualTo(ofMillis(2970));
+  }
+
+  @Test
   void failedBatch_isRepeatedAsSingleCalls_andTheNextRoundIsABatchAgain() {
     List<Lease> leases = kept(3);
     store.failNext(BATCH);
