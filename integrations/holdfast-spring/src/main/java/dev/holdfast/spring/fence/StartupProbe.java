@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -111,19 +110,17 @@ record StartupProbe(
 
   /** Whether the guard table is known to be missing, and no call will create it. */
   boolean lacksTable(DataSource proxy) {
-    AtomicBoolean missing = new AtomicBoolean();
     try {
-      observe(
-          proxy,
-          connection ->
-              missing.set(
-                  SqlDialect.of(connection).isSupported()
-                      && !fencer.createsTable(connection)
-                      && !fencer.hasTable(connection)));
+      Connection connection = proxy.getConnection();
+      try (SqlReset _ = () -> DataSourceUtils.doCloseConnection(connection, proxy)) {
+        return SqlDialect.of(connection).isSupported()
+            && !fencer.createsTable(connection)
+            && !fencer.hasTable(connection);
+      }
     } catch (SQLException | RuntimeException unavailable) {
       LOGGER.log(Level.DEBUG, "Cannot look for the guard table", unavailable);
+      return false;
     }
-    return missing.get();
   }
 
   private void inspectDatabase(Connection connection, boolean create) throws SQLException {

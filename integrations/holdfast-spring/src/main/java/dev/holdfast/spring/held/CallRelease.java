@@ -123,7 +123,7 @@ public final class CallRelease {
     }
   }
 
-  /** Like {@link #release}, without blocking. */
+  /** Like {@link #release}, without blocking. A call that never began keeps no minimum hold. */
   public CompletableFuture<Void> releaseAsync(Lease lease, @Nullable Throwable failure) {
     if (!hasBegun() && call.method().hasMinimumHold()) {
       return CompletableFuture.runAsync(() -> cancelMinimumHold(lease), Thread::startVirtualThread);

@@ -48,11 +48,6 @@ public record CoroutineCall(LifeCycle cycle) {
     return request;
   }
 
-  /** Registers the call as in flight, until {@link #release}. */
-  public void begin() {
-    cycle.release().begin();
-  }
-
   /** Invokes the next advice or the function, with these arguments and this lease. */
   public @Nullable Object proceed(@Nullable Object[] arguments, @Nullable Lease lease)
       throws Throwable {
@@ -62,11 +57,6 @@ public record CoroutineCall(LifeCycle cycle) {
     // which Spring's proxy has cleared by the time that the coroutine gets here.
     return ExposeInvocationInterceptor.INSTANCE.invoke(
         ((ProxyMethodInvocation) cycle.invocation()).invocableClone(filled));
-  }
-
-  /** Releases the lease, without its minimum hold time if the function has not begun. */
-  public CompletableFuture<Void> release(Lease lease) {
-    return cycle.release().releaseAsync(lease, null);
   }
 
   /** Invokes the fallback of a function that does not suspend; null if the call is skipped. */

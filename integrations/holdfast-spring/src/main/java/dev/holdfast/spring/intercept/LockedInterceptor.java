@@ -8,13 +8,16 @@ import java.util.Optional;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Starts the {@link LifeCycle} of each call of a {@code @Locked} method. Thread-safe. */
-public final class LockedInterceptor implements MethodInterceptor {
-  private final CallResolver resolver;
-  private final Acquisition acquisition;
+/**
+ * Starts the {@link LifeCycle} of each call of a {@code @Locked} method. The template shares its
+ * parts. Thread-safe.
+ */
+public record LockedInterceptor(CallResolver resolver, Acquisition acquisition)
+    implements MethodInterceptor {
 
   /** Clients and settings are looked up lazily. */
   public LockedInterceptor(
@@ -22,14 +25,13 @@ public final class LockedInterceptor implements MethodInterceptor {
       LockedMethods methods,
       FencingSupport fencing,
       GuardedCalls calls) {
+    this(
+        new CallResolver(beans, methods, fencing),
+        new Acquisition(calls, new Semaphores(), SingletonSupplier.of(() -> observer(beans))));
+  }
 
-    this.resolver = new CallResolver(beans, methods, fencing);
-    var observer = beans.getBeanProvider(WaitObserver.class);
-    this.acquisition =
-        new Acquisition(
-            calls,
-            new Semaphores(),
-            SingletonSupplier.of(() -> Optional.ofNullable(observer.getIfAvailable())));
+  private static Optional<WaitObserver> observer(BeanFactory beans) {
+    return Optional.ofNullable(beans.getBeanProvider(WaitObserver.class).getIfAvailable());
   }
 
   @Override
@@ -38,15 +40,6 @@ public final class LockedInterceptor implements MethodInterceptor {
     return call == null
         ? invocation.proceed()
         : new LifeCycle(call, invocation, acquisition).start();
-  }
-
-  /** The template has the annotation's clients and settings. */
-  public CallResolver resolver() {
-    return resolver;
-  }
-
-  public Acquisition acquisition() {
-    return acquisition;
   }
 
   /** Looks up the beans that calls need during shutdown, while Spring still provides them. */
