@@ -184,9 +184,9 @@ public final class FencedLease {
     }
   }
 
-  /** Fences the thread again after the {@link #end}, for code that cannot unlock. */
-  public void resume() {
-    subject = Subject.METHOD;
+  /** Fences the thread again after the {@link #end}. */
+  public void resume(boolean canUnlock) {
+    subject = canUnlock ? Subject.HOLD : Subject.METHOD;
     thread.add(this, method.setup());
   }
 

@@ -49,8 +49,11 @@ final class HeldLock {
 
   @Nullable Object task;
 
-  /** What the task was a run of, once it has ended and left its holds behind. */
+  /** The scheduled job whose run has ended and left its holds behind. */
   @Nullable Object job;
+
+  /** Whether the lock was valid then, and no later run of that job has taken a fenced lock. */
+  boolean keptByJob;
 
   /** What must end with the last hold. */
   final List<LockedEntities> entities = new ArrayList<>(0);
@@ -113,8 +116,16 @@ final class HeldLock {
       return false;
     }
     fence = endedFence;
-    fence.resume();
+    fence.resume(/* canUnlock= */ !holds.isEmpty());
     return true;
+  }
+
+  /** Frees the lock for others, although its holds remain. They then count as lost. */
+  void giveUp() {
+    if (release != null && lease instanceof ManagedLease own) {
+      release.end();
+      own.startBlockingClose().run();
+    }
   }
 
   /** Whether a hold may be a cooldown, which is meant to expire without an unlock. */

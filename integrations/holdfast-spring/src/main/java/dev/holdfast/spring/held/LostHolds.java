@@ -28,10 +28,7 @@ record LostHolds(ThreadLocks table) {
    */
   void beforeReentry(LockId id, boolean fenced) {
     HeldLock lock = table.locks.get(id);
-    if (lock != null
-        && table.unreported.contains(lock)
-        && lock.fence != null
-        && lock.fence.rejection() == null) {
+    if (lock != null && lock.fence != null && table.unreported.contains(lock)) {
       lock.taskHolds = 0; // This run has read nothing under it.
       end(lock);
     } else if (lock != null) {
@@ -106,13 +103,13 @@ record LostHolds(ThreadLocks table) {
         }
       }
     }
-    quietly(List.copyOf(affected));
+    quietly(() -> afterUnlock(List.copyOf(affected)));
   }
 
   /** No code awaits the outcome, and an exception would skip a request's other callbacks. */
-  private void quietly(List<HeldLock> ended) {
+  private static void quietly(Runnable step) {
     try {
-      afterUnlock(ended);
+      step.run();
     } catch (LockLostException lost) {
       LOGGER.log(Level.DEBUG, "A release after a loss has failed", lost);
     } catch (RuntimeException failure) {
@@ -155,47 +152,59 @@ record LostHolds(ThreadLocks table) {
   }
 
   /**
-   * Ends a task's lost holds. A lock that is still valid stays held.
+   * Ends the lost holds of a task, a request or the {@link Task#THREAD}. A valid lock stays held.
    *
-   * @param heir takes over the valid fenced holds; if null, they lose their fences
-   * @param job that of the task which is beginning or ending
+   * @param running the task that is beginning or ending; null for a request, whose fences all end
    */
-  @SuppressWarnings("ReferenceEquality") // Tasks and jobs have no other identity.
-  void endTask(Object task, @Nullable Object heir, @Nullable Object job) {
-    table.losses.markAllObserved(task);
-    for (HeldLock lock : table.heldByTasks.stream().filter(it -> it.task == task).toList()) {
-      lock.job = task == heir ? lock.job : job;
-      boolean lost = CommitsUnderLock.isKnownLost(lock.lease);
+  @SuppressWarnings("ReferenceEquality") // A task has no other identity.
+  void endTask(Object owner, @Nullable Task running) {
+    table.losses.markAllObserved(owner);
+    for (HeldLock lock : table.heldByTasks.stream().filter(it -> it.task == owner).toList()) {
       // After a failed reentry, the hold may have outlasted its unlock.
       boolean failed =
           lock.failedLock != null
-              || (heir != null && lock.fence != null && lock.fence.rejection() != null);
-      if (heir != null && !lost && !failed && lock.hasFencedHold()) {
-        lock.task = heir;
+              || (running != null && lock.fence != null && lock.fence.rejection() != null);
+      boolean unusable = failed || CommitsUnderLock.isKnownLost(lock.lease);
+      boolean fenced = running != null && lock.hasFencedHold();
+      boolean unaware = running != null && fenced && mayRelyOn(lock, running, failed);
+      if (fenced && !unusable) {
+        lock.task = Task.THREAD;
         continue;
       }
-      boolean unaware =
-          lock.job != null
-              && lock.hasFencedHold()
-              && !lock.mayHaveCooldown()
-              && !(failed && lock.job == job);
       lock.taskHolds = 0;
-      if (lost && unaware) {
+      if (unaware) {
         table.unreported.add(lock);
-      } else if (lost || failed) {
+      } else if (unusable) {
         end(lock);
       }
-      quietly(List.of(lock));
+      quietly(() -> afterUnlock(List.of(lock)));
+      if (unaware) {
+        quietly(lock::giveUp);
+      }
     }
   }
 
-  /** Fences a job's run with the locks that it has lost, until one run has got an exception. */
+  /** Whether a job may go on working without asking for this lock. Notes what this run shows. */
+  @SuppressWarnings("ReferenceEquality") // Tasks and jobs have no other identity.
+  private boolean mayRelyOn(HeldLock lock, Task run, boolean failed) {
+    if (lock.task == run && !table.unreported.contains(lock)) {
+      lock.job = run.job;
+      lock.keptByJob = !failed && lock.lease.isHeld();
+    } else if (lock.job == run.job && run.hasLocked) {
+      lock.keptByJob = false;
+    }
+    return lock.job != null
+        && !lock.mayHaveCooldown()
+        && (lock.keptByJob || !failed || lock.job != run.job);
+  }
+
+  /** Fences a job's run with the locks that it has lost, and may still rely on. */
   @SuppressWarnings("ReferenceEquality") // A job has no other identity.
-  void resumeUnreported(Object task, @Nullable Object job) {
+  void resumeUnreported(Task run) {
     for (HeldLock lock : table.unreported) {
-      if (lock.job == job && lock.resumeFence()) {
+      if (lock.job == run.job && lock.resumeFence()) {
         lock.taskHolds = lock.holdCount(true) + lock.holdCount(false);
-        lock.task = task;
+        lock.task = run;
         table.heldByTasks.add(lock);
       }
     }

@@ -11,21 +11,24 @@ public final class Task implements AutoCloseable {
   private static final ThreadLocal<@Nullable Task> CURRENT = new ThreadLocal<>();
 
   /** Has the valid fenced holds of ended tasks. A later run of the same job may still use them. */
-  private static final Object THREAD = new Object();
+  static final Object THREAD = new Object();
 
   private final @Nullable Task outer = CURRENT.get();
 
-  private final @Nullable Object job;
+  /** The same object for all runs of a scheduled job; null for another task. */
+  final @Nullable Object job;
+
+  /** Whether it has taken a fenced lock. */
+  boolean hasLocked;
 
   private Task(@Nullable Object job) {
     this.job = job;
   }
 
-  /** The job is the same object for all runs of the same code; null if there is no such object. */
   public static Task begin(@Nullable Object job) {
     Task task = new Task(job);
     task.endInheritedHolds();
-    new LostHolds(ThreadLocks.current()).resumeUnreported(task, job);
+    new LostHolds(ThreadLocks.current()).resumeUnreported(task);
     CURRENT.set(task);
     return task;
   }
@@ -40,19 +43,19 @@ public final class Task implements AutoCloseable {
   @Override
   public void close() {
     CURRENT.set(outer);
-    new LostHolds(ThreadLocks.current()).endTask(this, THREAD, job);
     endInheritedHolds();
+    new LostHolds(ThreadLocks.current()).endTask(this, this);
   }
 
   /** Ends those that are lost, unless an enclosing task may be using them. */
   private void endInheritedHolds() {
     if (outer == null) {
-      new LostHolds(ThreadLocks.current()).endTask(THREAD, THREAD, job);
+      new LostHolds(ThreadLocks.current()).endTask(THREAD, this);
     }
   }
 
   /** No hook precedes the thread's next request, which a hold that is lost meanwhile would fail. */
   private static void endRequest(Object request) {
-    new LostHolds(ThreadLocks.current()).endTask(request, /* heir= */ null, /* job= */ null);
+    new LostHolds(ThreadLocks.current()).endTask(request, /* running= */ null);
   }
 }

@@ -44,7 +44,7 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 public final class TaskSupport implements DeferredImportSelector {
   private static final MethodInterceptor AS_TASK =
       call -> {
-        try (var _ = Task.begin(call.getThis())) {
+        try (var _ = Task.begin(/* job= */ null)) {
           return call.proceed();
         }
       };
@@ -179,7 +179,7 @@ public final class TaskSupport implements DeferredImportSelector {
                   return method.getName().equals("getDelegate") ? listener : false;
                 }
                 try (var _ =
-                    method.getName().startsWith("onMessage") ? Task.begin(listener) : null) {
+                    method.getName().startsWith("onMessage") ? Task.begin(/* job= */ null) : null) {
                   return invokeJoinpointUsingReflection(listener, method, arguments);
                 }
               };

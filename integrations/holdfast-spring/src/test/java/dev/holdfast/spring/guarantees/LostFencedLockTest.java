@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.held.Task;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -37,9 +38,8 @@ class LostFencedLockTest extends FencedLockFixture {
     };
   }
 
-  /** The only run of a job. */
   private static Runnable task(Runnable... steps) {
-    return runOf(new Object(), steps);
+    return runOf(/* job= */ null, steps);
   }
 
   private static Runnable runOf(Object job, Runnable... steps) {
@@ -87,23 +87,57 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
-  void jobThatRemembersItsLock_writesNothingUntilItHasSeenTheLoss() {
+  void jobThatRemembersItsLock_writesNothingUntilItLocksAgain() {
     Object job = new Object();
     Runnable write = transaction(this::deposit);
+    Runnable failingRun = runOf(job, rejected);
 
-    for (Runnable loss : List.of(losing("a"), task(losing("a")), runOf(job, losing("a")))) {
+    for (Runnable loss :
+        List.of(
+            losing("a"),
+            task(losing("a")),
+            runOf(job, losing("a")),
+            runOf(job, losing("a"), rejected),
+            task(losing("a"), rejected))) {
       steps(runOf(job, locking("a")), loss).run();
 
-      assertStores(1, runOf(job), task(write), runOf(job), runOf(job, rejected, rejected));
-      assertStores(1, runOf(job, write));
+      assertStores(1, runOf(job), failingRun, task(write), failingRun, failingRun);
+      assertStores(2, runOf(job, under("a", write)), runOf(job, write));
     }
   }
 
   @Test
-  void jobThatRemembersItsLock_isStillFencedAfterAnotherJobHasSeenTheLoss() {
+  void jobWhoseValidLeaseIsRejected_freesTheLock_andWritesNothingUntilItAsks() {
+    Object job = new Object();
+    Runnable notHeld = () -> assertThat(get("a").isHeldByCurrentThread()).isFalse();
+    Runnable write = transaction(this::deposit);
+
+    assertStores(
+        0,
+        runOf(job, locking("a")),
+        runOf(job, overtaking("a"), rejected),
+        free("a"),
+        runOf(job, rejected));
+    assertStores(1, runOf(job, notHeld, write));
+  }
+
+  @Test
+  void jobThatMissedAnUnlock_andGoesOnLocking_failsOnceAfterTheLoss() {
+    Object job = new Object();
+    Runnable readsFirst = runOf(job, this::read, under("b", transaction(this::deposit)));
+
+    Runnable failingRun = runOf(job, failing(PartialCommitException.class, this::read));
+
+    assertStores(1, runOf(job, locking("a")), readsFirst, losing("a"), failingRun);
+    assertStores(1, readsFirst);
+  }
+
+  @Test
+  void jobWhoseFailureSkipsItsUnlock_failsNoLaterRun() {
     Object job = new Object();
 
-    assertStores(0, runOf(job, locking("a")), task(losing("a"), rejected), runOf(job, rejected));
+    assertStores(
+        1, runOf(job, locking("a"), losing("a"), rejected), runOf(job, transaction(this::deposit)));
   }
 
   @Test

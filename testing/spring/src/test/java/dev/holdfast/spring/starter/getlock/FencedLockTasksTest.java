@@ -10,6 +10,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.starter.getlock.Shop.Access;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -277,14 +278,18 @@ class FencedLockTasksTest {
     await().until(() -> !kept.get().isHeld());
 
     run(web, Kind.CONFIGURED, sell);
-    run(
-        web,
-        Kind.SCHEDULED,
+    ThrowingCallable rejected =
         () ->
             assertThatThrownBy(sell)
                 .isInstanceOf(PartialCommitException.class)
-                .hasMessageContaining(id));
+                .hasMessageContainingAll(id, "until it unlocks");
+    run(web, Kind.SCHEDULED, rejected);
+    run(web, Kind.SCHEDULED, rejected);
     assertThat(web.stored(id)).isEqualTo(2);
+
+    run(web, Kind.SCHEDULED, () -> web.withLock(id, sell));
+    run(web, Kind.SCHEDULED, sell);
+    assertThat(web.stored(id)).isEqualTo(4);
   }
 
   @Test
