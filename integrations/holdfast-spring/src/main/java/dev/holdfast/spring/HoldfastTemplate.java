@@ -201,7 +201,7 @@ public class HoldfastTemplate {
      *     the lock, the lease is extended until that transaction ends, for up to 10 minutes
      */
     public Call lease(Duration time) {
-      return with(it -> it.options.lease(checked("lease", time)));
+      return with(it -> it.options.lease(checked("lease", time), /* atMost= */ false));
     }
 
     /**
@@ -210,7 +210,7 @@ public class HoldfastTemplate {
      * @param time the maximum hold time, which is not extended for a transaction
      */
     public Call atMost(Duration time) {
-      return with(it -> it.options.atMost(checked("atMost", time)));
+      return with(it -> it.options.lease(checked("atMost", time), /* atMost= */ true));
     }
 
     /**

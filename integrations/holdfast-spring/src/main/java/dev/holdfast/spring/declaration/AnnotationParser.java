@@ -75,7 +75,8 @@ record AnnotationParser(
     var options = new LockOptions.Builder();
     options.waitFor = wait.isEmpty() && scheduled ? Optional.of(Duration.ZERO) : wait;
     options.permits = parsePermits();
-    parseLeaseTime(options);
+    Optional<Duration> lease = parseDuration(locked.lease(), "lease");
+    options.lease(lease, lease.isPresent() && LeaseAliases.isWrittenAsAtMost(method, targetClass));
     options.atLeast = parseDuration(locked.atLeast(), "atLeast");
     options.mode = locked.mode();
     options.fair = locked.fair();
@@ -113,15 +114,6 @@ record AnnotationParser(
     return (several ? Arrays.stream(locked.names()) : Stream.of(locked.name()))
         .map(it -> new LockName(resolvePlaceholders(it), methodName(), method, beans, use))
         .toList();
-  }
-
-  private void parseLeaseTime(LockOptions.Builder options) {
-    Optional<Duration> time = parseDuration(locked.lease(), "lease");
-    if (time.isPresent() && LeaseAliases.isWrittenAsAtMost(method, targetClass)) {
-      options.atMost(time);
-    } else {
-      options.lease(time);
-    }
   }
 
   private int parsePermits() {

@@ -43,9 +43,9 @@ public record LockOptions(
     public boolean refreshEntities = true;
     public boolean fenced;
 
-    public void lease(Optional<Duration> value) {
+    public void lease(Optional<Duration> value, boolean atMost) {
       lease = value;
-      hardLimit = false;
+      hardLimit = atMost;
     }
 
     public void atMost(Optional<Duration> value) {

@@ -1,6 +1,8 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.Lease;
+import dev.holdfast.Partition;
+import dev.holdfast.PartitionWorker;
 import dev.holdfast.spring.fence.MethodCall.Subject;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.support.Steps;
@@ -15,11 +17,6 @@ import org.jspecify.annotations.Nullable;
  * later one writes. Confined to that thread.
  */
 public final class FencedLease {
-  /** What {@link #runWorker} runs. */
-  @FunctionalInterface
-  public interface Worker {
-    void run() throws Exception;
-  }
 
   private final ThreadFence thread;
   private final FencedMethod method;
@@ -139,12 +136,12 @@ public final class FencedLease {
   }
 
   /** Fences a partition's worker. Throws a rejection that it has swallowed. */
-  public void runWorker(Worker worker) throws Exception {
+  public void runWorker(PartitionWorker worker, Partition partition) throws Exception {
     subject = Subject.WORKER;
     call.subject = subject;
     MethodCall own = call;
     try (AutoCloseable _ = () -> thread.rollBackTransactionsUnder(own)) {
-      worker.run();
+      worker.run(partition);
       // The worker's next call would join that transaction, and never commit.
       thread.requireNoTransactionUnder(own);
       Objects.requireNonNull(thread.get()).throwIfCallChainRejected();

@@ -2,6 +2,8 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
+import dev.holdfast.Partition;
+import dev.holdfast.PartitionWorker;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.ResultKind;
@@ -153,13 +155,13 @@ public final class LockScope implements AutoCloseable {
   }
 
   /** Runs a partition's worker. Its transactions are fenced like those under a hold. */
-  public void runWorker(FencedLease.Worker worker) throws Exception {
+  public void runWorker(PartitionWorker worker, Partition partition) throws Exception {
     List<FencedLease> fences = new ArrayList<>(1);
     fence(fences);
     if (fences.isEmpty()) {
-      worker.run();
+      worker.run(partition);
     } else {
-      fences.get(0).runWorker(worker);
+      fences.get(0).runWorker(worker, partition);
     }
   }
 

@@ -154,10 +154,6 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
     }
   }
 
-  void requireAtCommit(HeldLock lock) {
-    kept().require(lock);
-  }
-
   /** A transaction that has begun under a fenced lock keeps it, even if an inner one unlocks. */
   static void keepIfBegunUnder(ThreadLocks table, HeldLock lock) {
     var _ = table.joinable(); // A manager that is not a bean has begun its transaction unseen.
@@ -168,7 +164,7 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
     }
   }
 
-  private KeptLocks kept() {
+  KeptLocks kept() {
     if (kept == null) {
       kept = new KeptLocks(table, this);
       registerLastSteps();

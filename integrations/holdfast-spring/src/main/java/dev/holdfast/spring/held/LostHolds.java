@@ -84,7 +84,7 @@ record LostHolds(ThreadLocks table) {
   /** Also prevents the commit, as the unlock would have. */
   void endOnUse(HeldLock lock) {
     if (ThreadTransaction.isOpen() && !isExpected(lock) && lock.fence == null) {
-      LockedTransaction.of(table).requireAtCommit(lock);
+      LockedTransaction.of(table).kept().require(lock);
     }
     end(lock);
   }

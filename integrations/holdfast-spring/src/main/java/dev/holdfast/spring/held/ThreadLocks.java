@@ -132,13 +132,11 @@ public final class ThreadLocks {
   /** Refuses asynchronous work under a lock that the calling thread holds. */
   public static void refuseIfHeld(LockedCall call) {
     if (!within(call, Release.AFTER_METHOD).reentered().isEmpty()) {
-      throw new ReentrantWaitException(
+      String message =
           "%s: this thread holds '%s' already, and would release it before this method's"
                   .formatted(call.method().methodName(), call.name())
-              + " asynchronous work completes",
-          call.name(),
-          call.client().store(),
-          null);
+              + " asynchronous work completes";
+      throw new ReentrantWaitException(message, call.name(), call.client().store(), null);
     }
   }
 

@@ -34,13 +34,11 @@ public final class Coroutines {
     }
     for (String name : call.names()) {
       if (SUPPORT.conflicts(call.client(), name, call.method().exclusive())) {
-        throw new ReentrantWaitException(
+        String message =
             "%s: the calling coroutine holds '%s' and would wait for itself; make this a suspend"
                     .formatted(call.method().methodName(), name)
-                + " function, or remove one of the locks",
-            name,
-            call.client().store(),
-            null);
+                + " function, or remove one of the locks";
+        throw new ReentrantWaitException(message, name, call.client().store(), null);
       }
     }
   }

@@ -24,7 +24,7 @@ public record LockedWorker(Function<String, LockedCall> calls, PartitionWorker w
     try (LockScope scope = new LockScope(call, /* acquired= */ null, /* release= */ null)) {
       Partition seen =
           call.fenced() == null ? partition : WorkerPartition.fenced(partition, scope::isRejected);
-      scope.runWorker(() -> worker.run(seen));
+      scope.runWorker(worker, seen);
     }
   }
 }

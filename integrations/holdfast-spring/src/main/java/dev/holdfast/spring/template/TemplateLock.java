@@ -57,7 +57,7 @@ public record TemplateLock(
     options.fenced = isFenced;
     options.release = Release.AFTER_TRANSACTION;
     options.waitFor = Optional.of(wait);
-    options.lease(leaseTime);
+    options.lease(leaseTime, /* atMost= */ false);
     return options.build();
   }
 
