@@ -48,11 +48,6 @@ public record LockOptions(
       hardLimit = atMost;
     }
 
-    public void atMost(Optional<Duration> value) {
-      lease = value;
-      hardLimit = value.isPresent();
-    }
-
     public LockOptions build() {
       return new LockOptions(
           waitFor,
