@@ -8,7 +8,9 @@ import dev.holdfast.LockClient;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +29,11 @@ class FirstPermitsTest {
     @Locked(name = "export", permits = "2", waitFor = "2m")
     public Mono<String> run() {
       return Mono.just("done");
+    }
+
+    @Locked(name = "ordered", permits = "1", waitFor = "2m")
+    public Mono<Void> ordered(Runnable work) {
+      return Mono.fromRunnable(work);
     }
 
     @Locked(name = "#{#name}", permits = "2", waitFor = "0")
@@ -114,5 +121,20 @@ class FirstPermitsTest {
     assertThat(burst(true)).containsOnly("done");
     assertThat(attempts).hasValue(2);
     assertThat(client.semaphore("export").availablePermits()).isEqualTo(2);
+  }
+
+  @Test
+  void callsThatAwaitTheTotal_keepTheirOrder() {
+    List<Integer> order = new CopyOnWriteArrayList<>();
+    Exports exports = context.getBean(Exports.class);
+    var calls =
+        IntStream.range(0, 20)
+            .mapToObj(i -> exports.ordered(() -> order.add(i)).toFuture())
+            .toList();
+
+    storeAnswers.complete(true);
+
+    calls.forEach(it -> it.orTimeout(2, MINUTES).join());
+    assertThat(order).hasSize(20).isSorted();
   }
 }

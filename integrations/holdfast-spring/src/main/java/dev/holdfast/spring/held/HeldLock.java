@@ -49,11 +49,8 @@ final class HeldLock {
 
   @Nullable Object task;
 
-  /** The scheduled job whose run has ended and left its holds behind. */
-  @Nullable Object job;
-
-  /** Whether the lock was valid then, and no later run of that job has taken a fenced lock. */
-  boolean keptByJob;
+  /** The scheduled job that has left it held, until a later run takes or queries a fenced lock. */
+  @Nullable Object keeper;
 
   /** What must end with the last hold. */
   final List<LockedEntities> entities = new ArrayList<>(0);
@@ -108,24 +105,6 @@ final class HeldLock {
 
   boolean needsFence() {
     return holdsOutsideFence < 0 ? calls + taskHolds > 0 : taskHolds > holdsOutsideFence;
-  }
-
-  /** Fences the thread again with the fence that has ended. Returns false if there is none. */
-  boolean resumeFence() {
-    if (fence != null || endedFence == null) {
-      return false;
-    }
-    fence = endedFence;
-    fence.resume(/* canUnlock= */ !holds.isEmpty());
-    return true;
-  }
-
-  /** Frees the lock for others, although its holds remain. They then count as lost. */
-  void giveUp() {
-    if (release != null && lease instanceof ManagedLease own) {
-      release.end();
-      own.startBlockingClose().run();
-    }
   }
 
   /** Whether a hold may be a cooldown, which is meant to expire without an unlock. */

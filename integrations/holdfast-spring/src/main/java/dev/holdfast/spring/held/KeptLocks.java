@@ -67,8 +67,9 @@ final class KeptLocks {
   /** Fences the after-commit callbacks with the unlocked locks that have fenced the transaction. */
   void resumeFences(TransactionProtection protection) {
     for (HeldLock lock : owned()) {
-      if (protection.covers(lock.lease)) {
-        var _ = lock.resumeFence();
+      if (lock.fence == null && lock.endedFence != null && protection.covers(lock.lease)) {
+        lock.fence = lock.endedFence;
+        lock.fence.resume(/* canUnlock= */ false);
       }
     }
   }

@@ -190,9 +190,7 @@ public final class LockScope implements AutoCloseable {
     }
     keep();
     Object task = Task.current();
-    if (task instanceof Task run && call.fenced() != null) {
-      run.hasLocked = true;
-    }
+
     for (HeldLock lock : locks) {
       lock.addHold(names, lockObject, task);
       table.heldByTasks.add(lock);

@@ -28,10 +28,7 @@ record LostHolds(ThreadLocks table) {
    */
   void beforeReentry(LockId id, boolean fenced) {
     HeldLock lock = table.locks.get(id);
-    if (lock != null && lock.fence != null && table.unreported.contains(lock)) {
-      lock.taskHolds = 0; // This run has read nothing under it.
-      end(lock);
-    } else if (lock != null) {
+    if (lock != null) {
       requireFenceHeld(lock);
     }
     if (lock != null && lock.hasLostPlainHolds()) {
@@ -52,7 +49,7 @@ record LostHolds(ThreadLocks table) {
   /** Throws if the oldest fenced hold is lost, so that a thread that never unlocks adds no more. */
   void beforeFencedLock() {
     for (HeldLock lock : table.heldByTasks) {
-      if (lock.fence != null && !table.unreported.contains(lock)) {
+      if (lock.fence != null) {
         requireFenceHeld(lock);
         return;
       }
@@ -107,7 +104,7 @@ record LostHolds(ThreadLocks table) {
   }
 
   /** No code awaits the outcome, and an exception would skip a request's other callbacks. */
-  private static void quietly(Runnable step) {
+  static void quietly(Runnable step) {
     try {
       step.run();
     } catch (LockLostException lost) {
@@ -130,7 +127,6 @@ record LostHolds(ThreadLocks table) {
         }
         if (lock.holds.isEmpty()) {
           lock.entities.clear();
-          table.unreported.remove(lock);
         }
       }
       steps.run(() -> table.leave(unlocked));
@@ -156,57 +152,31 @@ record LostHolds(ThreadLocks table) {
    *
    * @param running the task that is beginning or ending; null for a request, whose fences all end
    */
-  @SuppressWarnings("ReferenceEquality") // A task has no other identity.
+  @SuppressWarnings("ReferenceEquality") // Tasks and jobs have no other identity.
   void endTask(Object owner, @Nullable Task running) {
-    table.losses.markAllObserved(owner);
     for (HeldLock lock : table.heldByTasks.stream().filter(it -> it.task == owner).toList()) {
       // After a failed reentry, the hold may have outlasted its unlock.
-      boolean failed =
+      boolean unusable =
           lock.failedLock != null
+              || CommitsUnderLock.isKnownLost(lock.lease)
               || (running != null && lock.fence != null && lock.fence.rejection() != null);
-      boolean unusable = failed || CommitsUnderLock.isKnownLost(lock.lease);
-      boolean fenced = running != null && lock.hasFencedHold();
-      boolean unaware = running != null && fenced && mayRelyOn(lock, running, failed);
-      if (fenced && !unusable) {
+      if (running != null
+          && (owner == running || (running.usesLocks && lock.keeper == running.job))) {
+        lock.keeper = owner == running && !unusable && !lock.mayHaveCooldown() ? running.job : null;
+      }
+      if (running != null && !unusable && lock.hasFencedHold()) {
         lock.task = Task.THREAD;
         continue;
       }
+      if (unusable && lock.keeper != null && lock.fence != null) {
+        table.lostByJobs.putIfAbsent(lock.keeper, lock.fence);
+      }
       lock.taskHolds = 0;
-      if (unaware) {
-        table.unreported.add(lock);
-      } else if (unusable) {
+      if (unusable) {
         end(lock);
       }
       quietly(() -> afterUnlock(List.of(lock)));
-      if (unaware) {
-        quietly(lock::giveUp);
-      }
     }
-  }
-
-  /** Whether a job may go on working without asking for this lock. Notes what this run shows. */
-  @SuppressWarnings("ReferenceEquality") // Tasks and jobs have no other identity.
-  private boolean mayRelyOn(HeldLock lock, Task run, boolean failed) {
-    if (lock.task == run && !table.unreported.contains(lock)) {
-      lock.job = run.job;
-      lock.keptByJob = !failed && lock.lease.isHeld();
-    } else if (lock.job == run.job && run.hasLocked) {
-      lock.keptByJob = false;
-    }
-    return lock.job != null
-        && !lock.mayHaveCooldown()
-        && (lock.keptByJob || !failed || lock.job != run.job);
-  }
-
-  /** Fences a job's run with the locks that it has lost, and may still rely on. */
-  @SuppressWarnings("ReferenceEquality") // A job has no other identity.
-  void resumeUnreported(Task run) {
-    for (HeldLock lock : table.unreported) {
-      if (lock.job == run.job && lock.resumeFence()) {
-        lock.taskHolds = lock.holdCount(true) + lock.holdCount(false);
-        lock.task = run;
-        table.heldByTasks.add(lock);
-      }
-    }
+    table.losses.markAllObserved(owner);
   }
 }

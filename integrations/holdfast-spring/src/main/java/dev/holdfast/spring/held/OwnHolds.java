@@ -37,6 +37,12 @@ public final class OwnHolds implements Holds {
   public OwnHolds(Object lockObject, LockNames names) {
     this.lockObject = lockObject;
     this.names = names;
+    Task.beforeUse(() -> names.names().stream().map(names::id).anyMatch(this::isFencedOrLost));
+  }
+
+  private boolean isFencedOrLost(LockId id) {
+    HeldLock lock = table.locks.get(id);
+    return lock == null ? table.losses.contains(id) : lock.fence != null;
   }
 
   /** Those of the locks that have a hold in this mode. Their leases may be lost. */
@@ -57,6 +63,7 @@ public final class OwnHolds implements Holds {
 
   /** Throws if the thread has lost a fenced lock, and must not take another one. */
   public static void beforeFencedLock() {
+    Task.beforeUse(() -> true);
     new LostHolds(ThreadLocks.current()).beforeFencedLock();
   }
 

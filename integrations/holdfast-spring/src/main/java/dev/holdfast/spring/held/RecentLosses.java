@@ -51,6 +51,10 @@ final class RecentLosses {
     losses.remove(id);
   }
 
+  boolean contains(LockId id) {
+    return losses.containsKey(id);
+  }
+
   boolean isEmpty() {
     return losses.isEmpty();
   }

@@ -1,6 +1,8 @@
 package dev.holdfast.spring.held;
 
+import dev.holdfast.spring.fence.FencedLease;
 import dev.holdfast.spring.support.WebRequests;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +20,13 @@ public final class Task implements AutoCloseable {
   /** The same object for all runs of a scheduled job; null for another task. */
   final @Nullable Object job;
 
-  /** Whether it has taken a fenced lock. */
-  boolean hasLocked;
+  /**
+   * Whether it has taken or queried a fenced lock, and so does not just remember an earlier one.
+   */
+  boolean usesLocks;
+
+  /** That of a lock which its job has kept and lost. It rejects every statement. */
+  private @Nullable FencedLease lostFence;
 
   private Task(@Nullable Object job) {
     this.job = job;
@@ -28,9 +35,30 @@ public final class Task implements AutoCloseable {
   public static Task begin(@Nullable Object job) {
     Task task = new Task(job);
     task.endInheritedHolds();
-    new LostHolds(ThreadLocks.current()).resumeUnreported(task);
+    task.lostFence = job == null ? null : ThreadLocks.current().lostByJobs.get(job);
+    if (task.lostFence != null) {
+      task.lostFence.resume(/* canUnlock= */ true);
+    }
     CURRENT.set(task);
     return task;
+  }
+
+  /** Called before a method of a lock. The condition tells whether that concerns a fenced hold. */
+  static void beforeUse(BooleanSupplier isFenced) {
+    Task task = CURRENT.get();
+    if (task != null && task.job != null && !task.usesLocks && isFenced.getAsBoolean()) {
+      task.usesLocks = true;
+      task.endLostFence();
+      ThreadLocks.current().lostByJobs.remove(task.job);
+    }
+  }
+
+  private void endLostFence() {
+    FencedLease fence = lostFence;
+    lostFence = null;
+    if (fence != null && fence.tryEnd(() -> LostHolds.quietly(fence::end))) {
+      LostHolds.quietly(fence::end);
+    }
   }
 
   /** Identifies the thread's task or web request; null if it runs neither. */
@@ -43,6 +71,7 @@ public final class Task implements AutoCloseable {
   @Override
   public void close() {
     CURRENT.set(outer);
+    endLostFence();
     endInheritedHolds();
     new LostHolds(ThreadLocks.current()).endTask(this, this);
   }

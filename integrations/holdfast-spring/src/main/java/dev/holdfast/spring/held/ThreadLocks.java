@@ -37,8 +37,8 @@ public final class ThreadLocks {
   /** The locks that have {@linkplain HeldLock#taskHolds holds of a running task}, oldest first. */
   final Set<HeldLock> heldByTasks = new LinkedHashSet<>(2);
 
-  /** The lost locks whose {@linkplain HeldLock#job job} may still believe that it holds them. */
-  final Set<HeldLock> unreported = new LinkedHashSet<>(0);
+  /** For each {@linkplain HeldLock#keeper keeper} that has lost a lock, the fence of one. */
+  final Map<Object, FencedLease> lostByJobs = new HashMap<>(0);
 
   final RecentLosses losses = new RecentLosses();
 
@@ -66,7 +66,8 @@ public final class ThreadLocks {
 
   /** An empty table must not keep our class loader in a pooled thread. */
   void bind() {
-    CURRENT.set(locks.isEmpty() && transaction == null && losses.isEmpty() ? null : this);
+    boolean empty = locks.isEmpty() && losses.isEmpty() && lostByJobs.isEmpty();
+    CURRENT.set(empty && transaction == null ? null : this);
   }
 
   ThreadFence fence() {

@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Acquires the permits of {@code @Locked(permits = ...)} calls. The store keeps each semaphore's
@@ -122,22 +123,36 @@ final class Semaphores {
           new ClientOverloadedException(message, call.name(), call.client().store(), null));
       return;
     }
+    // A chain keeps the calls in order. The dependents of a single future run newest first.
     var _ =
-        attempts
-            .computeIfAbsent(call.lockId(call.name()), key -> startAttempt(key, call))
-            .whenComplete((_, _) -> queue.release())
-            .thenAccept(usable -> {
-              totals.requireNoConflict(call);
-              if (!usable) {
-                retryLater(wait, result);
-              } else if (!result.isDone()) {
-                request(wait, result, false);
-              }
-            })
-            .exceptionally(failure -> {
-              result.completeExceptionally(Futures.cause(failure));
-              return null;
-            });
+        attempts.compute(
+            call.lockId(call.name()),
+            (key, last) ->
+                (last == null ? startAttempt(key, call) : last)
+                    .whenComplete(
+                        (usable, failure) -> afterAttempt(wait, result, usable, failure)));
+  }
+
+  private void afterAttempt(
+      Wait wait,
+      CompletableFuture<Lease> result,
+      @Nullable Boolean usable,
+      @Nullable Throwable failure) {
+    queue.release();
+    try {
+      if (failure != null) {
+        result.completeExceptionally(Futures.cause(failure));
+        return;
+      }
+      totals.requireNoConflict(wait.call());
+      if (!Boolean.TRUE.equals(usable)) {
+        retryLater(wait, result);
+      } else if (!result.isDone()) {
+        request(wait, result, false);
+      }
+    } catch (RuntimeException refused) {
+      result.completeExceptionally(refused);
+    }
   }
 
   private CompletableFuture<Boolean> startAttempt(LockId key, LockedCall call) {

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.HoldfastLock;
-import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.held.Task;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -122,14 +121,47 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
-  void jobThatMissedAnUnlock_andGoesOnLocking_failsOnceAfterTheLoss() {
+  void jobThatMissedAnUnlock_andGoesOnLocking_failsNoRunAfterTheLoss() {
     Object job = new Object();
     Runnable readsFirst = runOf(job, this::read, under("b", transaction(this::deposit)));
 
-    Runnable failingRun = runOf(job, failing(PartialCommitException.class, this::read));
+    assertStores(2, runOf(job, locking("a")), readsFirst, losing("a"), readsFirst);
+  }
 
-    assertStores(1, runOf(job, locking("a")), readsFirst, losing("a"), failingRun);
-    assertStores(1, readsFirst);
+  @Test
+  void otherTasksUseOfTheLostLock_leavesTheJobFenced() {
+    Object job = new Object();
+    Runnable query = () -> assertThat(get("a").isLocked()).isFalse();
+
+    assertStores(
+        0, runOf(job, locking("a")), losing("a"), task(query, under("a")), runOf(job, rejected));
+    assertStores(1, runOf(job, under("a", transaction(this::deposit))));
+  }
+
+  @Test
+  void jobsPartlyLostMultiLock_isReleased_andCanBeLockedAgain() {
+    Object job = new Object();
+    HoldfastLock both = holdfast.getMultiLock(fenced("a"), fenced("b"));
+
+    assertStores(0, runOf(job, both::lock), losing("a"), task(), free("b"), runOf(job, rejected));
+    assertStores(1, runOf(job, under(both, transaction(this::deposit))));
+  }
+
+  @Test
+  void transactionalJobThatAsksInEachRun_doesNotFailAfterLosingItsLocks() {
+    Object job = new Object();
+    Runnable ensure =
+        () -> {
+          for (String name : List.of("a", "b")) {
+            if (!get(name).isHeldByCurrentThread()) {
+              fenced(name).lock();
+            }
+          }
+        };
+    Runnable run = runOf(job, transaction(ensure, this::deposit));
+
+    assertStores(3, run, run, losing("a"), losing("b"), run);
+    runOf(job, unlocking("a"), unlocking("b")).run();
   }
 
   @Test
@@ -149,15 +181,6 @@ class LostFencedLockTest extends FencedLockFixture {
 
     assertStores(1, twoRuns, losing("a"), runOf(job, under("a", write)), free("a"));
     assertStores(1, runOf(job, locking("a")), losing("a"), runOf(job, notHeld, write));
-  }
-
-  @Test
-  void jobThatMissedAnUnlock_failsAtMostOnce_althoughItNeverLocksThatNameAgain() {
-    Object job = new Object();
-    steps(runOf(job, locking("a")), losing("a")).run();
-
-    assertStores(0, runOf(job, under("b", rejected)), free("b"));
-    assertStores(1, runOf(job, under("c", transaction(this::deposit))));
   }
 
   @Test
