@@ -9,7 +9,6 @@ import dev.holdfast.LockClient;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.Store;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -96,11 +96,17 @@ class CallersTransactionTest {
                 : result;
           }
         };
-    try (LockClient client = LockClient.connect("memory://" + UUID.randomUUID());
-        Bank bank =
-            new Bank.Setup(Database.H2.create(), Access.JDBC)
-                .beans(decorate(LockClient.class, client, count))
-                .start()) {
+    BeanPostProcessor counting =
+        new BeanPostProcessor() {
+          @Override
+          public Object postProcessAfterInitialization(Object bean, String name) {
+            return bean instanceof LockClient ? decorate(LockClient.class, bean, count) : bean;
+          }
+        };
+    try (Bank bank =
+        new Bank.Setup(Database.H2.create(), Access.JDBC)
+            .initializer(app -> app.getBeanFactory().addBeanPostProcessor(counting))
+            .start()) {
       JoiningCalls calls = bank.context.getBean(JoiningCalls.class);
       String id = bank.openAccount();
 
