@@ -1,6 +1,7 @@
 package dev.holdfast.spring.held;
 
 import dev.holdfast.LockLostException;
+import dev.holdfast.spring.fence.FencedLease;
 import dev.holdfast.spring.support.Steps;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.lang.System.Logger;
@@ -156,20 +157,24 @@ record LostHolds(ThreadLocks table) {
   void endTask(Object owner, @Nullable Task running) {
     for (HeldLock lock : table.heldByTasks.stream().filter(it -> it.task == owner).toList()) {
       // After a failed reentry, the hold may have outlasted its unlock.
-      boolean unusable =
+      boolean failed =
           lock.failedLock != null
-              || CommitsUnderLock.isKnownLost(lock.lease)
               || (running != null && lock.fence != null && lock.fence.rejection() != null);
-      if (running != null
-          && (owner == running || (running.usesLocks && lock.keeper == running.job))) {
-        lock.keeper = owner == running && !unusable && !lock.mayHaveCooldown() ? running.job : null;
+      boolean unusable = failed || CommitsUnderLock.isKnownLost(lock.lease);
+      if (running != null && owner == running) {
+        // An exception may have skipped the unlock.
+        boolean kept =
+            running.returned && !failed && lock.hasFencedHold() && !lock.mayHaveCooldown();
+        lock.keeper = kept ? running.job : null;
+      } else if (running != null && running.usesLocks && lock.keeper == running.job) {
+        lock.keeper = null;
       }
       if (running != null && !unusable && lock.hasFencedHold()) {
         lock.task = Task.THREAD;
         continue;
       }
-      if (unusable && lock.keeper != null && lock.fence != null) {
-        table.lostByJobs.putIfAbsent(lock.keeper, lock.fence);
+      if (unusable && lock.keeper != null) {
+        table.lostByJobs.putIfAbsent(lock.keeper, lock);
       }
       lock.taskHolds = 0;
       if (unusable) {
@@ -178,5 +183,20 @@ record LostHolds(ThreadLocks table) {
       quietly(() -> afterUnlock(List.of(lock)));
     }
     table.losses.markAllObserved(owner);
+  }
+
+  /** Fences a job's run with a lock that it has kept and lost. Returns null if there is none. */
+  @Nullable FencedLease resumeFenceOf(Object job) {
+    HeldLock lost = table.lostByJobs.get(job);
+    HeldLock current = lost == null ? null : table.locks.get(lost.id);
+    if (current != null && current.hasFencedHold()) {
+      // Another task has taken the lock again for this thread.
+      current.keeper = job;
+      table.lostByJobs.remove(job);
+    } else if (lost != null && lost.endedFence != null) {
+      lost.endedFence.resume(/* canUnlock= */ true);
+      return lost.endedFence;
+    }
+    return null;
   }
 }

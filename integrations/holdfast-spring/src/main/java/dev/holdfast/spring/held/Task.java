@@ -25,6 +25,9 @@ public final class Task implements AutoCloseable {
    */
   boolean usesLocks;
 
+  /** Whether a job's run has ended without an exception. */
+  public boolean returned;
+
   /** That of a lock which its job has kept and lost. It rejects every statement. */
   private @Nullable FencedLease lostFence;
 
@@ -35,10 +38,7 @@ public final class Task implements AutoCloseable {
   public static Task begin(@Nullable Object job) {
     Task task = new Task(job);
     task.endInheritedHolds();
-    task.lostFence = job == null ? null : ThreadLocks.current().lostByJobs.get(job);
-    if (task.lostFence != null) {
-      task.lostFence.resume(/* canUnlock= */ true);
-    }
+    task.lostFence = job == null ? null : new LostHolds(ThreadLocks.current()).resumeFenceOf(job);
     CURRENT.set(task);
     return task;
   }

@@ -37,8 +37,10 @@ public final class ThreadLocks {
   /** The locks that have {@linkplain HeldLock#taskHolds holds of a running task}, oldest first. */
   final Set<HeldLock> heldByTasks = new LinkedHashSet<>(2);
 
-  /** For each {@linkplain HeldLock#keeper keeper} that has lost a lock, the fence of one. */
-  final Map<Object, FencedLease> lostByJobs = new HashMap<>(0);
+  /**
+   * For each {@linkplain HeldLock#keeper keeper} that has lost a lock, the removed entry of one.
+   */
+  final Map<Object, HeldLock> lostByJobs = new HashMap<>(0);
 
   final RecentLosses losses = new RecentLosses();
 

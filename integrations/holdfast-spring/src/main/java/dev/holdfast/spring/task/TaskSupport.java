@@ -131,8 +131,9 @@ public final class TaskSupport implements DeferredImportSelector {
   private record Job(Runnable job) implements SchedulingAwareRunnable {
     @Override
     public void run() {
-      try (var _ = Task.begin(this)) {
+      try (Task task = Task.begin(this)) {
         job.run();
+        task.returned = true;
       }
     }
 

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.held.Task;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -43,8 +44,9 @@ class LostFencedLockTest extends FencedLockFixture {
 
   private static Runnable runOf(Object job, Runnable... steps) {
     return () -> {
-      try (var _ = Task.begin(job)) {
+      try (Task task = Task.begin(job)) {
         steps(steps).run();
+        task.returned = true;
       }
     };
   }
@@ -162,6 +164,28 @@ class LostFencedLockTest extends FencedLockFixture {
 
     assertStores(3, run, run, losing("a"), losing("b"), run);
     runOf(job, unlocking("a"), unlocking("b")).run();
+  }
+
+  @Test
+  void jobThatMissesTheLossInItsFirstRun_staysFenced_untilAnotherTaskLocksForItsThread() {
+    Object job = new Object();
+
+    assertStores(0, runOf(job, locking("a"), losing("a")), runOf(job, rejected));
+    assertStores(1, task(locking("a")), runOf(job, transaction(this::deposit)), losing("a"));
+    assertThatThrownBy(runOf(job, this::read)::run).isInstanceOf(PartialCommitException.class);
+    runOf(job, under("a")).run();
+  }
+
+  @Test
+  void jobWhoseOwnExceptionSkipsItsUnlock_failsNoRunAfterTheLoss() {
+    Object job = new Object();
+    Runnable failingRun = runOf(job, locking("a"), LockFixture::failWork);
+
+    assertStores(
+        1,
+        failing(RuntimeException.class, failingRun),
+        losing("a"),
+        runOf(job, transaction(this::deposit)));
   }
 
   @Test
