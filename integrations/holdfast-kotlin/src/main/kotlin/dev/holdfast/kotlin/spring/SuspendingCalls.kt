@@ -84,7 +84,7 @@ private suspend fun invokeFallback(
         CoroutinesUtils.invokeSuspendingFunction(
             context,
             fallback,
-            call.target(),
+            checkNotNull(call.cycle().invocation().getThis()),
             *arguments.toTypedArray(),
         ),
     )

@@ -81,13 +81,12 @@ record StartupProbe(
   @SuppressWarnings("ReferenceEquality") // Compares identities.
   @Nullable String run(DataSource proxy, boolean create) throws SQLException {
 
+    List<FencedManager> users = managers.stream().filter(it -> it.source == proxy).toList();
     String refusal =
         observe(
             proxy,
             connection -> {
-              managers.stream()
-                  .filter(it -> it.source == proxy)
-                  .forEach(it -> it.reliesOnWrapper = false);
+              users.forEach(it -> it.reliesOnWrapper = false);
               String sharding = ParsingWrappers.refusal(connection);
               if (sharding != null) {
                 shardingRefusals.put(proxy, sharding);
@@ -97,10 +96,8 @@ record StartupProbe(
               }
             });
     refusal = refusal == null ? shardingRefusals.get(proxy) : refusal;
-    managers.stream()
-        .filter(it -> it.source == proxy)
-        .forEach(it ->
-            FencedTransaction.quietly(() -> it.defaultSource.address(Replication.ADDRESS_WAIT)));
+    users.forEach(
+        it -> FencedTransaction.quietly(() -> it.defaultSource.address(Replication.ADDRESS_WAIT)));
     if (refusal != null) {
       Reporter.LOG_ONLY.report(
           Warning.UNOBSERVABLE_POOL, ((FencedDataSource) proxy).unfenced().getClass(), refusal);

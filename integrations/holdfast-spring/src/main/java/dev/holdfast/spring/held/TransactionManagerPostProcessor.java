@@ -2,6 +2,7 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.spring.fence.FencedManager;
 import dev.holdfast.spring.support.ThreadTransaction;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.SingletonBeanRegistry;
@@ -26,15 +27,12 @@ public record TransactionManagerPostProcessor(SingletonBeanRegistry singletons)
   @Override
   public void afterSingletonsInstantiated() {
     for (String name : singletons.getSingletonNames()) {
-      Object bean = singletons.getSingleton(name);
-      if (bean != null) {
-        addListener(bean);
-      }
+      addListener(singletons.getSingleton(name));
     }
   }
 
-  private void addListener(Object bean) {
-    if (ThreadTransaction.SPRING_TX_PRESENT) {
+  private void addListener(@Nullable Object bean) {
+    if (bean != null && ThreadTransaction.SPRING_TX_PRESENT) {
       TransactionListener.addTo(bean);
     }
   }

@@ -4,7 +4,6 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.spring.held.LockedCall;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -16,10 +15,6 @@ public record CoroutineCall(LifeCycle cycle) {
   /** The locks that the call asks for. */
   public LockedCall locks() {
     return cycle.call();
-  }
-
-  public Object target() {
-    return Objects.requireNonNull(cycle.invocation().getThis());
   }
 
   /** A copy of the arguments. The last one of a {@code suspend} function is its continuation. */

@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 public final class EntityWatch {
 
   private final List<WeakReference<Object>> managers;
-  private final Runnable onAbandoned;
+
+  /** Runs on the thread that closes the context. */
+  final Runnable onAbandoned;
 
   /** Whether it also finds the changes that an open transaction would flush. */
   final boolean includesTransaction;
@@ -97,10 +99,5 @@ public final class EntityWatch {
   /** Use it in loops: a lambda over its elements would load Hibernate, which may be missing. */
   private List<SessionWrites> writes() {
     return bound().flatMap(it -> Stream.ofNullable(BoundContexts.writes(it))).toList();
-  }
-
-  /** Called on the thread that closes the context. */
-  void abandon() {
-    onAbandoned.run();
   }
 }

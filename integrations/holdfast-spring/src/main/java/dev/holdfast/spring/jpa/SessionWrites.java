@@ -68,7 +68,7 @@ final class SessionWrites implements SessionEventListener {
   @Override
   public void end() {
     if (hasDiscarded) {
-      List.copyOf(watches.keySet()).forEach(EntityWatch::abandon);
+      List.copyOf(watches.keySet()).forEach(it -> it.onAbandoned.run());
     }
   }
 

@@ -27,7 +27,9 @@ public final class ManagedMember implements Partitions {
   private final Supplier<PartitionGroup> group;
   private final PartitionWorker worker;
   private final Partitions idle;
-  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+  /** Completes on any thread, when this member is closed and has left, or is abandoned. */
+  final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   // Both are written under this object's monitor.
   private volatile State state = State.NEW;
@@ -83,14 +85,14 @@ public final class ManagedMember implements Partitions {
 
   /** Runs on a worker's thread, as a call that a shutdown waits for. */
   private void work(Partition partition) throws Exception {
-    RunningCall running = members.calls().begin(/* synchronous= */ true);
+    RunningCall running = members.calls.begin(/* synchronous= */ true);
     try {
       // Read after the registration, so that a shutdown either prevents this call or finds it.
       if (state == State.JOINED) {
         worker.run(partition);
       }
     } finally {
-      members.calls().end(running);
+      members.calls.end(running);
     }
   }
 
@@ -111,11 +113,6 @@ public final class ManagedMember implements Partitions {
   void abandon() {
     var _ = closeAsync();
     ended.complete(true);
-  }
-
-  /** Completes on any thread, when this member is closed and has left, or is abandoned. */
-  CompletableFuture<?> ended() {
-    return ended;
   }
 
   @Override

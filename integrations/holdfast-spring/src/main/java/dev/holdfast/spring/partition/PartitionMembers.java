@@ -33,7 +33,7 @@ public final class PartitionMembers
   private static final String APPLICATION_ARGUMENTS = "springApplicationArguments";
 
   private final ConfigurableApplicationContext context;
-  private final GuardedCalls calls;
+  final GuardedCalls calls;
 
   /** Those that have not ended, oldest first. */
   private final Collection<ManagedMember> members = new ConcurrentLinkedQueue<>();
@@ -53,7 +53,7 @@ public final class PartitionMembers
 
   public Partitions add(ManagedMember member) {
     members.add(member);
-    var _ = member.ended().thenRun(() -> members.remove(member));
+    var _ = member.ended.thenRun(() -> members.remove(member));
     member.joinIfDue();
     return member;
   }
@@ -65,10 +65,6 @@ public final class PartitionMembers
   /** Whether the calling thread has stopped the context, and so has waited for the workers. */
   boolean hasAwaitedWorkers() {
     return Thread.currentThread().equals(stoppedBy) && !calls.isRunning();
-  }
-
-  GuardedCalls calls() {
-    return calls;
   }
 
   /** A client whose store no other client has, for an application that has disabled Holdfast. */

@@ -222,12 +222,12 @@ final class TrackedConnection {
         new TrackedOperation(
             operation, Operators.toCoreSubscriber(subscriber), () -> anyCancelled = true);
     if (begins) {
-      beginEnded = tracked.ended();
+      beginEnded = tracked.ended;
     }
     unfinishedOperations.incrementAndGet();
-    var _ = tracked.ended().thenRun(unfinishedOperations::decrementAndGet);
+    var _ = tracked.ended.thenRun(unfinishedOperations::decrementAndGet);
     synchronized (this) {
-      queued = CompletableFuture.allOf(queued, tracked.queued());
+      queued = CompletableFuture.allOf(queued, tracked.queued);
     }
     tracked.start();
   }

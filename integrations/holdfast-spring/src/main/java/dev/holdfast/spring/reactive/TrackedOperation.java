@@ -24,8 +24,12 @@ final class TrackedOperation extends Operators.DeferredSubscription
   private final Publisher<?> operation;
   private final CoreSubscriber<? super Object> subscriber;
   private final Runnable onAbandoned;
-  private final CompletableFuture<@Nullable Void> queued = new CompletableFuture<>();
-  private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+
+  /** Completes when the driver has queued the operation, or the operation was not started. */
+  final CompletableFuture<@Nullable Void> queued = new CompletableFuture<>();
+
+  /** Completes when the driver reports the end, before the subscriber learns of it. */
+  final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
   /** Set by the thread that cancels. */
   private volatile boolean cancelled;
@@ -43,16 +47,6 @@ final class TrackedOperation extends Operators.DeferredSubscription
     this.operation = operation;
     this.subscriber = subscriber;
     this.onAbandoned = onAbandoned;
-  }
-
-  /** Completes when the driver has queued the operation, or the operation was not started. */
-  CompletableFuture<?> queued() {
-    return queued;
-  }
-
-  /** Completes when the driver reports the end, before the subscriber learns of it. */
-  CompletableFuture<?> ended() {
-    return ended;
   }
 
   void start() {
