@@ -173,7 +173,8 @@ class DeploymentTest {
                   .count();
 
       database.connect(address + "&createTables=true");
-      assertThat(warnings.get()).isOne();
+      // The lazy client may already have reconnected in the background.
+      assertThat(warnings.get()).isPositive();
 
       Waits.await("the lock").ignoreExceptions().until(() -> lazy.lock("job").tryLock());
       Waits.await("the second warning").until(() -> warnings.get() == 2);

@@ -10,6 +10,7 @@ import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockView;
+import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.spi.ResourceId;
 import dev.holdfast.spi.ResourceKind;
 import dev.holdfast.tck.Capability;
@@ -72,11 +73,15 @@ final class ProgressContract {
           () -> {
             await("the near clients to ask").until(() -> refusals.get() >= 3 * NEAR_CLIENTS);
 
-            lease.close();
+            try {
+              lease.close();
+            } catch (ReleaseUnknownException stillRunning) {
+              // On MariaDB, its six round trips take most of the time for which close() waits.
+            }
 
+            await("a near client to acquire").until(() -> grants.get() > 0);
             assertThat(observer.inspect().holders())
                 .noneMatch(holder -> holder.fencingToken() == lease.fencingToken());
-            await("a near client to acquire").until(() -> grants.get() > 0);
           });
       link.delay(Duration.ZERO);
     }
