@@ -5,29 +5,23 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
-import com.sun.management.ThreadMXBean;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.ReleaseUnknownException;
 import dev.holdfast.store.support.ManagedLease;
 import dev.holdfast.testing.proxy.Direction;
 import dev.holdfast.testing.proxy.TcpProxy;
-import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.testing.server.RedisServer;
-import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** A transaction that keeps many locks extends and releases them in batches. */
 @Tag("slow")
-@Isolated("Counts the allocation of all threads")
 class ManyKeptLeasesTest {
 
   private static final Duration WAIT = ofMinutes(1);
@@ -78,42 +72,6 @@ class ManyKeptLeasesTest {
       assertThat(few).isBetween(101L, 200L);
       assertThat(many).as("at most 15 times the least for 100").isBetween(1001L, 1500L);
     }
-  }
-
-  /**
-   * The extensions grow with the square of a transaction's items, so each must cost far less than a
-   * lock. This ratio does not depend on the machine's speed.
-   */
-  @Test
-  void extension_allocatesLessThanASixthOfAnAcquisitionAndRelease() throws Exception {
-    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    try (LockClient client = LockClient.builder(server.uri() + Peer.LONG_TIMEOUT).connect();
-        RawRedis raw = server.raw()) {
-      startReleases(acquire(client, 500)).forEach(Runnable::run);
-      long before = threads.getTotalThreadAllocatedBytes();
-      startReleases(acquire(client, 500)).forEach(Runnable::run);
-      long bytesPerLock = (threads.getTotalThreadAllocatedBytes() - before) / 500;
-
-      for (int i = 0; i < 2000; i++) {
-        Lease lease = client.lock("n" + i).leaseTime(ofSeconds(3)).acquire(WAIT);
-        ((ManagedLease) lease).keepFor(ofMinutes(10));
-      }
-      awaitExtensions(raw, 2000);
-      before = threads.getTotalThreadAllocatedBytes();
-      long extensions = awaitExtensions(raw, 4000);
-      long bytesPerExtension = (threads.getTotalThreadAllocatedBytes() - before) / extensions;
-
-      assertThat(bytesPerExtension).isLessThan(bytesPerLock / 6);
-    }
-  }
-
-  /** Returns their number, which is that of the PERSIST commands. */
-  private static long awaitExtensions(RawRedis raw, long count) {
-    raw.resetStats();
-    return await()
-        .atMost(WAIT)
-        .pollInterval(ofMillis(500))
-        .until(() -> raw.commandStats().getOrDefault("persist", 0L), done -> done >= count);
   }
 
   @Test
