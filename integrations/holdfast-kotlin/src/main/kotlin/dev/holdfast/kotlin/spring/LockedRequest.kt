@@ -44,7 +44,6 @@ internal class LockedRequest(private val call: CoroutineCall, private val observ
     override fun acquire(missing: List<Claim>, reentered: List<Hold>): Acquisition<*> {
         val held = reentered.associate { it.claim.resource.name to checkNotNull(it.lease) }
         val narrowed = call.narrow(held)
-        val release = narrowed.cycle().release()
         return object : LeaseAcquisition(narrowed.acquire(observation)) {
             private val leases by lazy { handle.members().associateBy { it.name() } }
 
@@ -54,10 +53,9 @@ internal class LockedRequest(private val call: CoroutineCall, private val observ
                 else -> leases.getValue(claim.resource.name)
             }
 
-            override fun begin() = release.begin()
+            override fun begin() = narrowed.cycle().release().begin()
 
-            override fun release(began: Boolean): CompletableFuture<*> =
-                release.releaseAsync(handle, null)
+            override fun release(began: Boolean): CompletableFuture<*> = narrowed.release(handle)
         }
     }
 }

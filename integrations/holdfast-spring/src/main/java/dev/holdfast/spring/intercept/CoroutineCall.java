@@ -43,6 +43,11 @@ public record CoroutineCall(LifeCycle cycle) {
     return request;
   }
 
+  /** Releases the lease. This frame shows {@code Caller} that the application has not done so. */
+  public CompletableFuture<Void> release(Lease lease) {
+    return cycle.release().releaseAsync(lease, null);
+  }
+
   /** Invokes the next advice or the function, with these arguments and this lease. */
   public @Nullable Object proceed(@Nullable Object[] arguments, @Nullable Lease lease)
       throws Throwable {
