@@ -57,6 +57,7 @@ import dev.holdfast.spring.fixture.nested.SpringCycleB;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.store.codec.MemberNote;
 import dev.holdfast.store.support.Blocking;
+import dev.holdfast.store.support.CombinedLease;
 import dev.holdfast.store.support.Futures;
 import dev.holdfast.store.support.KeepableLease;
 import dev.holdfast.store.support.LeaseTimes;
@@ -258,6 +259,7 @@ enum ArchitectureRule {
                               ManagedLease.class,
                               KeepableLease.class,
                               LeaseView.class,
+                              CombinedLease.class,
                               ClientHandle.class,
                               QueueHead.class,
                               PauseWait.class)))),
