@@ -228,7 +228,7 @@ final class CollectionMerge {
               : values.toCallerValue(persister.getIndexType(), it.index(), null, owner.instance),
           values.toCallerValue(persister.getElementType(), it.value(), null, owner.instance));
     }
-    entry.postInitialize(instance, values.session); // Makes these elements the snapshot.
+    HibernateVersions.postInitialize(entry, instance, values.session);
     instance.clearDirty();
     evictFromSecondLevelCache();
     return instance;

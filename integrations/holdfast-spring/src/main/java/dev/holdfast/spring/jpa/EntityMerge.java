@@ -253,7 +253,7 @@ final class EntityMerge {
   void detachIfDeleted() {
     if (deleted) {
       collections.forEach(CollectionMerge::detach);
-      session.getPersistenceContextInternal().removeEntityHolder(entry.getEntityKey());
+      HibernateVersions.removeEntity(session.getPersistenceContextInternal(), entry.getEntityKey());
       session.getPersistenceContextInternal().removeEntry(instance);
       evictFromSecondLevelCache();
     }

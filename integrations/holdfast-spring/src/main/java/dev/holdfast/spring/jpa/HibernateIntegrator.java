@@ -29,9 +29,9 @@ public final class HibernateIntegrator implements Integrator {
   /** Called by Hibernate. */
   public HibernateIntegrator() {}
 
-  /** Accepts 6.6 to 7, and a repackaged Hibernate, which does not know its version. */
+  /** Accepts 6.3 to 7, and a repackaged Hibernate, which does not know its version. */
   static boolean isSupported(String version) {
-    return version.matches("(6\\.6|7)\\..*|\\D.*");
+    return version.matches("(6\\.[3-9]|7)\\..*|\\D.*");
   }
 
   /** Observes all factories from now on, including those that exist. */

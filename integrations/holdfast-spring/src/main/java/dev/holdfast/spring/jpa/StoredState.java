@@ -3,7 +3,6 @@ package dev.holdfast.spring.jpa;
 import dev.holdfast.spring.support.ThreadTransaction;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityNotFoundException;
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -36,7 +35,6 @@ import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * The rows of some entities, loaded as copies into a temporary session on the caller's connection.
@@ -275,7 +273,7 @@ final class StoredState implements AutoCloseable {
     for (String name : caller.getLoadQueryInfluencers().getEnabledFilterNames()) {
       Filter filter = copies.enableFilter(name);
       for (String parameter : caller.getFactory().getFilterDefinition(name).getParameterNames()) {
-        Object value = filterParameter(name, parameter);
+        Object value = HibernateVersions.filterParameter(caller, name, parameter);
         if (value instanceof Collection<?> list) {
           filter.setParameterList(parameter, list);
         } else if (value != null) {
@@ -283,14 +281,6 @@ final class StoredState implements AutoCloseable {
         }
       }
     }
-  }
-
-  /** Hibernate 6 and 7 have no method for this in common. */
-  private @Nullable Object filterParameter(String filter, String name) {
-    Method getter = ReflectionUtils.findMethod(Filter.class, "getParameterValue", String.class);
-    return getter == null
-        ? caller.getLoadQueryInfluencers().getFilterParameterValue(filter + "." + name)
-        : ReflectionUtils.invokeMethod(getter, caller.getEnabledFilter(filter), name);
   }
 
   @Override

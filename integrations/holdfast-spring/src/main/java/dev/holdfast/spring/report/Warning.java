@@ -259,7 +259,7 @@ public enum Warning {
   UNSUPPORTED_JPA_PROVIDER(
       new Rule(ONCE_PER_PLACE, FAILS_COMMIT),
       "{0} is called with an open persistence context of {1}, which cannot be refreshed: that needs"
-          + " Hibernate 6.6 to 7. Entities loaded before the lock may be stale, and updates may be"
+          + " Hibernate 6.3 to 7. Entities loaded before the lock may be stale, and updates may be"
           + " lost. Set spring.jpa.open-in-view=false and acquire the lock outside the transaction,"
           + " or declare refreshEntities = false and call EntityManager.refresh in the method"),
   UNOBSERVABLE_HIBERNATE(

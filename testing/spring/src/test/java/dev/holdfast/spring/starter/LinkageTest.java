@@ -27,7 +27,9 @@ class LinkageTest {
   /** References that are used only after a check of the version. */
   private static final Set<String> GUARDED =
       Set.of(
-          "StoredState: LoadQueryInfluencers.getFilterParameterValue",
+          "HibernateVersions: CollectionEntry.postInitialize",
+          "HibernateVersions: LoadQueryInfluencers.getFilterParameterValue",
+          "HibernateVersions: PersistenceContext.removeEntityHolder",
           "RedisDetailsAutoConfiguration: Cluster.getSslBundle",
           "RedisDetailsAutoConfiguration: Sentinel.getSslBundle",
           "RedisDetailsAutoConfiguration: Standalone.getSslBundle",

@@ -215,7 +215,7 @@ class RefreshSetupsTest {
           this, new EntityManagerHolder((EntityManager) incompatible));
       assertThatThrownBy(() -> shop.service.locked(() -> fail("the method ran")))
           .isInstanceOf(IllegalStateException.class)
-          .hasMessageContaining("Hibernate 6.6 to 7");
+          .hasMessageContaining("Hibernate 6.3 to 7");
     } finally {
       TransactionSynchronizationManager.unbindResourceIfPossible(this);
     }
