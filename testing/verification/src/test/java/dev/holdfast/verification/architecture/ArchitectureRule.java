@@ -261,7 +261,6 @@ enum ArchitectureRule {
                               LeaseView.class,
                               CombinedLease.class,
                               ClientHandle.class,
-                              QueueHead.class,
                               PauseWait.class)))),
       SpringDependingOnEngine.class),
 
