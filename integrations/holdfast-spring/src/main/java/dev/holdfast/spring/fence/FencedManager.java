@@ -229,27 +229,20 @@ public final class FencedManager {
   /** Requires the proxy, and commits what earlier callbacks of a finished transaction wrote. */
   void prepare(MethodCall call) throws SQLException {
     requireProxy(call);
-    FencedConnection connection =
-        !jpa
-                && !TransactionSynchronizationManager.isSynchronizationActive()
-                && TransactionSynchronizationManager.getResource(source)
-                    instanceof ConnectionHolder holder
-                && !(holder instanceof BoundConnection)
-            ? FencedConnection.of(holder.getConnection())
-            : null;
-    if (connection != null && connection.isTransactionCompleted()) {
-      connection.tracked().transaction().end.commitPending();
+    TrackedConnection completed =
+        TransactionSynchronizationManager.isSynchronizationActive() ? null : completing();
+    if (completed != null) {
+      completed.transaction().end.commitPending();
     }
   }
 
-  /** Whether Spring will commit the connection after the completion callbacks that are running. */
-  @SuppressWarnings("ReferenceEquality") // Compares identities.
-  boolean isCompleting(TrackedConnection connection) {
+  /** The connection that Spring will commit after the completion callbacks that are running. */
+  @Nullable TrackedConnection completing() {
     try {
       FencedConnection bound = jpa ? null : observedConnection();
-      return bound != null && bound.isTransactionCompleted() && bound.tracked() == connection;
+      return bound != null && bound.isTransactionCompleted() ? bound.tracked() : null;
     } catch (SQLException closed) {
-      return false;
+      return null;
     }
   }
 

@@ -97,7 +97,8 @@ final class MethodCall extends FencedCall {
       for (TrackedConnection connection : connections.toList()) {
         FencedCall owner = connection.transaction().owner();
         FencedCall ended = owner != null && owner.callChain.includes(this) ? owner : this;
-        boolean inCallback = setup.managers().stream().anyMatch(it -> it.isCompleting(connection));
+        boolean inCallback =
+            setup.managers().stream().anyMatch(it -> connection.equals(it.completing()));
         if (!keepsWrites
             || inCallback
             || connection.transaction().end.uncommittedWriter() == null) {

@@ -108,11 +108,7 @@ public final class OwnHolds implements Holds {
       for (LockNames member : names.members()) {
         OwnHolds holds = new OwnHolds(lockObject, member);
         while (!holds.held().isEmpty()) {
-          try {
-            holds.endHold(holds.held());
-          } catch (RuntimeException failure) {
-            LOGGER.log(Level.DEBUG, "A skipped unlock has failed", failure);
-          }
+          LostHolds.quietly(() -> holds.endHold(holds.held()));
         }
       }
     };

@@ -1,16 +1,22 @@
 package dev.holdfast.spring.held;
 
 import dev.holdfast.spring.fence.FencedLease;
-import dev.holdfast.spring.support.WebRequests;
+import dev.holdfast.spring.support.Libraries;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.web.context.request.RequestAttributes;
+import org.springframework.web.context.request.RequestContextHolder;
 
 /**
  * A unit of work that Spring runs on a pooled thread, such as a request or a scheduled job. Its end
- * shows that the code which took the remaining holds is gone. Confined to that thread.
+ * shows that the code which took the remaining holds is gone. Confined to that thread. This class
+ * loads without spring-web.
  */
 public final class Task implements AutoCloseable {
   private static final ThreadLocal<@Nullable Task> CURRENT = new ThreadLocal<>();
+
+  private static final boolean SPRING_WEB_PRESENT =
+      Libraries.hasClass("org.springframework.web.context.request.RequestContextHolder");
 
   /** Has the valid fenced holds of ended tasks. A later run of the same job may still use them. */
   static final Object THREAD = new Object();
@@ -63,9 +69,16 @@ public final class Task implements AutoCloseable {
 
   /** Identifies the thread's task or web request; null if it runs neither. */
   static @Nullable Object current() {
-    Task task = CURRENT.get();
     // Tasks on other threads may share a request. Their holds are not in this thread's table.
-    return task != null ? task : WebRequests.atEnd(Task.class.getName(), Task::endRequest);
+    Task task = CURRENT.get();
+    RequestAttributes request =
+        task == null && SPRING_WEB_PRESENT ? RequestContextHolder.getRequestAttributes() : null;
+    if (request == null) {
+      return task;
+    }
+    request.registerDestructionCallback(
+        Task.class.getName(), endOf(request), RequestAttributes.SCOPE_REQUEST);
+    return request;
   }
 
   @Override
@@ -84,7 +97,7 @@ public final class Task implements AutoCloseable {
   }
 
   /** No hook precedes the thread's next request, which a hold that is lost meanwhile would fail. */
-  private static void endRequest(Object request) {
-    new LostHolds(ThreadLocks.current()).endTask(request, /* running= */ null);
+  private static Runnable endOf(Object request) {
+    return () -> new LostHolds(ThreadLocks.current()).endTask(request, /* running= */ null);
   }
 }

@@ -5,9 +5,7 @@ import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.jpa.PersistenceContexts;
 import java.lang.reflect.Method;
 import java.util.function.IntSupplier;
-import org.aopalliance.aop.Advice;
 import org.springframework.aop.Advisor;
-import org.springframework.aop.ClassFilter;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.aop.support.AopUtils;
@@ -20,22 +18,12 @@ public final class LockedAdvisor extends StaticMethodMatcherPointcutAdvisor {
 
   private static final long serialVersionUID = 1L;
 
-  private final transient LockedInterceptor interceptor;
   private final transient IntSupplier order;
 
   public LockedAdvisor(LockedInterceptor interceptor, IntSupplier order) {
-    this.interceptor = interceptor;
+    super(interceptor);
+    setClassFilter(type -> AnnotationUtils.isCandidateClass(type, Locked.class));
     this.order = order;
-  }
-
-  @Override
-  public ClassFilter getClassFilter() {
-    return type -> AnnotationUtils.isCandidateClass(type, Locked.class);
-  }
-
-  @Override
-  public Advice getAdvice() {
-    return interceptor;
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.holdfast.LossReason;
 import dev.holdfast.Permits;
 import dev.holdfast.spring.held.CommitsUnderLock;
 import dev.holdfast.store.support.KeepableLease;
+import dev.holdfast.store.support.LeaseView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -15,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * lock. It has no members and no fencing token. The annotated method never sees it.
  */
 record PermitLease(Permits permit, long acquiredNanos)
-    implements Lease, KeepableLease, CommitsUnderLock.Permit {
+    implements LeaseView, KeepableLease, CommitsUnderLock.Permit {
 
   PermitLease(Permits permit) {
     this(permit, System.nanoTime());
@@ -62,41 +63,32 @@ record PermitLease(Permits permit, long acquiredNanos)
   }
 
   @Override
-  public boolean closeAfter(Duration time) {
-    throw new UnsupportedOperationException("The release of a permit cannot be delayed");
+  public String howToRelease() {
+    return "is a permit, which its call releases";
   }
 
-  @Override
-  public boolean holdAtLeast(Duration minimum) {
-    throw new UnsupportedOperationException("A permit has no minimum hold time");
+  private Optional<KeepableLease> keepable() {
+    return permit instanceof KeepableLease keepable ? Optional.of(keepable) : Optional.empty();
   }
 
   @Override
   public void keepFor(Duration time) {
-    if (permit instanceof KeepableLease keepable) {
-      keepable.keepFor(time);
-    }
+    keepable().ifPresent(it -> it.keepFor(time));
   }
 
   @Override
   public void expectExpiry() {
-    if (permit instanceof KeepableLease keepable) {
-      keepable.expectExpiry();
-    }
+    keepable().ifPresent(KeepableLease::expectExpiry);
   }
 
   @Override
   public Optional<Duration> expiredLeaseTime() {
-    return permit instanceof KeepableLease keepable
-        ? keepable.expiredLeaseTime()
-        : Optional.empty();
+    return keepable().flatMap(KeepableLease::expiredLeaseTime);
   }
 
   @Override
   public void limitKeeping(Duration time) {
-    if (permit instanceof KeepableLease keepable) {
-      keepable.limitKeeping(time);
-    }
+    keepable().ifPresent(it -> it.limitKeeping(time));
   }
 
   @Override

@@ -12,6 +12,7 @@ import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
+import dev.holdfast.spring.support.Libraries;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
@@ -97,12 +98,10 @@ record LockedChecks(
    */
   private boolean isMock(Object instance) {
     try {
-      Method mockingDetails =
-          ClassUtils.forName("org.mockito.Mockito", beans.getBeanClassLoader())
-              .getMethod("mockingDetails", Object.class);
-      Method isMock = mockingDetails.getReturnType().getMethod("isMock");
+      Class<?> mockito = ClassUtils.forName("org.mockito.Mockito", beans.getBeanClassLoader());
+      Object details = mockito.getMethod("mockingDetails", Object.class).invoke(null, instance);
       return !(instance instanceof Advised)
-          && (Boolean) isMock.invoke(mockingDetails.invoke(null, instance));
+          && Boolean.TRUE.equals(Libraries.property(details, "isMock"));
     } catch (ReflectiveOperationException noMockito) {
       return false;
     }
@@ -133,13 +132,9 @@ record LockedChecks(
   }
 
   private void checkModifiers(Method method, boolean jdkProxy, boolean fenced) {
-    int modifiers = method.getModifiers();
-    String modifier =
-        Modifier.isStatic(modifiers)
-            ? "static"
-            : Modifier.isPrivate(modifiers)
-                ? "private"
-                : !jdkProxy && Modifier.isFinal(modifiers | type.getModifiers()) ? "final" : "";
+    int modifiers = method.getModifiers() | (type.getModifiers() & Modifier.FINAL);
+    int obstacles = Modifier.STATIC | Modifier.PRIVATE | (jdkProxy ? 0 : Modifier.FINAL);
+    String modifier = Modifier.toString(modifiers & obstacles);
     if (!modifier.isEmpty()) {
       String place = LockedMethods.describe(method, type);
       refuseOrReport(fenced, Warning.UNPROXYABLE_METHOD, place, modifier);

@@ -76,12 +76,8 @@ public record Caller(Class<?> type, String method) {
         .walk(frames ->
             first(
                 frames.dropWhile(it -> !TEMPLATE.contains(it.getClassName())),
-                Caller::isOutsideTemplate))
+                it -> !it.startsWith("java.") && !TEMPLATE.contains(it)))
         .orElseGet(() -> new Caller(Thread.class, "run"));
-  }
-
-  private static boolean isOutsideTemplate(String className) {
-    return !className.startsWith("java.") && !TEMPLATE.contains(className);
   }
 
   /** The method that releases a lock, unless Holdfast manages that lock. */

@@ -5,21 +5,21 @@ import dev.holdfast.spring.boot.sql.UnpooledDataSource.Login;
 import dev.holdfast.spring.boot.sql.UnpooledDataSource.Opener;
 import dev.holdfast.spring.boot.sql.UnpooledDataSource.Setup;
 import dev.holdfast.spring.fence.FencedDataSource;
-import java.lang.reflect.Field;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.scope.ScopedObject;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
 import org.springframework.jdbc.datasource.SimpleDriverDataSource;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
 /**
@@ -79,20 +79,13 @@ final class DataSourceCopier {
 
   /** Applies the settings of a {@code UserCredentialsDataSourceAdapter}, which has no getters. */
   private static DataSource withSettingsOf(DataSource adapter, DataSource copy) {
-    Login login = new Login(field(adapter, "username"), field(adapter, "password"));
+    var fields = new DirectFieldAccessor(adapter);
+    Function<String, @Nullable String> field = name -> (String) fields.getPropertyValue(name);
+    Login login = new Login(field.apply("username"), field.apply("password"));
     return new UnpooledDataSource(
         Opener.of(copy),
         () -> StringUtils.hasLength(login.user()) ? login : new Login(null, null),
-        new Setup(field(adapter, "catalog"), field(adapter, "schema"), List.of()));
-  }
-
-  private static @Nullable String field(DataSource source, String name) {
-    Field field = ReflectionUtils.findField(source.getClass(), name, String.class);
-    if (field == null) {
-      throw unknownSettings(source);
-    }
-    ReflectionUtils.makeAccessible(field);
-    return (String) ReflectionUtils.getField(field, source);
+        new Setup(field.apply("catalog"), field.apply("schema"), List.of()));
   }
 
   private DataSource copyWithoutAdapter(DataSource source, boolean trusted) {
@@ -164,20 +157,16 @@ final class DataSourceCopier {
     DataSource source = created.get(settings);
     if (source == null) {
       source = factory.get();
-      limitLoginTime(source);
+      try {
+        source.setLoginTimeout(Math.toIntExact(connectTimeout.plusMillis(999).toSeconds()));
+      } catch (SQLException | UnsupportedOperationException unsupported) {
+        // The store's own connect timeout still applies.
+      }
       // Earlier settings may contain passwords that have been rotated.
       created.clear();
       created.put(settings, source);
     }
     return source;
-  }
-
-  private void limitLoginTime(DataSource own) {
-    try {
-      own.setLoginTimeout(Math.toIntExact(connectTimeout.plusMillis(999).toSeconds()));
-    } catch (SQLException | UnsupportedOperationException unsupported) {
-      // The store's own connect timeout still applies.
-    }
   }
 
   static HoldfastConfigurationException unknownSettings(DataSource source) {
