@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.alibaba.druid.pool.DruidDataSource;
 import dev.holdfast.Lease;
+import dev.holdfast.LockClient;
 import dev.holdfast.guard.fence.call.FencedCall;
 import dev.holdfast.guard.fence.call.FencedTransaction;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
@@ -13,8 +14,10 @@ import dev.holdfast.guard.jdbc.RolledBackException;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spi.StoreLease;
 import dev.holdfast.spi.StoreLease.OwnRequest;
+import dev.holdfast.testing.proxy.TcpProxy;
 import dev.holdfast.testing.server.DatabaseProgram;
 import dev.holdfast.testing.server.DatabaseServer;
+import dev.holdfast.testing.server.RedisServer;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.sql.Connection;
@@ -38,6 +41,7 @@ class JoinedTransactionTest extends FenceFixture {
 
   private static final String OUTDATED = "earlier holder's commit";
   private static final String LOCKED = "has locked its row";
+  private static final String HIDDEN_DEPOSIT = "SELECT done FROM depositing";
 
   private Connection callers;
 
@@ -151,7 +155,7 @@ class JoinedTransactionTest extends FenceFixture {
   void writeThatAQueryHides_isCheckedToo(Database product) throws Exception {
     start(product);
     read(callers);
-    call().join(callers, () -> execute(callers, "SELECT done FROM depositing"));
+    call().join(callers, () -> execute(callers, HIDDEN_DEPOSIT));
     pool.breakpoint =
         step -> {
           if (step.equals("commit")) {
@@ -224,18 +228,59 @@ class JoinedTransactionTest extends FenceFixture {
     assertRolledBack(() -> plain(FenceFixture::deposit));
   }
 
+  @Test
+  void writeThatAQueryHides_needsTheStoresConfirmation() throws Exception {
+    start(Database.MARIADB);
+    long checks = checks();
+    plain(it -> execute(it, HIDDEN_DEPOSIT));
+    assertThat(ledger.balance()).isOne();
+    // Only the token has changed the row.
+    assertThat(checks()).isEqualTo(checks + 1);
+
+    nextHolder();
+    loseUnnoticed(lease);
+    assertRolledBack(() -> plain(it -> execute(it, HIDDEN_DEPOSIT)));
+  }
+
+  @Test
+  @Tag("slow")
+  void queries_continueWhileTheStoreIsSilent() throws Exception {
+    start(Database.MARIADB);
+    // A query that waited this long would outlast the lease.
+    maxWait = Duration.ofMinutes(5);
+    RedisServer redis = closeLater(RedisServer.start());
+    TcpProxy network = closeLater(TcpProxy.ofBytes(redis.host(), redis.port()));
+    LockClient client = closeLater(LockClient.connect("redis://127.0.0.1:" + network.port()));
+    lease = closeLater(acquire(client.lock("silent")));
+    network.blackHole();
+    closeLater(network::reset);
+    closeLater(network::heal);
+
+    // So would these, if each of them waited for its own question.
+    method(it -> {
+      for (int i = 0; i < 500; i++) {
+        assertThat(read(it)).isZero();
+      }
+    });
+
+    assertThat(lease.isHeld()).isTrue();
+  }
+
+  private long checks() {
+    return ledger.admin.queryForObject("SELECT SUM(checks) FROM holdfast_guard", Long.class);
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"MARIADB", "MYSQL"})
   void commitBesideASnapshotOfTheSameCall_isCounted(Database product) throws Exception {
     start(product);
     callers.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
     FrameworkCall outer = joinBeforeAnyStatement();
-    String sum = "SELECT SUM(checks) FROM holdfast_guard";
-    long before = ledger.admin.queryForObject(sum, Long.class);
+    long before = checks();
 
     inSecondTransaction(outer, Ledger.DEPOSIT);
 
-    assertThat(ledger.admin.queryForObject(sum, Long.class)).isEqualTo(before + 1);
+    assertThat(checks()).isEqualTo(before + 1);
     deposit(callers);
     callers.commit();
     assertThat(ledger.balance()).isEqualTo(2);

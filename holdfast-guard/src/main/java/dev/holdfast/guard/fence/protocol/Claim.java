@@ -8,6 +8,8 @@ import dev.holdfast.sql.LockRow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,9 @@ public abstract class Claim {
   final CallClock clock;
   GuardRowHistory history;
   private long startNanos;
+
+  /** That of {@link StoreCheck}. It is incomplete while the store is silent. */
+  Future<Boolean> lastQuestion = CompletableFuture.completedFuture(true);
 
   /** Whether a primary was found that has all lock rows and no guard table. */
   private boolean lockRowsSuffice;

@@ -10,6 +10,7 @@ import dev.holdfast.spi.StoreLease.OwnRequest;
 import dev.holdfast.sql.KeptTransactionSql;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.store.support.Blocking;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -25,6 +26,8 @@ import java.util.function.Predicate;
  */
 final class StoreCheck {
 
+  private static final Duration QUERY_WAIT = Duration.ofMillis(100);
+
   /** The claims that were confirmed since their rows were locked. */
   private final Set<Claim> confirmed = new HashSet<>();
 
@@ -37,8 +40,14 @@ final class StoreCheck {
    * Rejects a claim that its store does not confirm, if that store can be asked.
    *
    * @param counts selects the exclusive claims whose guard rows the check has updated
+   * @param required false for mere queries, which must continue while the store is silent
    */
-  void run(SqlDialect dialect, Proof proof, List<? extends Claim> claims, Predicate<Claim> counts) {
+  void run(
+      SqlDialect dialect,
+      Proof proof,
+      List<? extends Claim> claims,
+      Predicate<Claim> counts,
+      boolean required) {
     // PostgreSQL notes each row's last locker, and a lock row shows the grant itself.
     if (!proof.usesGuardTable() || dialect instanceof KeptTransactionSql) {
       return;
@@ -48,25 +57,45 @@ final class StoreCheck {
       if (confirmed.contains(claim) || (claim.exclusive && counts.test(claim))) {
         continue;
       }
-      if (claim.lease instanceof StoreLease lease && !isHeld(claim, lease)) {
-        claim.requireLeases();
-        String name = claim.lease.name();
-        throw claim.reject(
-            new LockLostException(
-                "Lease of '%s' was lost: the store no longer has it. Stop this work."
-                    .formatted(name),
-                name,
-                lease.storeAddress(),
-                LossReason.STORE_SAID));
+      if (!required && !claim.lastQuestion.isDone()) {
+        return;
+      }
+      try {
+        requireHeld(claim, required ? claim.maxWait : QUERY_WAIT);
+      } catch (ExecutionException | TimeoutException failure) {
+        // A store with only exclusive locks cannot be asked. Its holders store their tokens first.
+        if (!(failure.getCause() instanceof StoreRefusedException)) {
+          if (!required) {
+            return;
+          }
+          claim.requireLeases();
+          throw claim.rejectAsRetryable(
+              "the store has not confirmed its lease before the commit: "
+                  + Objects.requireNonNullElse(failure.getCause(), failure));
+        }
       }
       confirmed.add(claim);
+    }
+  }
+
+  private static void requireHeld(Claim claim, Duration wait)
+      throws ExecutionException, TimeoutException {
+    if (claim.lease instanceof StoreLease lease && !ask(claim, lease, wait)) {
+      claim.requireLeases();
+      String name = claim.lease.name();
+      throw claim.reject(
+          new LockLostException(
+              "Lease of '%s' was lost: the store no longer has it. Stop this work.".formatted(name),
+              name,
+              lease.storeAddress(),
+              LossReason.STORE_SAID));
     }
   }
 
   /** Whether the store answers this check, so that an earlier holder has had to pass it. */
   static boolean isAvailable(Claim claim) {
     try {
-      if (claim.lease instanceof StoreLease lease && ask(claim, lease)) {
+      if (claim.lease instanceof StoreLease lease && ask(claim, lease, claim.maxWait)) {
         return true;
       }
     } catch (ExecutionException | TimeoutException unanswered) {
@@ -79,33 +108,18 @@ final class StoreCheck {
     return false;
   }
 
-  private static boolean isHeld(Claim claim, StoreLease lease) {
-    try {
-      return ask(claim, lease);
-    } catch (ExecutionException | TimeoutException failure) {
-      if (failure.getCause() instanceof StoreRefusedException) {
-        // A store with only exclusive locks cannot be asked. Its holders store their tokens first.
-        return true;
-      }
-      claim.requireLeases();
-      throw claim.rejectAsRetryable(
-          "the store has not confirmed its lease before the commit: "
-              + Objects.requireNonNullElse(failure.getCause(), failure));
-    }
-  }
-
-  private static boolean ask(Claim claim, StoreLease lease)
+  private static boolean ask(Claim claim, StoreLease lease, Duration wait)
       throws ExecutionException, TimeoutException {
     OwnRequest request = lease.ownRequest().orElse(null);
     if (request == null) {
       return false;
     }
     try {
-      return Blocking.get(
-          request.isGranted().toCompletableFuture(), claim.maxWait.toMillis(), MILLISECONDS);
+      claim.lastQuestion = request.isGranted().toCompletableFuture();
+      return Blocking.get(claim.lastQuestion, wait.toMillis(), MILLISECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      throw claim.rejectAsRetryable("it was interrupted while the store confirmed its lease");
+      throw new ExecutionException(interrupted);
     }
   }
 }

@@ -444,8 +444,10 @@ public final class TransactionFence implements AutoCloseable {
       Predicate<Claim> counts =
           it -> changes && writeIntended && (mustCount || !onlyLocks.test(it));
       lockRows(counts, changes || writeIntended, readsMark);
-      if (changes) {
-        storeCheck.run(session.dialect, requireProof(), proven, counts);
+      // InnoDB cannot show that a query has written nothing. Counting it would flush the log.
+      boolean mayHideWrite = writeIntended && session.dialect.has(Trait.TRACELESS_SHARE_LOCKS);
+      if (changes || mayHideWrite) {
+        storeCheck.run(session.dialect, requireProof(), proven, counts, /* required= */ changes);
       }
       return changes ? Verdict.CHANGE : Verdict.NO_CHANGE;
     } catch (SQLException error) {
