@@ -2,6 +2,7 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.fence.FencedLease;
+import dev.holdfast.spring.held.HeldLock.Reliance;
 import dev.holdfast.spring.support.Steps;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.lang.System.Logger;
@@ -162,18 +163,17 @@ record LostHolds(ThreadLocks table) {
               || (running != null && lock.fence != null && lock.fence.rejection() != null);
       boolean unusable = failed || CommitsUnderLock.isKnownLost(lock.lease);
       if (running != null && owner == running) {
+        lock.keeper = lock.hasFencedHold() && !lock.mayHaveCooldown() ? running.job : null;
         // An exception may have skipped the unlock.
-        boolean kept =
-            running.returned && !failed && lock.hasFencedHold() && !lock.mayHaveCooldown();
-        lock.keeper = kept ? running.job : null;
+        lock.reliance = running.returned && !failed ? Reliance.KEEPER : Reliance.NONE;
       } else if (running != null && running.usesLocks && lock.keeper == running.job) {
-        lock.keeper = null;
+        lock.reliance = lock.reliance == Reliance.KEEPER ? Reliance.NONE : lock.reliance;
       }
       if (running != null && !unusable && lock.hasFencedHold()) {
         lock.task = Task.THREAD;
         continue;
       }
-      if (unusable && lock.keeper != null) {
+      if (unusable && lock.keeper != null && lock.reliance != Reliance.NONE) {
         table.lostByJobs.putIfAbsent(lock.keeper, lock);
       }
       lock.taskHolds = 0;
@@ -185,14 +185,26 @@ record LostHolds(ThreadLocks table) {
     table.losses.markAllObserved(owner);
   }
 
-  /** Fences a job's run with a lock that it has kept and lost. Returns null if there is none. */
-  @Nullable FencedLease resumeFenceOf(Object job) {
+  /** Fences a task with a lost lock on which it may rely. Returns null if there is none. */
+  @Nullable FencedLease resumeFenceFor(@Nullable Object job) {
     HeldLock lost = table.lostByJobs.get(job);
-    HeldLock current = lost == null ? null : table.locks.get(lost.id);
-    if (current != null && current.hasFencedHold()) {
-      // Another task has taken the lock again for this thread.
-      current.keeper = job;
+    if (lost == null) {
+      lost =
+          table.lostByJobs.values().stream()
+              .filter(it -> it.reliance == Reliance.OTHER_TASKS)
+              .findAny()
+              .orElse(null);
+    } else if (lost.reliance == Reliance.OTHER_TASKS) {
+      // This run asks again. If it does not, the other tasks must not wait for good.
       table.lostByJobs.remove(job);
+      return null;
+    }
+    HeldLock current = lost == null ? null : table.locks.get(lost.id);
+    if (lost != null && current != null && current.hasFencedHold()) {
+      // Another task has taken the lock again for this thread.
+      current.keeper = lost.keeper;
+      current.reliance = lost.reliance;
+      table.lostByJobs.remove(lost.keeper);
     } else if (lost != null && lost.endedFence != null) {
       lost.endedFence.resume(/* canUnlock= */ true);
       return lost.endedFence;

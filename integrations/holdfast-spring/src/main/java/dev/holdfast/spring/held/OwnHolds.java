@@ -236,6 +236,7 @@ public final class OwnHolds implements Holds {
       return false;
     }
     lost.observe(names);
+    held.forEach(it -> Task.onUse(it, HeldLock.Reliance.OTHER_TASKS));
     return isComplete(held());
   }
 

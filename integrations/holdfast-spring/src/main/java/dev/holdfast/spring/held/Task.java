@@ -34,7 +34,7 @@ public final class Task implements AutoCloseable {
   /** Whether a job's run has ended without an exception. */
   public boolean returned;
 
-  /** That of a lock which its job has kept and lost. It rejects every statement. */
+  /** That of a lost lock on which it may rely. It rejects every statement. */
   private @Nullable FencedLease lostFence;
 
   private Task(@Nullable Object job) {
@@ -44,7 +44,9 @@ public final class Task implements AutoCloseable {
   public static Task begin(@Nullable Object job) {
     Task task = new Task(job);
     task.endInheritedHolds();
-    task.lostFence = job == null ? null : new LostHolds(ThreadLocks.current()).resumeFenceOf(job);
+    if (task.outer == null) {
+      task.lostFence = new LostHolds(ThreadLocks.current()).resumeFenceFor(job);
+    }
     CURRENT.set(task);
     return task;
   }
@@ -52,10 +54,19 @@ public final class Task implements AutoCloseable {
   /** Called before a method of a lock. The condition tells whether that concerns a fenced hold. */
   static void beforeUse(BooleanSupplier isFenced) {
     Task task = CURRENT.get();
-    if (task != null && task.job != null && !task.usesLocks && isFenced.getAsBoolean()) {
+    if (task != null && !task.usesLocks && isFenced.getAsBoolean()) {
       task.usesLocks = true;
       task.endLostFence();
       ThreadLocks.current().lostByJobs.remove(task.job);
+    }
+  }
+
+  /** Notes what a later run of the lock's keeper has done with it. */
+  @SuppressWarnings("ReferenceEquality") // Jobs have no other identity.
+  static void onUse(HeldLock lock, HeldLock.Reliance shown) {
+    Task task = lock.keeper == null ? null : CURRENT.get();
+    if (task != null && task.job == lock.keeper) {
+      lock.reliance = shown;
     }
   }
 

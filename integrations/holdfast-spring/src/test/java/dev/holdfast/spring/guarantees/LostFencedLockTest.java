@@ -208,6 +208,66 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
+  void lockThatAnElectorConfirms_fencesTheOtherTasks_untilItsNextRun() {
+    Runnable write = transaction(this::deposit);
+    Runnable refused = () -> assertThatThrownBy(write::run).hasMessageContaining("lost lock 'a'");
+    Runnable asks = () -> assertThat(get("a").isHeldByCurrentThread()).isTrue();
+    Runnable otherAsks = () -> assertThat(get("a").isHeldByCurrentThread()).isFalse();
+
+    for (Runnable confirms : List.of(asks, locking("a"))) {
+      Object elector = new Object();
+      Object worker = new Object();
+      assertStores(
+          1,
+          runOf(elector, locking("a")),
+          runOf(elector, confirms),
+          runOf(worker, under("a"), write));
+
+      assertStores(0, losing("a"), runOf(worker, refused), task(task(), refused));
+      assertStores(2, runOf(new Object(), otherAsks, write), task(otherAsks, write), task(refused));
+      // The elector may write before it asks, or have moved on to another name.
+      assertStores(3, runOf(elector, write), runOf(worker, write), task(write));
+    }
+  }
+
+  @Test
+  void cooldownThatItsJobConfirms_failsNoTaskAfterItsEnd() {
+    Object job = new Object();
+    Runnable run = runOf(job, () -> fenced("a").lock(1, HOURS));
+
+    assertStores(1, run, run, losing("a"), task(transaction(this::deposit)));
+  }
+
+  @Test
+  void missedUnlock_failsNoOtherTask_althoughLaterRunsAskBeforeTheyUnlock() {
+    Object job = new Object();
+
+    assertStores(
+        1,
+        runOf(job, locking("a")),
+        runOf(job, under("a")),
+        losing("a"),
+        task(transaction(this::deposit)));
+  }
+
+  @Test
+  void jobThatMissedAnUnlock_andWritesBeforeItLocks_continues() {
+    Object job = new Object();
+    Runnable run = runOf(job, transaction(this::deposit), under("b"));
+
+    assertStores(2, runOf(job, locking("a")), run, losing("a"), run);
+  }
+
+  @Test
+  void monitorThatAsks_leavesTheRememberingJobFenced() {
+    Object job = new Object();
+    Runnable monitor = runOf(new Object(), get("a")::isHeldByCurrentThread);
+
+    assertStores(0, runOf(job, locking("a")), monitor, losing("a"), monitor, runOf(job, rejected));
+    runOf(job, under("a")).run();
+  }
+
+  @Test
   void jobThatLetsItsLeaseTimeRunOut_failsNoLaterRun() {
     Object job = new Object();
     runOf(job, () -> fenced("a").lock(100, MILLISECONDS)).run();
