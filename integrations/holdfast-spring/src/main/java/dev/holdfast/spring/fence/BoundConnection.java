@@ -1,5 +1,6 @@
 package dev.holdfast.spring.fence;
 
+import dev.holdfast.guard.fence.call.FencedTransaction;
 import dev.holdfast.guard.fence.proxy.FencedConnection;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -99,12 +100,7 @@ final class BoundConnection extends ConnectionHolder {
       Connection connection = connectionInUse;
       connectionInUse = null;
       if (connection != null) {
-        try {
-          DataSourceUtils.doCloseConnection(connection, source);
-        } catch (SQLException closeFailure) {
-          System.getLogger(BoundConnection.class.getName())
-              .log(System.Logger.Level.DEBUG, "Cannot close the connection", closeFailure);
-        }
+        FencedTransaction.quietly(() -> DataSourceUtils.doCloseConnection(connection, source));
       }
     }
   }

@@ -76,7 +76,7 @@ public final class CommitsUnderLock {
   /** Adds what was committed under the lease to the failure of its release on this thread. */
   static RuntimeException explain(RuntimeException failure, Lease lease) {
     return failure instanceof LockLostException lost && !warning(lease).isEmpty()
-        ? withMessage(lost, lost.getMessage(), warning(lease))
+        ? withMessage(lost, String.valueOf(lost.getMessage()), warning(lease))
         : failure;
   }
 
@@ -91,11 +91,8 @@ public final class CommitsUnderLock {
   }
 
   private static LockLostException withMessage(
-      LockLostException lost, @Nullable String message, String warning) {
-    String text = String.valueOf(message);
-    if (!warning.isEmpty()) {
-      text = text.replaceFirst("\\.$", "") + warning;
-    }
+      LockLostException lost, String message, String warning) {
+    String text = warning.isEmpty() ? message : message.replaceFirst("\\.$", "") + warning;
     var explained = new LockLostException(text, lost.lockName(), lost.store(), lost.reason());
     Stream.of(lost.getSuppressed()).forEach(explained::addSuppressed);
     return explained;

@@ -37,18 +37,12 @@ public final class Task implements AutoCloseable {
   /** That of a lost lock on which it may rely. It rejects every statement. */
   private @Nullable FencedLease lostFence;
 
-  private Task(@Nullable Object job) {
+  /** Begins the task. */
+  public Task(@Nullable Object job) {
     this.job = job;
-  }
-
-  public static Task begin(@Nullable Object job) {
-    Task task = new Task(job);
-    task.endInheritedHolds();
-    if (task.outer == null) {
-      task.lostFence = new LostHolds(ThreadLocks.current()).resumeFenceFor(job);
-    }
-    CURRENT.set(task);
-    return task;
+    endInheritedHolds();
+    lostFence = outer == null ? new LostHolds(ThreadLocks.current()).resumeFenceFor(job) : null;
+    CURRENT.set(this);
   }
 
   /** Called before a method of a lock. The condition tells whether that concerns a fenced hold. */
@@ -87,8 +81,9 @@ public final class Task implements AutoCloseable {
     if (request == null) {
       return task;
     }
-    request.registerDestructionCallback(
-        Task.class.getName(), endOf(request), RequestAttributes.SCOPE_REQUEST);
+    // No hook precedes the thread's next request, which a hold that is lost meanwhile would fail.
+    Runnable end = () -> new LostHolds(ThreadLocks.current()).endTask(request, /* running= */ null);
+    request.registerDestructionCallback(Task.class.getName(), end, RequestAttributes.SCOPE_REQUEST);
     return request;
   }
 
@@ -105,10 +100,5 @@ public final class Task implements AutoCloseable {
     if (outer == null) {
       new LostHolds(ThreadLocks.current()).endTask(THREAD, this);
     }
-  }
-
-  /** No hook precedes the thread's next request, which a hold that is lost meanwhile would fail. */
-  private static Runnable endOf(Object request) {
-    return () -> new LostHolds(ThreadLocks.current()).endTask(request, /* running= */ null);
   }
 }

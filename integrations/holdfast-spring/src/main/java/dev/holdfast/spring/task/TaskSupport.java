@@ -44,7 +44,7 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 public final class TaskSupport implements DeferredImportSelector {
   private static final MethodInterceptor AS_TASK =
       call -> {
-        try (var _ = Task.begin(/* job= */ null)) {
+        try (var _ = new Task(/* job= */ null)) {
           return call.proceed();
         }
       };
@@ -131,7 +131,7 @@ public final class TaskSupport implements DeferredImportSelector {
   private record Job(Runnable job) implements SchedulingAwareRunnable {
     @Override
     public void run() {
-      try (Task task = Task.begin(this)) {
+      try (Task task = new Task(this)) {
         job.run();
         task.returned = true;
       }
@@ -180,7 +180,7 @@ public final class TaskSupport implements DeferredImportSelector {
                   return method.getName().equals("getDelegate") ? listener : false;
                 }
                 try (var _ =
-                    method.getName().startsWith("onMessage") ? Task.begin(/* job= */ null) : null) {
+                    method.getName().startsWith("onMessage") ? new Task(/* job= */ null) : null) {
                   return invokeJoinpointUsingReflection(listener, method, arguments);
                 }
               };
@@ -227,7 +227,7 @@ public final class TaskSupport implements DeferredImportSelector {
 
     @Override
     public <T> void preProcess(NativeWebRequest request, Callable<T> work) {
-      RUNNING.set(Task.begin(/* job= */ null));
+      RUNNING.set(new Task(/* job= */ null));
     }
 
     @Override

@@ -44,7 +44,7 @@ class LostFencedLockTest extends FencedLockFixture {
 
   private static Runnable runOf(Object job, Runnable... steps) {
     return () -> {
-      try (Task task = Task.begin(job)) {
+      try (Task task = new Task(job)) {
         steps(steps).run();
         task.returned = true;
       }

@@ -29,17 +29,13 @@ record RedissonNameMapper(String sampleKey) {
       // Redisson 4 prefers the Config's mapper. Redisson 3 has only that of the topology.
       return Stream.of(config, RedissonServer.topologySettings(config))
           .flatMap(settings -> Stream.ofNullable(property(settings, "getNameMapper")))
-          .filter(mapper -> !isRedissons(mapper))
+          .filter(mapper -> !mapper.getClass().getName().startsWith("org.redisson."))
           .findFirst()
           .map(mapper -> new RedissonNameMapper(mapSample(mapper)));
     } catch (RuntimeException unreadable) {
       LOGGER.log(Level.DEBUG, "Cannot read Redisson''s NameMapper: {0}", unreadable.getClass());
       return Optional.empty();
     }
-  }
-
-  private static boolean isRedissons(Object mapper) {
-    return mapper.getClass().getName().startsWith("org.redisson.");
   }
 
   private static String mapSample(Object mapper) {
