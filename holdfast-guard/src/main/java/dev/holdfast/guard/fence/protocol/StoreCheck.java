@@ -53,15 +53,18 @@ final class StoreCheck {
       return;
     }
     confirmed.addAll(proof.lockRows());
+    Claim last = Claim.last(claims);
+    long startNanos = last.ageNanos();
     for (Claim claim : claims) {
       if (confirmed.contains(claim) || (claim.exclusive && counts.test(claim))) {
         continue;
       }
-      if (!required && !claim.lastQuestion.isDone()) {
+      Duration left = QUERY_WAIT.minusNanos(last.ageNanos() - startNanos);
+      if (!required && !(left.isPositive() && claim.lastQuestion.isDone())) {
         return;
       }
       try {
-        requireHeld(claim, required ? claim.maxWait : QUERY_WAIT);
+        requireHeld(claim, required ? claim.maxWait : left);
       } catch (ExecutionException | TimeoutException failure) {
         // A store with only exclusive locks cannot be asked. Its holders store their tokens first.
         if (!(failure.getCause() instanceof StoreRefusedException)) {
