@@ -15,14 +15,6 @@ import org.jspecify.annotations.Nullable;
 /** One lock in the table of {@link ThreadLocks}. Confined to that thread. */
 final class HeldLock {
 
-  enum Reliance {
-    NONE,
-    /** No later run of the keeper has used a fenced lock, so it may just remember this one. */
-    KEEPER,
-    /** A later run has confirmed the lock, and may have told the thread's other tasks so. */
-    OTHER_TASKS
-  }
-
   /** Longer than any healthy transaction, including a Batch chunk, but frees a hung one's locks. */
   static final Duration KEEP_MAX = Duration.ofMinutes(10);
 
@@ -57,10 +49,16 @@ final class HeldLock {
 
   @Nullable Object task;
 
-  /** The scheduled job that has left it held without a lease time, and who may rely on that. */
+  /** The scheduled job that has left it held without a lease time. */
   @Nullable Object keeper;
 
-  Reliance reliance = Reliance.NONE;
+  /** Whether that job's last run has confirmed the lock, or may merely remember it. */
+  boolean confirmed;
+
+  boolean remembered;
+
+  /** How many of the {@link #taskHolds} are those of earlier tasks. */
+  long inheritedHolds;
 
   /** What must end with the last hold. */
   final List<LockedEntities> entities = new ArrayList<>(0);
@@ -136,7 +134,7 @@ final class HeldLock {
   }
 
   void addHold(LockNames names, Object lock, @Nullable Object running) {
-    Task.onUse(this, Reliance.OTHER_TASKS);
+
     holds.merge(names, 1L, Long::sum);
     holdsOutsideFence = Math.min(holdsOutsideFence, taskHolds);
     if (taskHolds++ == 0) {
@@ -156,7 +154,6 @@ final class HeldLock {
     }
     holds.computeIfPresent(found, (_, count) -> count > 1 ? count - 1 : null);
     taskHolds = Math.max(0, taskHolds - 1);
-    Task.onUse(this, Reliance.NONE);
   }
 
   /**

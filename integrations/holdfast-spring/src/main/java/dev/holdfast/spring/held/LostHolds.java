@@ -2,7 +2,6 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.LockLostException;
 import dev.holdfast.spring.fence.FencedLease;
-import dev.holdfast.spring.held.HeldLock.Reliance;
 import dev.holdfast.spring.support.Steps;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.lang.System.Logger;
@@ -165,18 +164,27 @@ record LostHolds(ThreadLocks table) {
       if (running != null && owner == running) {
         lock.keeper = lock.hasFencedHold() && !lock.mayHaveCooldown() ? running.job : null;
         // An exception may have skipped the unlock.
-        lock.reliance = running.returned && !failed ? Reliance.KEEPER : Reliance.NONE;
+        lock.remembered = running.returned && !failed;
+        lock.confirmed = lock.remembered && running.polled.contains(lock.id);
       } else if (running != null && running.usesLocks && lock.keeper == running.job) {
-        lock.reliance = lock.reliance == Reliance.KEEPER ? Reliance.NONE : lock.reliance;
+        lock.remembered = false;
+        lock.confirmed |=
+            running.polled.contains(lock.id)
+                || (running.returned && lock.taskHolds > lock.inheritedHolds);
+      } else if (running != null && running.returned && lock.keeper == running.job) {
+        lock.remembered |= lock.confirmed;
+        lock.confirmed = false;
       }
+      lock.inheritedHolds = lock.taskHolds;
       if (running != null && !unusable && lock.hasFencedHold()) {
         lock.task = Task.THREAD;
         continue;
       }
-      if (unusable && lock.keeper != null && lock.reliance != Reliance.NONE) {
-        table.lostByJobs.putIfAbsent(lock.keeper, lock);
+      if (unusable && lock.keeper != null && (lock.confirmed || lock.remembered)) {
+        (lock.confirmed ? table.lostByElectors : table.lostByJobs).putIfAbsent(lock.keeper, lock);
       }
       lock.taskHolds = 0;
+      lock.inheritedHolds = 0;
       if (unusable) {
         end(lock);
       }
@@ -187,28 +195,25 @@ record LostHolds(ThreadLocks table) {
 
   /** Fences a task with a lost lock on which it may rely. Returns null if there is none. */
   @Nullable FencedLease resumeFenceFor(@Nullable Object job) {
+    // An elector now asks again. If it does not, the other tasks must not wait for good.
+    boolean isElector = table.lostByElectors.remove(job) != null;
     HeldLock lost = table.lostByJobs.get(job);
-    if (lost == null) {
-      lost =
-          table.lostByJobs.values().stream()
-              .filter(it -> it.reliance == Reliance.OTHER_TASKS)
-              .findAny()
-              .orElse(null);
-    } else if (lost.reliance == Reliance.OTHER_TASKS) {
-      // This run asks again. If it does not, the other tasks must not wait for good.
-      table.lostByJobs.remove(job);
-      return null;
-    }
     HeldLock current = lost == null ? null : table.locks.get(lost.id);
-    if (lost != null && current != null && current.hasFencedHold()) {
+    if (current != null && current.hasFencedHold()) {
       // Another task has taken the lock again for this thread.
-      current.keeper = lost.keeper;
-      current.reliance = lost.reliance;
-      table.lostByJobs.remove(lost.keeper);
-    } else if (lost != null && lost.endedFence != null) {
-      lost.endedFence.resume(/* canUnlock= */ true);
-      return lost.endedFence;
+      current.keeper = job;
+      current.remembered = true;
+      current.confirmed = false;
+      table.lostByJobs.remove(job);
+      lost = null;
     }
-    return null;
+    if (lost == null && !isElector) {
+      lost = table.lostByElectors.values().stream().findAny().orElse(null);
+    }
+    FencedLease fence = lost == null ? null : lost.endedFence;
+    if (fence != null) {
+      fence.resume(/* canUnlock= */ true);
+    }
+    return fence;
   }
 }

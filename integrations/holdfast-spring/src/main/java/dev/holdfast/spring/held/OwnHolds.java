@@ -226,6 +226,9 @@ public final class OwnHolds implements Holds {
   @Override
   public boolean isHeld() {
     List<HeldLock> held = held();
+    if (held.stream().allMatch(it -> it.taskHolds == it.inheritedHolds)) {
+      Task.onPoll(names);
+    }
     if (held.stream().anyMatch(it -> it.ignoresUnlock(lockObject))) {
       return false;
     }
@@ -236,7 +239,7 @@ public final class OwnHolds implements Holds {
       return false;
     }
     lost.observe(names);
-    held.forEach(it -> Task.onUse(it, HeldLock.Reliance.OTHER_TASKS));
+
     return isComplete(held());
   }
 

@@ -2,6 +2,8 @@ package dev.holdfast.spring.held;
 
 import dev.holdfast.spring.fence.FencedLease;
 import dev.holdfast.spring.support.Libraries;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.context.request.RequestAttributes;
@@ -15,6 +17,7 @@ import org.springframework.web.context.request.RequestContextHolder;
 public final class Task implements AutoCloseable {
   private static final ThreadLocal<@Nullable Task> CURRENT = new ThreadLocal<>();
 
+  private static final int MAX_POLLED = 10_000;
   private static final boolean SPRING_WEB_PRESENT =
       Libraries.hasClass("org.springframework.web.context.request.RequestContextHolder");
 
@@ -30,6 +33,8 @@ public final class Task implements AutoCloseable {
    * Whether it has taken or queried a fenced lock, and so does not just remember an earlier one.
    */
   boolean usesLocks;
+
+  final Set<LockId> polled = new HashSet<>(0);
 
   /** Whether a job's run has ended without an exception. */
   public boolean returned;
@@ -55,12 +60,11 @@ public final class Task implements AutoCloseable {
     }
   }
 
-  /** Notes what a later run of the lock's keeper has done with it. */
-  @SuppressWarnings("ReferenceEquality") // Jobs have no other identity.
-  static void onUse(HeldLock lock, HeldLock.Reliance shown) {
-    Task task = lock.keeper == null ? null : CURRENT.get();
-    if (task != null && task.job == lock.keeper) {
-      lock.reliance = shown;
+  /** Called when code asks whether it holds locks that it has not taken in this task. */
+  static void onPoll(LockNames names) {
+    Task task = CURRENT.get();
+    if (task != null && task.job != null && task.polled.size() < MAX_POLLED) {
+      names.names().forEach(name -> task.polled.add(names.id(name)));
     }
   }
 

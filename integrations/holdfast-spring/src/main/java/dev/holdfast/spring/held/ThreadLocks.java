@@ -37,10 +37,10 @@ public final class ThreadLocks {
   /** The locks that have {@linkplain HeldLock#taskHolds holds of a running task}, oldest first. */
   final Set<HeldLock> heldByTasks = new LinkedHashSet<>(2);
 
-  /**
-   * For each {@linkplain HeldLock#keeper keeper} that has lost a lock, the removed entry of one.
-   */
+  /** For each job that has lost a remembered or a confirmed lock, the removed entry of one. */
   final Map<Object, HeldLock> lostByJobs = new HashMap<>(0);
+
+  final Map<Object, HeldLock> lostByElectors = new HashMap<>(0);
 
   final RecentLosses losses = new RecentLosses();
 
@@ -68,8 +68,8 @@ public final class ThreadLocks {
 
   /** An empty table must not keep our class loader in a pooled thread. */
   void bind() {
-    boolean empty = locks.isEmpty() && losses.isEmpty() && lostByJobs.isEmpty();
-    CURRENT.set(empty && transaction == null ? null : this);
+    boolean empty = locks.isEmpty() && losses.isEmpty() && transaction == null;
+    CURRENT.set(empty && lostByJobs.isEmpty() && lostByElectors.isEmpty() ? null : this);
   }
 
   ThreadFence fence() {

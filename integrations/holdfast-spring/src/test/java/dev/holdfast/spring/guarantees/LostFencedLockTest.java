@@ -231,6 +231,53 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
+  void electorThatAsksFirst_fencesTheOtherTasksFromItsFirstRun_andIsNeverStopped() {
+    Object elector = new Object();
+    Runnable write = transaction(this::deposit);
+    Runnable refused = () -> assertThatThrownBy(write::run).hasMessageContaining("lost lock 'a'");
+    Runnable elects =
+        () -> assertThat(get("a").isHeldByCurrentThread() || fenced("a").tryLock()).isTrue();
+    Runnable run = runOf(elector, write, elects, under("a"));
+
+    assertStores(2, run, losing("a"), task(refused), run, losing("a"), task(refused));
+    assertStores(3, run, run, losing("a"), task(refused), runOf(elector, write));
+  }
+
+  @Test
+  void jobThatAsksOnlyBeforeItLocks_andThenRemembers_staysFenced() {
+    Object job = new Object();
+
+    assertStores(
+        0,
+        runOf(job, get("a")::isHeldByCurrentThread, locking("a")),
+        runOf(job),
+        losing("a"),
+        runOf(job, rejected),
+        runOf(job, rejected));
+    runOf(job, under("a")).run();
+  }
+
+  @Test
+  void jobThatTakesAnElectorsLostLock_andRemembersIt_staysFenced() {
+    Object elector = new Object();
+    Object job = new Object();
+    Runnable asks = get("a")::isHeldByCurrentThread;
+
+    steps(runOf(elector, asks, locking("a")), losing("a"), runOf(job, locking("a"))).run();
+
+    assertStores(0, task(), losing("a"), runOf(elector, asks), runOf(job, rejected));
+    runOf(job, under("a")).run();
+  }
+
+  @Test
+  void failuresThatSkipTheUnlockTwice_failNoOtherTask() {
+    Runnable run =
+        failing(RuntimeException.class, runOf(new Object(), locking("a"), LockFixture::failWork));
+
+    assertStores(1, run, run, losing("a"), task(transaction(this::deposit)));
+  }
+
+  @Test
   void cooldownThatItsJobConfirms_failsNoTaskAfterItsEnd() {
     Object job = new Object();
     Runnable run = runOf(job, () -> fenced("a").lock(1, HOURS));
