@@ -148,19 +148,15 @@ public final class ThreadFence implements Supplier<@Nullable FencedCall> {
     return call != null && call.covers(lease, exclusive);
   }
 
-  /** Whether the thread's statements fail, because one of its calls was rejected. */
-  public boolean isRejected() {
-    return rejection() != null;
-  }
-
-  /** Whether that is because a lock is lost. */
+  /** Whether the thread's statements fail because a lock is lost. */
   public boolean hasReportedLoss() {
     RuntimeException rejection = rejection();
     return rejection instanceof FencedRollbackException
         || rejection instanceof PartialCommitException;
   }
 
-  private @Nullable RuntimeException rejection() {
+  /** Why the thread's statements fail, if one of its calls was rejected. */
+  public @Nullable RuntimeException rejection() {
     // An outdated chain still has each rejection, so one without any need not be rebuilt.
     MethodCall call = last == null || last.firstRejection() != null ? get() : null;
     return call == null ? null : call.firstRejection();

@@ -77,7 +77,7 @@ public final class CallRelease {
   void checkEarlyRelease() {
     RunningCall begun = running;
     if (begun != null) {
-      OpenTransactions.checkRelease(call, begun.startNanos(), begun.elapsed());
+      OpenTransactions.checkRelease(call, begun.startNanos());
     }
   }
 

@@ -167,7 +167,7 @@ public final class LockScope implements AutoCloseable {
 
   /** Whether the thread's statements fail, because this or a nested lock was rejected. */
   public boolean isRejected() {
-    return table.fence().isRejected();
+    return table.fence().rejection() != null;
   }
 
   /** Adds a hold of each lock, which lasts beyond this scope, until the unlock. */

@@ -85,10 +85,11 @@ public final class OpenTransactions {
   }
 
   /** Checks a call that {@link #check} has left until its release. */
-  static void checkRelease(LockedCall call, long startNanos, Duration held) {
+  static void checkRelease(LockedCall call, long startNanos) {
     LockedMethod method = call.method();
+    Duration atLeast = method.options().atLeast().orElse(Duration.ZERO);
     if (method.isJudgedAtRelease()
-        && held.compareTo(method.options().atLeast().orElse(Duration.ZERO)) >= 0
+        && !Duration.ofNanos(System.nanoTime() - startNanos).minus(atLeast).isNegative()
         && call.fenced() == null
         && method.expectsCommitBeforeRelease()
         && ThreadTransaction.isOpen()) {

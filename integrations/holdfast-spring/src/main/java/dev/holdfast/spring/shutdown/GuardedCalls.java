@@ -40,10 +40,6 @@ public final class GuardedCalls implements SmartLifecycle {
    */
   public record RunningCall(long startNanos, @Nullable Thread thread, CountDownLatch ended) {
 
-    public Duration elapsed() {
-      return Duration.ofNanos(System.nanoTime() - startNanos);
-    }
-
     /**
      * False if this call's thread is itself stopping the application: waiting for the call would
      * then deadlock.
