@@ -52,9 +52,10 @@ final class HeldLock {
   /** The scheduled job that has left it held without a lease time. */
   @Nullable Object keeper;
 
-  /** Whether that job's last run has confirmed the lock, or may merely remember it. */
+  /** Whether that job asks for the lock in its runs, and so may be electing a leader for others. */
   boolean confirmed;
 
+  /** Whether that job may rely on the lock without asking. */
   boolean remembered;
 
   /** How many of the {@link #taskHolds} are those of earlier tasks. */
@@ -134,7 +135,6 @@ final class HeldLock {
   }
 
   void addHold(LockNames names, Object lock, @Nullable Object running) {
-
     holds.merge(names, 1L, Long::sum);
     holdsOutsideFence = Math.min(holdsOutsideFence, taskHolds);
     if (taskHolds++ == 0) {

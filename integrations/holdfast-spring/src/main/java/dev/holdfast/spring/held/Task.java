@@ -29,11 +29,10 @@ public final class Task implements AutoCloseable {
   /** The same object for all runs of a scheduled job; null for another task. */
   final @Nullable Object job;
 
-  /**
-   * Whether it has taken or queried a fenced lock, and so does not just remember an earlier one.
-   */
+  /** Whether it has taken or queried a fenced lock, and so does not just remember one. */
   boolean usesLocks;
 
+  /** The locks for which it has asked outside its own holds. */
   final Set<LockId> polled = new HashSet<>(0);
 
   /** Whether a job's run has ended without an exception. */
