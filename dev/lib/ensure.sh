@@ -317,8 +317,9 @@ _apt_can_install() {
   _can_be_root && _update_apt && _is_served "$1"
 }
 
+# With -q, grep would close the pipe early, which fails apt-cache in a script with pipefail.
 _is_served() {
-  apt-cache policy "$1" 2>/dev/null | grep -q 'Candidate: [0-9]'
+  apt-cache policy "$1" 2>/dev/null | grep 'Candidate: [0-9]' >/dev/null
 }
 
 # A server package starts its service when it is installed, and again at every boot. We want the
