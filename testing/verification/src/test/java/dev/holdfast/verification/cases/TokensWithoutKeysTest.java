@@ -7,8 +7,12 @@ import dev.holdfast.LockClient;
 import dev.holdfast.testing.server.RawRedis;
 import dev.holdfast.verification.scenario.RedisFixture;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +25,9 @@ class TokensWithoutKeysTest {
 
   private static final int NAMES = 5_000;
 
+  /** One at a time, the round trips can exceed the test's time limit on a busy machine. */
+  private static final int BATCH = 100;
+
   /**
    * Redis permanently keeps one key each for the sessions, the client descriptions and the version
    * of the data format.
@@ -32,15 +39,25 @@ class TokensWithoutKeysTest {
     try (RedisFixture fixture = RedisFixture.create()) {
       LockClient client = fixture.client(Duration.ofSeconds(60));
       RawRedis raw = fixture.raw();
-      Map<Integer, Long> tokens = new HashMap<>();
+      Map<String, Long> tokens = new HashMap<>();
       for (int round = 0; round < 2; round++) {
-        for (int i = 0; i < NAMES; i++) {
-          try (Lease lease = client.lock("name-" + i).acquire(Duration.ofSeconds(10))) {
-            Long previousToken = tokens.put(i, lease.fencingToken());
-            assertThat(lease.fencingToken())
-                .isGreaterThan(previousToken == null ? 0 : previousToken);
+        for (int first = 0; first < NAMES; first += BATCH) {
+          List<CompletableFuture<Lease>> requests =
+              IntStream.range(first, first + BATCH)
+                  .mapToObj(i -> client.lock("name-" + i).acquireAsync(Duration.ofSeconds(10)))
+                  .toList();
+          List<CompletableFuture<Void>> releases = new ArrayList<>();
+          for (CompletableFuture<Lease> request : requests) {
+            Lease lease = request.get();
+            assertThat(lease.fencingToken()).isGreaterThan(tokens.getOrDefault(lease.name(), 0L));
+            tokens.put(lease.name(), lease.fencingToken());
+            releases.add(lease.closeAsync());
+          }
+          for (CompletableFuture<Void> release : releases) {
+            release.get();
           }
         }
+        assertThat(tokens).hasSize(NAMES);
         assertThat(raw.command("DBSIZE")).isEqualTo(PERMANENT_KEY_COUNT);
       }
     }
