@@ -210,7 +210,7 @@ final class MethodCall extends FencedCall {
     return switch (subject) {
       case METHOD -> methodName;
       // The thread may be running a later task, if this code has never unlocked.
-      case HOLD -> methodName + ", whose thread commits nothing until it unlocks,";
+      case HOLD -> methodName + ", which has not unlocked,";
       case WORKER -> "A partition's worker, started by " + methodName + ",";
     };
   }

@@ -87,7 +87,7 @@ final class RecentLosses {
   /** For a lock request of a thread that has lost this fenced lock. */
   static LockLostException failureOfFence(HeldLock lock) {
     String advice =
-        ". Thread %s commits nothing, and gets no new fencing token, until it unlocks"
+        ". Thread %s has not unlocked it, so its statements fail, and it gets no new fencing token"
             .formatted(Thread.currentThread().getName());
     return failure(
         lock.id, lock.lease, "since its lock()", advice + CommitsUnderLock.warning(lock));

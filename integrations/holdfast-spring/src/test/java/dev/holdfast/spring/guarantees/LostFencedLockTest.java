@@ -568,7 +568,7 @@ class LostFencedLockTest extends FencedLockFixture {
     lose("a");
 
     for (Runnable task : List.of(transaction(this::deposit), lockingInsideTry(fenced("a")))) {
-      assertThatThrownBy(task::run).hasMessageContainingAll("'a'", "until it unlocks");
+      assertThatThrownBy(task::run).hasMessageContainingAll("'a'", "has not unlocked");
       rejected.run();
     }
     assertThat(get("a").forceUnlock()).isFalse();
@@ -578,7 +578,7 @@ class LostFencedLockTest extends FencedLockFixture {
   void lossAfterTheUnlock_asksForNoUnlock() {
     assertThatThrownBy(transaction(under("a", this::deposit), losing("a"))::run)
         .isInstanceOf(FencedRollbackException.class)
-        .hasMessageNotContaining("unlocks");
+        .hasMessageNotContaining("unlock");
   }
 
   @ParameterizedTest

@@ -282,7 +282,7 @@ class FencedLockTasksTest {
         () ->
             assertThatThrownBy(sell)
                 .isInstanceOf(PartialCommitException.class)
-                .hasMessageContainingAll(id, "until it unlocks");
+                .hasMessageContainingAll(id, "has not unlocked");
     run(web, Kind.SCHEDULED, rejected);
     run(web, Kind.SCHEDULED, rejected);
     assertThat(web.stored(id)).isEqualTo(2);
