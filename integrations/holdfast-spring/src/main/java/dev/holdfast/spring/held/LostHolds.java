@@ -172,16 +172,18 @@ record LostHolds(ThreadLocks table) {
             running.polled.contains(lock.id)
                 || (running.returned && lock.taskHolds > lock.inheritedHolds);
       } else if (running != null && running.returned && lock.keeper == running.job) {
-        lock.remembered |= lock.confirmed;
-        lock.confirmed = false;
+        lock.confirmed &= !lock.remembered;
       }
       lock.inheritedHolds = lock.taskHolds;
       if (running != null && !unusable && lock.hasFencedHold()) {
         lock.task = Task.THREAD;
         continue;
       }
-      if (unusable && lock.keeper != null && (lock.confirmed || lock.remembered)) {
-        (lock.confirmed ? table.lostByElectors : table.lostByJobs).putIfAbsent(lock.keeper, lock);
+      if (unusable && lock.keeper != null && lock.remembered) {
+        table.lostByJobs.putIfAbsent(lock.keeper, lock);
+      }
+      if (unusable && lock.keeper != null && lock.confirmed) {
+        table.lostByElectors.putIfAbsent(lock.keeper, lock);
       }
       lock.taskHolds = 0;
       lock.inheritedHolds = 0;
@@ -195,9 +197,9 @@ record LostHolds(ThreadLocks table) {
 
   /** Fences a task with a lost lock on which it may rely. Returns null if there is none. */
   @Nullable FencedLease resumeFenceFor(@Nullable Object job) {
-    // An elector now asks again. If it does not, the other tasks must not wait for good.
-    boolean isElector = table.lostByElectors.remove(job) != null;
     HeldLock lost = table.lostByJobs.get(job);
+    // An elector now asks again, unless its own fence may stop it first.
+    boolean isElector = lost == null && table.lostByElectors.remove(job) != null;
     HeldLock current = lost == null ? null : table.locks.get(lost.id);
     if (current != null && current.hasFencedHold()) {
       // Another task has taken the lock again for this thread.

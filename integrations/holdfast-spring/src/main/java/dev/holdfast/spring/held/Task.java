@@ -56,6 +56,7 @@ public final class Task implements AutoCloseable {
       task.usesLocks = true;
       task.endLostFence();
       ThreadLocks.current().lostByJobs.remove(task.job);
+      ThreadLocks.current().lostByElectors.remove(task.job);
     }
   }
 

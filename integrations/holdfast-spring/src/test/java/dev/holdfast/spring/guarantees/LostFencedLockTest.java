@@ -231,16 +231,37 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
-  void electorThatAsksFirst_fencesTheOtherTasksFromItsFirstRun_andIsNeverStopped() {
+  void electorThatAsksFirst_fencesTheOtherTasksFromItsFirstRun() {
     Object elector = new Object();
     Runnable write = transaction(this::deposit);
     Runnable refused = () -> assertThatThrownBy(write::run).hasMessageContaining("lost lock 'a'");
     Runnable elects =
         () -> assertThat(get("a").isHeldByCurrentThread() || fenced("a").tryLock()).isTrue();
-    Runnable run = runOf(elector, write, elects, under("a"));
+    Runnable run = runOf(elector, elects, under("a"), write);
 
     assertStores(2, run, losing("a"), task(refused), run, losing("a"), task(refused));
     assertStores(3, run, run, losing("a"), task(refused), runOf(elector, write));
+  }
+
+  @Test
+  void jobThatHasAskedOnlyOnce_staysFencedWithTheOtherTasks_untilItAsksAgain() {
+    Object job = new Object();
+    Runnable asks = get("a")::isHeldByCurrentThread;
+    Runnable stale = steps(runOf(job, rejected), task(rejected));
+
+    assertStores(0, runOf(job, asks, locking("a")), losing("a"), stale, stale);
+    assertStores(1, runOf(job, asks), task(transaction(this::deposit)));
+  }
+
+  @Test
+  void electorThatSkipsAQuestion_stillFencesTheOtherTasks_andIsNotStopped() {
+    Object elector = new Object();
+    Runnable asks = get("a")::isHeldByCurrentThread;
+    Runnable write = transaction(this::deposit);
+    steps(runOf(elector, asks, locking("a")), runOf(elector, asks), runOf(elector)).run();
+
+    assertStores(0, losing("a"), task(rejected));
+    assertStores(2, runOf(elector, write), task(write));
   }
 
   @Test
