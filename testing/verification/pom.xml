@@ -24,7 +24,7 @@
     <redisson-jackson.version>2.16.1</redisson-jackson.version>
     <redisson-netty.version>4.2.22.Final</redisson-netty.version>
     <redisson-yaml.version>2.7</redisson-yaml.version>
-    <!-- It is built last and alone, and its tests wait most of the time. -->
+    <!-- Its tests wait most of the time. The profile "built-last" keeps other modules out. -->
     <test.forks>3</test.forks>
   </properties>
 
@@ -449,4 +449,45 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The chaos runs start about ten JVMs at once. Beside another module's tests, they starve
+           both of CPU time. These dependencies only order the build: those modules end last. -->
+      <id>built-last</id>
+      <activation>
+        <property>
+          <name>verification.last</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.holdfast</groupId>
+          <artifactId>boot4</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>dev.holdfast</groupId>
+          <artifactId>boot3.4</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
