@@ -22,7 +22,6 @@
     Which modules are built.
       more-modules     -Pmore-modules, or -Ddepth  all but default; dev/format
       quarkus-example  -Pquarkus-example           full, search
-      built-last       -Dverification.last         ci, full and search, of all modules
 
     Which checks run.
       static-checks    always; -P!static-checks    all but default

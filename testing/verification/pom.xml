@@ -453,7 +453,8 @@
   <profiles>
     <profile>
       <!-- The chaos runs start about ten JVMs at once. Beside another module's tests, they starve
-           both of CPU time. These dependencies only order the build: those modules end last. -->
+           both of CPU time. These dependencies only order the build: those modules end last.
+           dev/test sets the property for the ci and full depths, if it tests all modules. -->
       <id>built-last</id>
       <activation>
         <property>
