@@ -52,11 +52,11 @@ final class HeldLock {
   /** The scheduled job that has left it held without a lease time. */
   @Nullable Object keeper;
 
-  /** Whether that job asks for the lock in its runs, and so may be electing a leader for others. */
-  boolean confirmed;
-
   /** Whether that job may rely on the lock without asking. */
   boolean remembered;
+
+  /** The last job that has asked for the kept lock, and so may be electing a leader for others. */
+  @Nullable Object elector;
 
   /** How many of the {@link #taskHolds} are those of earlier tasks. */
   long inheritedHolds;

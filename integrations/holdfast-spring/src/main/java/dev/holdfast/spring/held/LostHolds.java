@@ -165,14 +165,16 @@ record LostHolds(ThreadLocks table) {
         lock.keeper = lock.hasFencedHold() && !lock.mayHaveCooldown() ? running.job : null;
         // An exception may have skipped the unlock.
         lock.remembered = running.returned && !failed;
-        lock.confirmed = lock.remembered && running.polled.contains(lock.id);
-      } else if (running != null && running.usesLocks && lock.keeper == running.job) {
-        lock.remembered = false;
-        lock.confirmed |=
-            running.polled.contains(lock.id)
-                || (running.returned && lock.taskHolds > lock.inheritedHolds);
-      } else if (running != null && running.returned && lock.keeper == running.job) {
-        lock.confirmed &= !lock.remembered;
+        lock.elector = lock.remembered && running.polled.contains(lock.id) ? lock.keeper : null;
+      } else if (running != null && lock.keeper != null) {
+        boolean own = lock.keeper == running.job;
+        boolean relocked = own && running.returned && lock.taskHolds > lock.inheritedHolds;
+        lock.remembered &= !(own && running.usesLocks);
+        if (relocked || running.polled.contains(lock.id)) {
+          lock.elector = running.job;
+        } else if (own && running.returned && lock.remembered && lock.elector == running.job) {
+          lock.elector = null;
+        }
       }
       lock.inheritedHolds = lock.taskHolds;
       if (running != null && !unusable && lock.hasFencedHold()) {
@@ -182,8 +184,8 @@ record LostHolds(ThreadLocks table) {
       if (unusable && lock.keeper != null && lock.remembered) {
         table.lostByJobs.putIfAbsent(lock.keeper, lock);
       }
-      if (unusable && lock.keeper != null && lock.confirmed) {
-        table.lostByElectors.putIfAbsent(lock.keeper, lock);
+      if (unusable && lock.elector != null) {
+        table.lostByElectors.putIfAbsent(lock.elector, lock);
       }
       lock.taskHolds = 0;
       lock.inheritedHolds = 0;
@@ -198,18 +200,15 @@ record LostHolds(ThreadLocks table) {
   /** Fences a task with a lost lock on which it may rely. Returns null if there is none. */
   @Nullable FencedLease resumeFenceFor(@Nullable Object job) {
     HeldLock lost = table.lostByJobs.get(job);
-    // An elector now asks again, unless its own fence may stop it first.
-    boolean isElector = lost == null && table.lostByElectors.remove(job) != null;
     HeldLock current = lost == null ? null : table.locks.get(lost.id);
     if (current != null && current.hasFencedHold()) {
       // Another task has taken the lock again for this thread.
       current.keeper = job;
       current.remembered = true;
-      current.confirmed = false;
       table.lostByJobs.remove(job);
       lost = null;
     }
-    if (lost == null && !isElector) {
+    if (lost == null && !table.lostByElectors.containsKey(job)) {
       lost = table.lostByElectors.values().stream().findAny().orElse(null);
     }
     FencedLease fence = lost == null ? null : lost.endedFence;

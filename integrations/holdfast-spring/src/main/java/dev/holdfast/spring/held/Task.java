@@ -56,7 +56,6 @@ public final class Task implements AutoCloseable {
       task.usesLocks = true;
       task.endLostFence();
       ThreadLocks.current().lostByJobs.remove(task.job);
-      ThreadLocks.current().lostByElectors.remove(task.job);
     }
   }
 
@@ -95,6 +94,10 @@ public final class Task implements AutoCloseable {
   public void close() {
     CURRENT.set(outer);
     endLostFence();
+    // An elector whose run has failed, as in an outage, may have kept its old answer.
+    if (returned && !ThreadLocks.current().lostByJobs.containsKey(job)) {
+      ThreadLocks.current().lostByElectors.remove(job);
+    }
     endInheritedHolds();
     new LostHolds(ThreadLocks.current()).endTask(this, this);
   }

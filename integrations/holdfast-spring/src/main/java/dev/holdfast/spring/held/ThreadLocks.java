@@ -37,7 +37,7 @@ public final class ThreadLocks {
   /** The locks that have {@linkplain HeldLock#taskHolds holds of a running task}, oldest first. */
   final Set<HeldLock> heldByTasks = new LinkedHashSet<>(2);
 
-  /** For each job that has lost a remembered or a confirmed lock, the removed entry of one. */
+  /** For each keeper that remembers a lost lock, and each elector of one, the removed entry. */
   final Map<Object, HeldLock> lostByJobs = new HashMap<>(0);
 
   final Map<Object, HeldLock> lostByElectors = new HashMap<>(0);

@@ -299,6 +299,28 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
+  void electorWhoseRunFails_leavesTheOtherTasksFenced() {
+    Object elector = new Object();
+    Runnable asks = get("a")::isHeldByCurrentThread;
+    Runnable outage = failing(RuntimeException.class, runOf(elector, asks, LockFixture::failWork));
+    steps(runOf(elector, asks, locking("a")), runOf(elector, asks), losing("a")).run();
+
+    assertStores(0, outage, task(rejected), outage, task(rejected));
+    assertStores(1, runOf(elector, asks), task(transaction(this::deposit)));
+  }
+
+  @Test
+  void jobThatAsksForTheLockOfAStartupJob_becomesItsElector() {
+    Runnable asks = get("a")::isHeldByCurrentThread;
+
+    for (Runnable startup : List.of(locking("a"), steps(asks, locking("a")))) {
+      Runnable elects = runOf(new Object(), asks);
+      assertStores(0, runOf(new Object(), startup), elects, losing("a"), task(rejected));
+      assertStores(1, elects, task(transaction(this::deposit)));
+    }
+  }
+
+  @Test
   void cooldownThatItsJobConfirms_failsNoTaskAfterItsEnd() {
     Object job = new Object();
     Runnable run = runOf(job, () -> fenced("a").lock(1, HOURS));
