@@ -47,7 +47,6 @@ final class CallbackProxy implements InvocationHandler {
   @Override
   @SuppressWarnings("ReferenceEquality") // A proxy may equal its target.
   public @Nullable Object invoke(Object self, Method method, Object[] arguments) throws Throwable {
-
     if (AopUtils.isEqualsMethod(method)) {
       return self == arguments[0];
     }

@@ -38,7 +38,6 @@ public final class LockedMethods {
   /** The factory resolves placeholders and bean references. */
   public LockedMethods(ConfigurableBeanFactory beans) {
     this.beans = beans;
-
     this.reporter = Reporter.of(beans);
   }
 

@@ -80,7 +80,6 @@ record StartupProbe(
    */
   @SuppressWarnings("ReferenceEquality") // Compares identities.
   @Nullable String run(DataSource proxy, boolean create) throws SQLException {
-
     List<FencedManager> users = managers.stream().filter(it -> it.source == proxy).toList();
     String refusal =
         observe(
