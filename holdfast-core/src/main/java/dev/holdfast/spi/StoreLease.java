@@ -27,6 +27,22 @@ public interface StoreLease {
   CompletionStage<Optional<Confirmation>> confirm();
 
   /**
+   * Starts to ask the store whether it still holds this lease. Does not block, so that many
+   * questions can be in flight together. Unlike {@link #confirm}, it has no side effect.
+   *
+   * @return a task that awaits the answer, and asks again while the store is unavailable and the
+   *     lease is valid. It throws {@link dev.holdfast.LockLostException} unless the lease is held
+   */
+  Runnable startVerification();
+
+  /**
+   * Whether its holder has ended this lease, which was not lost before.
+   *
+   * @return false for a lease that is held, lost or only unconfirmed
+   */
+  boolean isReleased();
+
+  /**
    * Applies {@link TokenClock#raiseTarget} to this lease's store.
    *
    * @param known the highest token that is known to have been issued

@@ -121,6 +121,11 @@ abstract class InnoDbDialect extends SqlDialect {
   }
 
   @Override
+  public NamedLockSql namedLocks() {
+    return NamedLockSql.INNODB;
+  }
+
+  @Override
   public PruningSql pruning() {
     return PruningSql.INNODB;
   }

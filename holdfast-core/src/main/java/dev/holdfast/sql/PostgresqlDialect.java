@@ -84,6 +84,11 @@ public final class PostgresqlDialect extends SqlDialect implements KeptTransacti
   }
 
   @Override
+  public NamedLockSql namedLocks() {
+    return NamedLockSql.POSTGRESQL;
+  }
+
+  @Override
   public PruningSql pruning() {
     return PruningSql.POSTGRESQL;
   }

@@ -200,6 +200,11 @@ public abstract class SqlDialect {
 
   // Transactions.
 
+  /** The statements for the database's own named locks; null if it has none. */
+  public @Nullable NamedLockSql namedLocks() {
+    return null;
+  }
+
   /**
    * Asks the server, if it can tell. Otherwise it gets only JDBC calls, which a wrapper can ignore.
    *

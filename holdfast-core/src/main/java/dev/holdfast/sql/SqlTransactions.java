@@ -95,6 +95,16 @@ public final class SqlTransactions {
     return PostgresqlDialect.status(connection);
   }
 
+  /**
+   * PostgreSQL's own connection, if no transaction is open on it. Switching its auto-commit then
+   * sends nothing, and no wrapper notices. Null in all other cases.
+   */
+  public static @Nullable Connection idleDriver(Connection connection) throws SQLException {
+    return status(connection) == Status.IDLE
+        ? PostgresqlDialect.INSTANCE.driverThatEnds(connection)
+        : null;
+  }
+
   /** Calls a getter of the driver's own connection. Returns null if that is out of reach. */
   static @Nullable Object askDriver(Connection connection, @Nullable Class<?> type, String getter)
       throws SQLException {

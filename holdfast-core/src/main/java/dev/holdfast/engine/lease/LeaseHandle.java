@@ -211,6 +211,16 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   }
 
   @Override
+  public Runnable startVerification() {
+    return new LeaseVerification(client, lease, this)::await;
+  }
+
+  @Override
+  public boolean isReleased() {
+    return lease.lossReason() == null ? lease.units() == 0 : lease.hasExpiredAsExpected();
+  }
+
+  @Override
   public long raiseTarget(long known) {
     return client.tokenClock().raiseTarget(known);
   }

@@ -88,6 +88,18 @@ public record UncloseableLease(Lease lease, String howToRelease)
   }
 
   @Override
+  public Runnable startVerification() {
+    return lease instanceof StoreLease storeLease
+        ? storeLease.startVerification()
+        : () -> lease.requireRemaining(Duration.ZERO);
+  }
+
+  @Override
+  public boolean isReleased() {
+    return lease instanceof StoreLease storeLease && storeLease.isReleased();
+  }
+
+  @Override
   public long raiseTarget(long known) {
     return lease instanceof StoreLease storeLease ? storeLease.raiseTarget(known) : known;
   }

@@ -403,6 +403,12 @@ public final class LocalQueue {
     });
   }
 
+  /** A lease's request, which a handoff can pass to another lease; empty if the lease has ended. */
+  public Optional<OwnRequest> currentRequest(EngineLease lease) {
+    return read(
+        () -> lease.isOpen() ? Optional.of(lease.request().toOwnRequest()) : Optional.empty());
+  }
+
   /** Whether the thread has unlocked and the outcome of the release is not known yet. */
   public boolean awaitsRelease(Thread thread, LockMode mode) {
     return read(() -> {

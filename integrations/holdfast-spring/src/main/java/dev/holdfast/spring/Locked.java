@@ -95,8 +95,9 @@ public @interface Locked {
   /** What to do if the lock is lost while the method runs. */
   enum OnLost {
     /**
-     * The method continues, and the call then throws {@link LockLostException}. A {@code suspend}
-     * function or {@code Flow} is cancelled instead of continuing.
+     * The method continues, but its JDBC writes do not commit. The call throws {@link
+     * LockLostException}. A {@code suspend} function or {@code Flow} is cancelled instead of
+     * continuing.
      */
     REPORT,
     /**
@@ -105,24 +106,25 @@ public @interface Locked {
      */
     INTERRUPT,
     /**
-     * The loss is only logged. For methods whose writes are all protected by a fencing-token check.
+     * The loss is only logged, and writes still commit. For methods whose writes are all protected
+     * by a fencing-token check.
      */
     LOG
   }
 
   /** When to release a lock that was acquired inside the caller's transaction. */
   enum Release {
-    /** As in {@link ReleaseSettings}; {@link #AFTER_METHOD} unless configured. */
-    DEFAULT,
     /**
-     * When the method ends, so the next holder may not see its uncommitted writes. Declaring this
-     * explicitly silences the warning about that.
+     * When the caller's transaction ends if the method may have written in it, and otherwise when
+     * the method ends. {@link ReleaseSettings} can select one of the others instead.
      */
+    DEFAULT,
+    /** When the method ends, so the next holder may not see its uncommitted writes. */
     AFTER_METHOD,
     /**
      * When the caller's transaction has committed or rolled back. If the caller has none, when the
-     * method ends. A caller that reads before the lock must run at READ COMMITTED, or its older
-     * snapshot can lose updates.
+     * method ends. A caller that reads before the lock must run at READ COMMITTED, or a write that
+     * follows a query of its older snapshot is refused.
      */
     AFTER_TRANSACTION
   }

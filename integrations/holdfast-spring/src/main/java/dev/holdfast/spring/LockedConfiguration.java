@@ -16,7 +16,6 @@ import dev.holdfast.spring.shutdown.ClientShutdown;
 import dev.holdfast.spring.shutdown.GuardedCalls;
 import dev.holdfast.spring.startup.LockedBeans;
 import dev.holdfast.spring.startup.LockedStartup;
-import dev.holdfast.spring.support.Switches;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -25,7 +24,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Role;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * The infrastructure beans for {@link Locked}. Application beans are resolved lazily, because the
@@ -46,12 +44,8 @@ class LockedConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static DataSourcePostProcessor holdfastDataSourcePostProcessor(
-      ConfigurableListableBeanFactory factory) {
-    return new DataSourcePostProcessor(
-        SingletonSupplier.of(() ->
-            Switches.isOn(factory, Switches.FENCED_TEMPLATE)
-                || LockedBeans.findFenced(factory).isPresent()));
+  static DataSourcePostProcessor holdfastDataSourcePostProcessor() {
+    return new DataSourcePostProcessor();
   }
 
   @Bean

@@ -25,14 +25,11 @@ public record ReleaseSettings(Release defaultRelease, Duration cancellationTimeo
   /**
    * Checks the settings.
    *
-   * @param defaultRelease any value but {@link Release#DEFAULT}
+   * @param defaultRelease not null
    * @param cancellationTimeout not negative
    */
   public ReleaseSettings {
-    if (Objects.requireNonNull(defaultRelease, "defaultRelease") == Release.DEFAULT) {
-      throw new IllegalArgumentException(
-          "The default release must be AFTER_METHOD or AFTER_TRANSACTION");
-    }
+    Objects.requireNonNull(defaultRelease, "defaultRelease");
     if (cancellationTimeout.isNegative()) {
       throw new IllegalArgumentException(
           "The cancellation timeout is negative: " + cancellationTimeout);
@@ -42,18 +39,18 @@ public record ReleaseSettings(Release defaultRelease, Duration cancellationTimeo
   /**
    * Creates settings with a cancellation timeout of one minute.
    *
-   * @param defaultRelease any value but {@link Release#DEFAULT}
+   * @param defaultRelease not null
    */
   public ReleaseSettings(Release defaultRelease) {
     this(defaultRelease, Duration.ofMinutes(1));
   }
 
   /**
-   * The defaults: a lock is released when its method ends.
+   * The defaults: a lock is released as {@link Release#DEFAULT} describes.
    *
    * @return the defaults
    */
   public static ReleaseSettings defaults() {
-    return new ReleaseSettings(Release.AFTER_METHOD);
+    return new ReleaseSettings(Release.DEFAULT);
   }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.guard.fence.call;
 
 import dev.holdfast.guard.fence.protocol.TransactionFence;
 import dev.holdfast.guard.fence.protocol.TransactionLength;
+import dev.holdfast.guard.fence.statement.Execution;
 import dev.holdfast.guard.fence.statement.SqlKind;
 import dev.holdfast.sql.ParsingWrappers;
 import dev.holdfast.sql.SqlDialect;

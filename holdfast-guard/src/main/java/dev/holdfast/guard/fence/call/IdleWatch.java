@@ -1,5 +1,6 @@
 package dev.holdfast.guard.fence.call;
 
+import dev.holdfast.guard.fence.statement.Execution;
 import dev.holdfast.sql.SqlDialect;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;

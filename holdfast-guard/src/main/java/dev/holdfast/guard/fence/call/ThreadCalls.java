@@ -1,5 +1,6 @@
 package dev.holdfast.guard.fence.call;
 
+import dev.holdfast.guard.fence.lease.ThreadLeases;
 import dev.holdfast.guard.fence.protocol.SqlSupplier;
 import java.sql.SQLException;
 import java.util.function.Supplier;
@@ -37,11 +38,14 @@ public final class ThreadCalls {
   /** Runs Holdfast's own SQL, which the connection proxies must not treat as the application's. */
   static <T> T callUnfenced(SqlSupplier<T> work) throws SQLException {
     Supplier<@Nullable FencedCall> methods = METHODS.get();
+    ThreadLeases leases = ThreadLeases.current();
     setMethods(null);
+    ThreadLeases.setCurrent(null);
     try {
       return work.get();
     } finally {
       setMethods(methods);
+      ThreadLeases.setCurrent(leases);
     }
   }
 

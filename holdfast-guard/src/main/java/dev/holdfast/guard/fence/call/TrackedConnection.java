@@ -1,9 +1,12 @@
 package dev.holdfast.guard.fence.call;
 
+import dev.holdfast.guard.fence.lease.CommitGuard;
 import dev.holdfast.guard.fence.protocol.TransactionFence;
+import dev.holdfast.guard.fence.statement.Execution;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
 import dev.holdfast.sql.Trait;
+import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -13,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * What the innermost proxy knows about its connection across transactions, and what it does for the
  * connection's JDBC methods. Like the connection, it is used by one thread at a time.
  */
-public final class TrackedConnection {
+public final class TrackedConnection implements CommitGuard.Tracker {
 
   /** How auto-commit came to be off. */
   private enum Begin {
@@ -28,6 +31,7 @@ public final class TrackedConnection {
   public final DataSource source;
   public final Framework framework;
   public final AutoCommit autoCommit;
+  public final CommitGuard guard;
   public final StatementAdmission statements = new StatementAdmission(this);
   public final UnseenWrites unseenWrites = new UnseenWrites(this);
   public final DirectLoan loan = new DirectLoan(this);
@@ -61,6 +65,7 @@ public final class TrackedConnection {
     this.source = source;
     this.framework = framework;
     this.autoCommit = new AutoCommit(this);
+    this.guard = new CommitGuard(target, source, this);
   }
 
   /** The open transaction. Ask again after any step that may have ended it. */
@@ -73,6 +78,7 @@ public final class TrackedConnection {
     transaction = new FencedTransaction(this);
   }
 
+  @Override
   public SqlDialect dialect() throws SQLException {
     if (dialect == null) {
       dialect = SqlDialect.of(target);
@@ -122,8 +128,24 @@ public final class TrackedConnection {
     readOnly = true;
   }
 
+  @Override
   public boolean isReadOnly() {
     return readOnly;
+  }
+
+  @Override
+  public boolean isInTransaction() throws SQLException {
+    return !autoCommit.isEmulated() && !target.getAutoCommit();
+  }
+
+  @Override
+  public boolean isManaged() {
+    return framework.hasTransaction();
+  }
+
+  @Override
+  public boolean seesCommit() {
+    return announcedBegin() || autoCommit.isEmulated() || isPooled();
   }
 
   public void markRoutedBy(DataSource lazy) {
@@ -187,18 +209,53 @@ public final class TrackedConnection {
   /** Turning auto-commit on commits. A wrapper that has turned it off may ignore that. */
   public void setAutoCommit(boolean on) throws SQLException {
     if (!on) {
-      begin = target.getAutoCommit() || sawBegin() ? Begin.SEEN : Begin.ANNOUNCED;
+      boolean begins = target.getAutoCommit();
+      if (begins) {
+        guard.afterEnd();
+      }
+      begin = begins || sawBegin() ? Begin.SEEN : Begin.ANNOUNCED;
       target.setAutoCommit(false);
       return;
     }
     unseenWrites.beforeCommit();
     // A failed check has rolled the transaction back.
-    try (SqlReset _ = () -> target.setAutoCommit(true)) {
+    try (SqlReset _ = this::restoreAutoCommit) {
+      checkImplicitCommit();
       transaction.end.commitImplicitly(
           sawBegin() ? target::commit : () -> target.setAutoCommit(true));
     } finally {
       begin = Begin.UNSEEN;
     }
+  }
+
+  private void checkImplicitCommit() throws SQLException {
+    try {
+      checkLeases();
+      guard.onCommit();
+    } catch (SQLException | RuntimeException rejected) {
+      // Spring swallows exceptions while it resets a connection.
+      System.getLogger(TrackedConnection.class.getName())
+          .log(Level.WARNING, "Writes under a lock were rolled back: {0}", rejected.getMessage());
+      throw rejected;
+    }
+  }
+
+  private void restoreAutoCommit() throws SQLException {
+    guard.end(() -> target.setAutoCommit(true));
+  }
+
+  /** Runs the {@link CommitGuard} before a commit, and rolls back if that fails. */
+  void checkLeases() throws SQLException {
+    try {
+      guard.beforeCommit();
+    } catch (SQLException | RuntimeException | Error rejected) {
+      FencedTransaction.quietly(this::rollback);
+      throw rejected;
+    }
+  }
+
+  public void rollback() throws SQLException {
+    guard.end(() -> transaction.end.rollback());
   }
 
   public @Nullable Object setIsolation(Execution method) throws SQLException {
@@ -274,6 +331,7 @@ public final class TrackedConnection {
       router = null;
       onPrimary = false;
       unseenWrites.connectionClosed();
+      guard.beforeClose();
       if (trackingCall != null) {
         trackingCall.connections.remove(this);
         trackingCall = null;

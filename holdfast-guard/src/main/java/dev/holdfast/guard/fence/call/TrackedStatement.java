@@ -1,6 +1,7 @@
 package dev.holdfast.guard.fence.call;
 
 import dev.holdfast.guard.fence.protocol.TransactionFence;
+import dev.holdfast.guard.fence.statement.Execution;
 import dev.holdfast.guard.fence.statement.RowCounts;
 import dev.holdfast.guard.fence.statement.SqlKind;
 import dev.holdfast.guard.fence.statement.SqlScript;
@@ -33,8 +34,13 @@ public final class TrackedStatement {
     this.preparedSql = preparedSql;
   }
 
-  public void addBatch(String sql) throws SQLException {
-    batch = (batch == null ? new SqlScript(connection.dialect()) : batch).add(sql);
+  /** {@code sql} is null for the prepared statement. */
+  public void addBatch(@Nullable String sql) throws SQLException {
+    // The batch may be sent only by the commit, when the code has left its lock.
+    connection.guard.beforeUnseenWrite(SqlKind.WRITE);
+    if (sql != null) {
+      batch = (batch == null ? new SqlScript(connection.dialect()) : batch).add(sql);
+    }
   }
 
   public void clearBatch() {
@@ -42,11 +48,12 @@ public final class TrackedStatement {
   }
 
   /**
-   * Outside fenced calls, a statement's kind matters only in a transaction that no framework
-   * manages, which a later call may find open. Any other statement is taken for a write.
+   * Outside locks, a statement's kind matters only in a transaction that no framework manages,
+   * which a later call may find open. Any other statement is taken for a write.
    */
   private @Nullable SqlKind kindOf(String sql) throws SQLException {
     return connection.currentCall() != null
+            || connection.guard.isActive()
             || !(connection.framework.hasTransaction() || connection.target.getAutoCommit())
         ? new SqlScript(connection.dialect()).add(sql).kind()
         : null;
@@ -91,7 +98,7 @@ public final class TrackedStatement {
     if (isBatch && batch != null) {
       kind = kind.combine(batch.kind());
     }
-    Object result = execute(kind, sql == null ? preparedSql : sql, statement, execution);
+    Object result = execute(kind, sql == null ? preparedSql : sql, statement, isBatch, execution);
     // A batch that has thrown may still be the driver's.
     batch = isBatch ? null : batch;
     return result;
@@ -99,6 +106,17 @@ public final class TrackedStatement {
 
   /** Runs SQL of a known kind, or the write of an updatable result set. */
   public @Nullable Object execute(
+      SqlKind kind, String sql, Statement statement, boolean isBatch, Execution execution)
+      throws SQLException {
+    connection.guard.beforeStatement(kind, sql);
+    return executeFenced(
+        kind,
+        sql,
+        statement,
+        () -> connection.guard.execute(kind, sql, statement, isBatch, execution));
+  }
+
+  private @Nullable Object executeFenced(
       SqlKind kind, String sql, Statement statement, Execution execution) throws SQLException {
     FencedCall fencing = connection.currentCall();
     if (fencing != null && kind == SqlKind.UNCHECKABLE) {

@@ -6,6 +6,7 @@ import dev.holdfast.guard.fence.protocol.Claim;
 import dev.holdfast.guard.fence.protocol.SqlSupplier;
 import dev.holdfast.guard.fence.protocol.TransactionFence;
 import dev.holdfast.guard.fence.protocol.TransactionFence.Verdict;
+import dev.holdfast.guard.fence.statement.Execution;
 import dev.holdfast.guard.fence.statement.SqlKind;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.Trait;
@@ -277,6 +278,11 @@ public final class TransactionChecks {
   }
 
   void commit(boolean endsWork, FencedCall.SqlAction commit) throws SQLException {
+    connection.checkLeases();
+    connection.guard.end(() -> commitFenced(endsWork, commit));
+  }
+
+  private void commitFenced(boolean endsWork, FencedCall.SqlAction commit) throws SQLException {
     FencedCall call = transaction.owner();
     long earlierCommits = call == null ? 0 : call.outcome.possibleCommits();
     allowCommit(endsWork, CheckTiming.COMMIT);
@@ -289,6 +295,7 @@ public final class TransactionChecks {
     }
     try {
       if (verdict != Verdict.DISCARD) {
+        connection.guard.onCommit();
         commit.run();
         return;
       }

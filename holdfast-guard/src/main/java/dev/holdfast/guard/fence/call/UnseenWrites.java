@@ -24,6 +24,7 @@ public final class UnseenWrites {
 
   /** Called before the application gets the driver's own objects. */
   public void beforeUnwrap() throws SQLException {
+    connection.guard.beforeUnseenWrite(SqlKind.FUNCTION_CALL);
     connection.loan.end();
     FencedCall call = connection.runningCall();
     if (call != null && connection.autoCommit.isOn()) {

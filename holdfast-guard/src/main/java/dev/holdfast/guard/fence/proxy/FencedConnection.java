@@ -188,7 +188,7 @@ public final class FencedConnection implements InvocationHandler {
       }
       case "rollback" -> {
         if (args == null) {
-          tracked.transaction().end.rollback();
+          tracked.rollback();
           return null;
         }
         tracked.transaction().beforePartialRollback(/* mayEnd= */ false);

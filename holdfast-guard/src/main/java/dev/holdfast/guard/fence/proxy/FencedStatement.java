@@ -2,9 +2,9 @@ package dev.holdfast.guard.fence.proxy;
 
 import static dev.holdfast.guard.fence.proxy.FencedConnection.invokeTarget;
 
-import dev.holdfast.guard.fence.call.Execution;
 import dev.holdfast.guard.fence.call.TrackedConnection;
 import dev.holdfast.guard.fence.call.TrackedStatement;
+import dev.holdfast.guard.fence.statement.Execution;
 import dev.holdfast.guard.fence.statement.SqlKind;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -93,7 +93,7 @@ final class FencedStatement implements InvocationHandler {
     } else if (name.equals("unwrap") || (name.equals("getMetaData") && self instanceof Statement)) {
       // MySQL's driver runs a prepared query to describe it.
       connection.loan.end();
-    } else if (name.equals("addBatch") && sql != null) {
+    } else if (name.equals("addBatch")) {
       tracked.addBatch(sql);
     } else if (name.equals("clearBatch")) {
       tracked.clearBatch();
@@ -111,7 +111,7 @@ final class FencedStatement implements InvocationHandler {
     }
     Execution execution = () -> invokeTarget(target, method, args);
     if (parent != null && ROW_WRITES.contains(name)) {
-      return tracked.execute(SqlKind.WRITE, "", parent, execution);
+      return tracked.execute(SqlKind.WRITE, "", parent, /* isBatch= */ false, execution);
     }
     Object result =
         name.startsWith("execute")

@@ -101,6 +101,7 @@ public class HoldfastAutoConfiguration {
   ReleaseSettings holdfastReleaseSettings(HoldfastProperties properties) {
     return new ReleaseSettings(
         switch (properties.defaultRelease()) {
+          case null -> Release.DEFAULT;
           case AFTER_METHOD -> Release.AFTER_METHOD;
           case AFTER_TRANSACTION -> Release.AFTER_TRANSACTION;
         },

@@ -26,7 +26,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param failFast Whether startup fails if the store is unavailable.
  * @param defaultWait How long to wait for a lock if a call specifies no wait.
  * @param defaultRelease When annotated methods release a lock that they acquired inside their
- *     caller's transaction.
+ *     caller's transaction. If unset, a lock lasts until the transaction ends if the method may
+ *     have written.
  * @param release Whether a release waits for the store. Overrides the option in the address, whose
  *     default is sync.
  * @param lockCache How long the client keeps a released lock for reuse; 0 disables caching.
@@ -58,7 +59,7 @@ public record HoldfastProperties(
     @DefaultValue("") String keyPrefix,
     @DefaultValue("false") boolean failFast,
     @DefaultValue("30s") Duration defaultWait,
-    @DefaultValue("after-method") DefaultRelease defaultRelease,
+    @Nullable DefaultRelease defaultRelease,
     @Nullable ReleaseMode release,
     @Nullable Duration lockCache,
     @Nullable Integer maxBacklog,

@@ -98,8 +98,7 @@ record AnnotationParser(
         options.build(),
         new Declaration(
             names, locked.client(), scheduled, fallback, leaseParameter(), result, bridge),
-        DeclaredTransactions.propagation(method, targetClass),
-        /* transactionUnknown= */ false);
+        DeclaredTransactions.propagation(method, targetClass));
   }
 
   private List<LockName> parseNames() {

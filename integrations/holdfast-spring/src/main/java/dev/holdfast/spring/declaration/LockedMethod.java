@@ -25,14 +25,9 @@ import org.jspecify.annotations.Nullable;
  * A validated {@code @Locked} method, or a template call in the same form. It is plain data.
  *
  * @param propagation that of the method's own transaction
- * @param transactionUnknown whether that cannot be known until the work runs, as with a lambda
  */
 public record LockedMethod(
-    Place place,
-    LockOptions options,
-    Declaration declaration,
-    int propagation,
-    boolean transactionUnknown) {
+    Place place, LockOptions options, Declaration declaration, int propagation) {
 
   /**
    * What only an annotated method declares.
@@ -124,7 +119,7 @@ public record LockedMethod(
       Place place, LockOptions options, @Nullable Integer declared) {
     // Like MANDATORY, unknown work may begin no transaction, and may join a completed one.
     int propagation = declared == null ? PROPAGATION_MANDATORY : declared;
-    return new LockedMethod(place, options, Declaration.NONE, propagation, declared == null);
+    return new LockedMethod(place, options, Declaration.NONE, propagation);
   }
 
   /** Creates the exception for a method or configuration that cannot be fenced. */
@@ -164,11 +159,6 @@ public record LockedMethod(
     return new LockedDeclarationException(
         "%s: release = AFTER_TRANSACTION is not supported, because %s. Put @Locked on the method that begins the transaction"
             .formatted(methodName, obstacle));
-  }
-
-  /** Whether only the end of a call shows if it frees its lock with uncommitted work. */
-  public boolean isJudgedAtRelease() {
-    return transactionUnknown || (hasMinimumHold() && result() == ResultKind.VALUE);
   }
 
   public boolean hasMinimumHold() {

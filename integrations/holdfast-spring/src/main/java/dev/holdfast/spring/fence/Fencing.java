@@ -275,11 +275,7 @@ public final class Fencing {
           methodName, "the application has no JDBC or JPA transaction manager with a data source");
     }
     managers.sort(Comparator.comparing(it -> it.transactionManager == primary));
-    DataSourcePostProcessor proxies =
-        beans.getBeanProvider(DataSourcePostProcessor.class).getIfUnique();
-    ProxyAdvice advice =
-        new ProxyAdvice(
-            singletons(DataSource.class), proxies == null || proxies.hasFencedMethod().get());
+    ProxyAdvice advice = new ProxyAdvice(singletons(DataSource.class));
     proxyTemplates(advice);
     FencingTimeouts timeouts =
         beans.getBeanProvider(FencingTimeouts.class).getIfAvailable(FencingTimeouts::defaults);

@@ -4,7 +4,6 @@ import dev.holdfast.guard.fence.proxy.FencedConnection;
 import jakarta.persistence.FlushModeType;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
@@ -26,18 +25,11 @@ final class Jpa {
 
   private Jpa() {}
 
-  /**
-   * Proxies the data source of an entity manager factory, in case it is not a bean. A {@code
-   * LazyConnectionDataSourceProxy} is proxied even if no {@code @Locked(fenced = true)} method is
-   * known yet. If such a method appeared later, it would be too late to add the proxy, and there is
-   * no other way to fence a lazy data source.
-   */
-  static void proxyDataSourceOfFactory(Object bean, Supplier<Boolean> hasFencedMethod) {
+  /** Proxies the data source of an entity manager factory, in case it is not a bean. */
+  static void proxyDataSourceOfFactory(Object bean) {
     if (bean instanceof LocalContainerEntityManagerFactoryBean factory) {
       DataSource source = factory.getDataSource();
-      if (source != null
-          && DataSourceProxy.needsProxy(source)
-          && (DataSourceProxy.isLazy(source) || hasFencedMethod.get())) {
+      if (source != null && DataSourceProxy.needsProxy(source)) {
         factory.setDataSource(DataSourceProxy.of(source));
       }
     }

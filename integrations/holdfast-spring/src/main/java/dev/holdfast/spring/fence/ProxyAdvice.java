@@ -1,7 +1,6 @@
 package dev.holdfast.spring.fence;
 
 import dev.holdfast.spring.support.ClassProxies;
-import dev.holdfast.spring.support.Switches;
 import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -12,9 +11,8 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
  * Says why a data source has no proxy, and what would give it one. Immutable.
  *
  * @param beans the application's data source beans
- * @param proxiesBeans whether startup has seen a reason to proxy them
  */
-record ProxyAdvice(List<DataSource> beans, boolean proxiesBeans) {
+record ProxyAdvice(List<DataSource> beans) {
 
   static final String DECLARE_BEAN =
       "Declare the data source as a bean of a class that is not final";
@@ -28,21 +26,13 @@ record ProxyAdvice(List<DataSource> beans, boolean proxiesBeans) {
           + " that dependency @Lazy. Otherwise create it with a @Bean method, in the application"
           + " context of the fenced method";
 
-  private static final String ENABLE_PROXIES =
-      "Data source beans get proxies only if a bean definition shows a fenced method at startup, and"
-          + " none did. A Quartz job or another object from createBean has no definition, and a"
-          + " @Bean method or FactoryBean may show only an interface. Set "
-          + Switches.FENCED_TEMPLATE
-          + "=true, so that they always get them";
-
   /** One or more sentences, without the last full stop. */
   String of(DataSource source) {
     DataSource bean = beanBehind(source);
     if (bean != null && ClassProxies.canReplace(bean)) {
-      return proxiesBeans ? CREATE_LATER : ENABLE_PROXIES;
+      return CREATE_LATER;
     }
-    String first = bean == null ? DECLARE_BEAN : WRAP_BEAN;
-    return proxiesBeans ? first : first + ". " + ENABLE_PROXIES;
+    return bean == null ? DECLARE_BEAN : WRAP_BEAN;
   }
 
   /** A wrapper need not be a bean itself, because it passes on the connections of one. */

@@ -49,31 +49,12 @@ public final class Snapshots {
             .allMatch(it -> it != null && !it.tracked().transaction().hasRunStatements());
   }
 
-  /** Whether one of the transaction's connections lacks the proxy that tracks its statements. */
-  public static boolean hasUntrackedConnection() {
-    return boundConnections().stream().anyMatch(it -> FencedConnection.of(it) == null);
-  }
-
   /** Whether the isolation level is above READ COMMITTED. May cost a round trip. */
   public static boolean isolationKeepsSnapshot() {
     return boundConnections().stream().anyMatch(CallConnections::isolationKeepsSnapshot);
   }
 
-  /** Whether a statement on one of the thread's connections would need a commit. */
-  public static boolean isAutoCommitOff() {
-    try {
-      for (Connection connection : boundConnections()) {
-        if (!connection.getAutoCommit()) {
-          return true;
-        }
-      }
-      return false;
-    } catch (SQLException broken) {
-      return false;
-    }
-  }
-
-  private static List<Connection> boundConnections() {
+  static List<Connection> boundConnections() {
     return List.copyOf(TransactionSynchronizationManager.getResourceMap().values()).stream()
         .filter(it -> it instanceof ConnectionHolder && !(it instanceof BoundConnection))
         .map(ConnectionHolder.class::cast)

@@ -73,14 +73,6 @@ public final class CallRelease {
     entries++;
   }
 
-  /** Reports a release at the call's end that precedes the commit of its caller. */
-  void checkEarlyRelease() {
-    RunningCall begun = running;
-    if (begun != null) {
-      OpenTransactions.checkRelease(call, begun.startNanos());
-    }
-  }
-
   /**
    * Starts to release locks that have left the table. A lease that cannot release some of its locks
    * waits for its last.

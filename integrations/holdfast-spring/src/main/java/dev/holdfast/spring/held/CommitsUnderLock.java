@@ -19,6 +19,8 @@ public final class CommitsUnderLock {
   private static final String POSSIBLE_COMMIT =
       ". Other work has run under this lock, and may have been committed" + NO_RETRY;
 
+  private static final String NO_COMMIT = ". Holdfast has seen no commit under this lock";
+  private static final String RENEWAL_ADVICE = ". Omit the lease time, so that the lock is renewed";
   private static final String LEASE_TIME_ADVICE =
       ". A lease time must last until the unlock, and atMost until the commit. After the unlock,"
           + " the transaction has up to %d minutes".formatted(HeldLock.KEEP_MAX.toMinutes());
@@ -60,6 +62,19 @@ public final class CommitsUnderLock {
       String message = describe(lost, lease, /* atCommit= */ true);
       throw withMessage(lost, message, warningAfterRollback(lease));
     }
+  }
+
+  /** For a write or a commit that the loss has prevented. */
+  static LockLostException explainRejectedWrite(LockLostException lost, Lease lease) {
+    String leaseTime = LeaseTimes.sentence(lease, lost.lockName());
+    String message =
+        "Lock '%s' was lost (%s) before the commit, so its transaction is rolled back%s"
+            .formatted(
+                lost.lockName(),
+                lost.reason(),
+                leaseTime + (leaseTime.isEmpty() ? "" : RENEWAL_ADVICE));
+    String warning = warningAfterRollback(lease);
+    return withMessage(lost, message, warning.isEmpty() ? NO_COMMIT : warning);
   }
 
   /** The lease's own message is meant for work that has yet to start. */

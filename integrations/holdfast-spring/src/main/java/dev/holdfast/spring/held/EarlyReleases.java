@@ -1,11 +1,8 @@
 package dev.holdfast.spring.held;
 
 import dev.holdfast.spring.report.Reporter;
-import dev.holdfast.spring.report.Reporter.Finding;
-import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
 import dev.holdfast.store.support.CallerObserver;
-import java.util.List;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -46,7 +43,7 @@ public record EarlyReleases(Reporter reporter)
   public void onRelease(long acquiredNanos, boolean byUnlock) {
     String calls = byUnlock ? "lock and unlock" : "acquire and close";
     Caller.ofRelease()
-        .map(caller -> new Finding(Warning.EARLY_UNLOCK, caller.place(), List.of(calls)))
-        .ifPresent(finding -> TransactionFindings.onRelease(reporter, acquiredNanos, finding));
+        .ifPresent(caller ->
+            TransactionFindings.onRelease(reporter, acquiredNanos, caller.place(), calls));
   }
 }

@@ -72,6 +72,9 @@ final class HeldLock {
   /** The outermost transaction that keeps the lock. */
   @Nullable LockedTransaction transaction;
 
+  /** Null until code uses the lock without a fence, and for permits. */
+  @Nullable LockGuard guard;
+
   /** Protects the thread's work from the first fenced hold until no code uses the lock. */
   @Nullable FencedLease fence;
 
@@ -91,7 +94,7 @@ final class HeldLock {
 
   /** The rule for the release. A fence outlasts its holds while work that began under it runs. */
   boolean isNeeded() {
-    return isInUse() || transaction != null || fence != null;
+    return isInUse() || isKept() || fence != null;
   }
 
   /** Whether the application's code has the lock, and not just a transaction. */
@@ -99,8 +102,13 @@ final class HeldLock {
     return calls > 0 || !holds.isEmpty();
   }
 
+  /** Whether a transaction keeps it, even one that Spring does not manage. */
+  private boolean isKept() {
+    return transaction != null || (guard != null && guard.awaitsConnections());
+  }
+
   boolean isOnlyKept() {
-    return transaction != null && !isInUse();
+    return isKept() && !isInUse();
   }
 
   /** Whether a fence reports the lock's loss, with an exception of its own. */

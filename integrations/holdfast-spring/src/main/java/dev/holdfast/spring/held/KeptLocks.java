@@ -83,15 +83,15 @@ final class KeptLocks {
     return locks.stream().filter(it -> it.transaction == transaction).toList();
   }
 
-  /**
-   * Releases the locks that nothing else needs. It is too late to throw a failure.
-   *
-   * @return whether it has kept any
-   */
-  boolean release(boolean rolledBack) {
+  /** Releases the locks that nothing else needs. It is too late to throw a failure. */
+  void release(boolean rolledBack) {
     List<HeldLock> owned = owned();
     locks.clear();
     owned.forEach(it -> it.transaction = null);
+    settleAfterTransaction(table, owned, rolledBack);
+  }
+
+  static void settleAfterTransaction(ThreadLocks table, List<HeldLock> owned, boolean rolledBack) {
     table.settle(
         owned,
         release -> {
@@ -106,7 +106,6 @@ final class KeptLocks {
                     : failure.getMessage());
           }
         });
-    return !owned.isEmpty();
   }
 
   private static String commitsUnder(List<HeldLock> owned, LockLostException lost) {

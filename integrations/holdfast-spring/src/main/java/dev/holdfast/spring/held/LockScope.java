@@ -4,6 +4,7 @@ import dev.holdfast.Lease;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.Partition;
 import dev.holdfast.PartitionWorker;
+import dev.holdfast.guard.fence.lease.GuardedLease.Policy;
 import dev.holdfast.spring.Locked.OnLost;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.ResultKind;
@@ -20,6 +21,8 @@ import dev.holdfast.store.support.ManagedLease;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,12 @@ import org.jspecify.annotations.Nullable;
  * Confined to the calling thread.
  */
 public final class LockScope implements AutoCloseable {
+  private static final int MAX_WRAPPERS = 8;
+  private static final Pattern DATA_ACCESS =
+      Pattern.compile(
+          "org\\.springframework\\.(dao|data|jdbc|orm|transaction)\\.|jakarta\\.persistence\\."
+              + "|org\\.(apache\\.ibatis|eclipse\\.persistence|hibernate|jooq|mybatis)\\.");
+
   final ThreadLocks table = ThreadLocks.current();
   final @Nullable LockScope outer = table.scope;
   final LockedCall call;
@@ -53,6 +62,15 @@ public final class LockScope implements AutoCloseable {
    * @param release takes the lease when nothing needs it; null if the caller releases it
    */
   public LockScope(LockedCall call, @Nullable Lease acquired, @Nullable CallRelease release) {
+    this(call, acquired, release, /* mayBeCooldown= */ false);
+  }
+
+  /** The flag tells whether the code may never unlock, and let the lease time run out. */
+  LockScope(
+      LockedCall call,
+      @Nullable Lease acquired,
+      @Nullable CallRelease release,
+      boolean mayBeCooldown) {
     this.call = call;
     this.release = release;
     List<Lease> members = call.members(acquired);
@@ -68,7 +86,11 @@ public final class LockScope implements AutoCloseable {
       HeldLock lock = table.enter(call, name, members.get(i), release);
       stale |= beginsProtection(lock);
       use(lock, call.reentered().containsKey(name));
+      guard(lock, mayBeCooldown);
       locks.add(lock);
+    }
+    if (mayBeCooldown && release != null && call.fenced() == null) {
+      table.holdGuards.addCooldown(release, guards());
     }
     // A publisher's method may run on any thread, whose persistence context is not the caller's.
     ResultKind result = call.method().result();
@@ -107,6 +129,25 @@ public final class LockScope implements AutoCloseable {
     lock.fencedCalls += options.fenced() ? 1 : 0;
   }
 
+  /** The holders of permits run concurrently, so there is no order of commits to protect. */
+  private void guard(HeldLock lock, boolean mayBeCooldown) {
+    if (lock.guard != null) {
+      lock.guard.reclaim();
+    }
+    if (call.fenced() == null && !call.method().usesPermits()) {
+      Policy strict = mayBeCooldown ? Policy.MAY_EXPIRE : Policy.REQUIRED;
+      Policy policy = call.failsOnLoss() ? strict : Policy.OPTIONAL;
+      if (lock.guard == null) {
+        lock.guard = new LockGuard(table, lock, call, policy);
+      }
+      lock.guard.use(policy);
+    }
+  }
+
+  private List<LockGuard> guards() {
+    return locks.stream().flatMap(it -> Stream.ofNullable(it.guard)).toList();
+  }
+
   /** Hands the locks to the transaction if the call asks for that. Throws if a kept one is lost. */
   public void keep() {
     LockedTransaction transaction = call.keepsLocks() ? LockedTransaction.of(table) : null;
@@ -115,7 +156,8 @@ public final class LockScope implements AutoCloseable {
       if (transaction != null) {
         transaction.keep(lock, call.failsOnLoss());
       }
-      if (call.failsOnLoss() && lock.transaction != null && !lock.isFenced()) {
+      if ((call.failsOnLoss() && lock.transaction != null && !lock.isFenced())
+          || (lock.guard != null && lock.guard.isAbandoned())) {
         required.add(lock.lease);
       } else if (call.failsOnLoss() && !lock.holds.isEmpty() && call.fenced() == null) {
         checkedAtReturn.add(lock.lease);
@@ -138,7 +180,9 @@ public final class LockScope implements AutoCloseable {
   /** Runs a method or a template call. The arguments may be entities. */
   public @Nullable Object run(@Nullable Object[] arguments, Work work) throws Throwable {
     // The refresh reads from the database, so it needs the same fence as the work.
-    Work refreshed = beginsProtection ? () -> LockedEntities.around(this, arguments, work) : work;
+    Work watched = mayDeferWrites() ? () -> watchDeferredWrites(work) : work;
+    Work refreshed =
+        beginsProtection ? () -> LockedEntities.around(this, arguments, watched) : watched;
     FencedMethod fenced = call.fenced();
     TransactionProtection open = fenced == null ? null : table.joinable();
     if (fenced != null && open == null && beginsProtection && ThreadTransaction.isOpen()) {
@@ -147,11 +191,57 @@ public final class LockScope implements AutoCloseable {
     }
     Object result =
         fenced == null
-            ? refreshed.run()
+            ? runGuarded(refreshed)
             : new CallScope(table.fence(), fenced)
                 .run(leases(), open, call.keepsLocks(), refreshed);
     checkedAtReturn.forEach(CommitsUnderLock::requireHeld);
     return result;
+  }
+
+  private boolean mayDeferWrites() {
+    return release != null
+        && call.keepsWrites()
+        && !call.keepsLocks()
+        && !call.method().suspendsTransaction()
+        && ThreadTransaction.isOpen()
+        && !ThreadTransaction.isReadOnly()
+        && !guards().isEmpty();
+  }
+
+  private @Nullable Object watchDeferredWrites(Work work) throws Throwable {
+    DeferredWrites deferred = new DeferredWrites(LockedTransaction.of(table));
+    try {
+      return work.run();
+    } finally {
+      List<LockGuard> guards = guards();
+      LockGuard first = guards.getFirst();
+      if ((!first.hasWriter() || table.guards.hasReadOldSnapshot(first)) && deferred.mayExist()) {
+        for (LockGuard guard : guards) {
+          guard.hasDeferredWrite = true;
+          guard.markWriter();
+        }
+      }
+      deferred.end();
+    }
+  }
+
+  /** Lets the caller catch a guard's exception by its type, although a library has wrapped it. */
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
+  private @Nullable Object runGuarded(Work work) throws Throwable {
+    try {
+      return work.run();
+    } catch (RuntimeException failure) {
+      RuntimeException rejection = table.rejection;
+      Throwable cause = failure;
+      for (int i = 0; i < MAX_WRAPPERS && cause != null && isDataAccess(cause); i++) {
+        cause = cause.getCause();
+      }
+      throw rejection != null && cause == rejection ? rejection : failure;
+    }
+  }
+
+  private static boolean isDataAccess(Throwable failure) {
+    return DATA_ACCESS.matcher(failure.getClass().getName()).lookingAt();
   }
 
   /** Runs a partition's worker. Its transactions are fenced like those under a hold. */
@@ -261,10 +351,10 @@ public final class LockScope implements AutoCloseable {
   @SuppressWarnings("ReferenceEquality") // Compares identities.
   private void beforeLeaving(CallRelease own) {
     LockedTransaction owner = null;
-    boolean needed = false;
+
     for (HeldLock lock : locks) {
       if (lock.release == own) {
-        needed |= lock.isNeeded();
+
         owner = lock.transaction == null ? owner : lock.transaction.orIfOuter(owner);
       }
     }
@@ -274,8 +364,6 @@ public final class LockScope implements AutoCloseable {
           owner.keep(lock, call.failsOnLoss() && call.fenced() == null);
         }
       }
-    } else if (!needed) {
-      own.checkEarlyRelease();
     }
   }
 }

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * @param waitFor the longest wait for the lock
  * @param reentered the leases that the thread already holds for some of the names
  * @param keepsLocks whether the locks are held until the caller's transaction ends
+ * @param keepsWrites whether they are held until a transaction ends that may have written under
+ *     them
+ * @param commitWait the longest wait for another holder's commit
  */
 public record LockedCall(
     LockedMethod method,
@@ -34,11 +37,26 @@ public record LockedCall(
     List<String> names,
     Duration waitFor,
     Map<String, Lease> reentered,
-    boolean keepsLocks) {
+    boolean keepsLocks,
+    boolean keepsWrites,
+    Duration commitWait) {
 
   /** This call inside the calls and the transaction that enclose it. */
-  public LockedCall within(Map<String, Lease> held, boolean keeps) {
-    return new LockedCall(method, reporter, fenced, client, names, waitFor, held, keeps);
+  public LockedCall within(Map<String, Lease> held, boolean keeps, boolean keepsIfWritten) {
+    return new LockedCall(
+        method, reporter, fenced, client, names, waitFor, held, keeps, keepsIfWritten, commitWait);
+  }
+
+  /** A call outside any other. */
+  public LockedCall(
+      LockedMethod method,
+      Reporter reporter,
+      @Nullable FencedMethod fenced,
+      LockClient client,
+      List<String> names,
+      Duration waitFor,
+      Duration commitWait) {
+    this(method, reporter, fenced, client, names, waitFor, Map.of(), false, false, commitWait);
   }
 
   public boolean failsOnLoss() {

@@ -7,6 +7,7 @@ import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
@@ -49,6 +50,7 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
   private @Nullable DefaultTransactionStatus status;
 
   private boolean seenFromItsBegin;
+  private BooleanSupplier showsStatements = () -> false;
 
   /** Null unless one of Spring's JDBC managers runs it. */
   private @Nullable ConnectionReset reset;
@@ -63,7 +65,7 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
   private boolean sawInnerTransaction;
 
   /** The failure of a check inside JPA's commit, which wraps it. */
-  private @Nullable LockLostException wrappedFailure;
+  private @Nullable RuntimeException wrappedFailure;
 
   private LockedTransaction(ThreadLocks table) {
     this.table = table;
@@ -107,10 +109,14 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
 
   /** Throws if the transaction cannot be fenced. The caller must then roll it back. */
   static void afterBegin(
-      ThreadLocks table, DefaultTransactionStatus status, @Nullable FencedManager manager) {
+      ThreadLocks table,
+      DefaultTransactionStatus status,
+      @Nullable FencedManager manager,
+      BooleanSupplier showsStatements) {
     LockedTransaction begun = new LockedTransaction(table);
     begun.status = status;
     begun.seenFromItsBegin = true;
+    begun.showsStatements = showsStatements;
     if (table.fence != null && table.fence.get() != null) {
       begun.protection = new TransactionProtection(table.fence, /* begunUnderCalls= */ true);
       if (manager != null) {
@@ -133,6 +139,37 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
   /** Whether this or an enclosing transaction will resume later. */
   boolean hasSuspendedWork() {
     return suspended || outer != null;
+  }
+
+  /** Whether its statements and its commit are known to pass a connection's proxy. */
+  boolean showsStatements() {
+    return showsStatements.getAsBoolean();
+  }
+
+  /** Whether the thread's statements are its own. */
+  @SuppressWarnings("ReferenceEquality") // Compares identities.
+  boolean isCurrent() {
+    return table.transaction == this && !suspended;
+  }
+
+  boolean isCommitting() {
+    return phase == Phase.COMMITTING && !suspended;
+  }
+
+  /** Whether it is too late to {@link #keep} a lock. */
+  boolean hasEnded() {
+    return isOver() || (phase == Phase.COMPLETED && !hasPendingReset());
+  }
+
+  void onRejected(RuntimeException failure) {
+    if (isCommitting()) {
+      wrappedFailure = failure;
+    }
+  }
+
+  /** Whether a check has prevented the commit, which then cannot have stored anything. */
+  boolean wasRejected() {
+    return wrappedFailure != null;
   }
 
   /** Whichever of the two ends last. */
@@ -276,6 +313,12 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
         }
       });
     }
+    if (!table.guards.isEmpty()
+        && !committing.isReadOnly()
+        && !committing.isRollbackOnly()
+        && !showsStatements.getAsBoolean()) {
+      table.guards.verify();
+    }
     if (protection != null && !committing.isRollbackOnly()) {
       protection.checkCommit(committing);
     }
@@ -357,9 +400,6 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
   private final class LastSteps implements TransactionSynchronization {
     private final KeptLocks locks;
 
-    /** Stays false if an after-commit callback has taken the first lock. */
-    private boolean beforeCompletion;
-
     LastSteps(KeptLocks locks) {
       this.locks = locks;
     }
@@ -375,11 +415,6 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
     }
 
     @Override
-    public void beforeCompletion() {
-      beforeCompletion = true;
-    }
-
-    @Override
     public void afterCommit() {
       if (findings != null) {
         findings.report(/* committed= */ true);
@@ -392,10 +427,8 @@ final class LockedTransaction implements TransactionSynchronization, PriorityOrd
         locks.abort();
       } else if (reset != null && reset.isAwaited()) {
         reset.releaseAfterwards(locks);
-      } else if (locks.release(outcome == STATUS_ROLLED_BACK)
-          && reset == null
-          && !beforeCompletion) {
-        OpenTransactions.checkReleaseInCallback();
+      } else {
+        locks.release(outcome == STATUS_ROLLED_BACK);
       }
     }
   }

@@ -10,9 +10,7 @@ import dev.holdfast.spring.report.Reporter.Finding;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Libraries;
 import dev.holdfast.spring.support.Place;
-import dev.holdfast.spring.support.Switches;
 import dev.holdfast.spring.support.ThreadTransaction;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.springframework.transaction.TransactionDefinition;
@@ -23,17 +21,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * warns of another, if it cannot protect that transaction. This class loads without spring-tx.
  */
 public final class OpenTransactions {
-
-  private static final String CALLBACK_ADVICE =
-      "This transaction manager cannot keep a lock that a completion callback acquires. If the"
-          + " locked method writes, give it @Transactional(propagation = REQUIRES_NEW), and remove"
-          + " any release = AFTER_TRANSACTION. A template call declares that propagation through"
-          + " inTransaction";
-
-  private static final String TRACKING_ADVICE =
-      "If the lock precedes its first statement, set "
-          + Switches.FENCED_TEMPLATE
-          + "=true, so that Holdfast can see the statements of data source beans. Otherwise, acquire";
 
   private OpenTransactions() {}
 
@@ -61,16 +48,14 @@ public final class OpenTransactions {
       fenced.checkCallersTransaction(ThreadLocks.current().joinable(), call.keepsLocks());
     } else if (!ThreadTransaction.isActive() || method.suspendsTransaction()) {
       return;
-    } else if (call.keepsLocks()) {
+    } else if (method.result() == ResultKind.VALUE) {
       // The holders of permits run concurrently, so even a fresh snapshot could miss their writes.
-      if (!method.usesPermits()) {
+      if (!method.usesPermits() && (call.keepsLocks() || call.keepsWrites())) {
         checkSnapshot(method.place(), call.reporter());
       }
-    } else if (method.isJudgedAtRelease()) {
-      var _ = observe(call.reporter());
-    } else if (method.expectsCommitBeforeRelease()
-        && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      report(call.reporter(), ThreadTransaction.name(), earlyRelease(method));
+    } else if (method.expectsCommitBeforeRelease() && !ThreadTransaction.isReadOnly()) {
+      var finding = new Finding(Warning.EARLY_RELEASE, method.methodName(), List.of());
+      report(call.reporter(), ThreadTransaction.name(), finding);
     }
   }
 
@@ -84,40 +69,9 @@ public final class OpenTransactions {
     return transaction.mayStillCommit();
   }
 
-  /** Checks a call that {@link #check} has left until its release. */
-  static void checkRelease(LockedCall call, long startNanos) {
-    LockedMethod method = call.method();
-    Duration atLeast = method.options().atLeast().orElse(Duration.ZERO);
-    if (method.isJudgedAtRelease()
-        && !Duration.ofNanos(System.nanoTime() - startNanos).minus(atLeast).isNegative()
-        && call.fenced() == null
-        && method.expectsCommitBeforeRelease()
-        && ThreadTransaction.isOpen()) {
-      TransactionFindings.onRelease(call.reporter(), startNanos, earlyRelease(method));
-    }
-  }
-
   /** For code that has no application context: the reporter of the transaction's lock client. */
   public static Reporter reporter() {
     return LockedTransaction.of(ThreadLocks.current()).reporter();
-  }
-
-  private static Finding earlyRelease(LockedMethod method) {
-    String advice =
-        method.result() == ResultKind.VALUE
-            ? "Acquire the lock outside the transaction, or declare release = AFTER_TRANSACTION and run"
-                + " the caller at READ_COMMITTED. REQUIRES_NEW also works, but needs a second"
-                + " connection. In a commit callback, use only REQUIRES_NEW"
-            : "Acquire the lock outside the transaction";
-    List<String> details = List.of(ThreadLocks.current().canKeep() ? advice : CALLBACK_ADVICE);
-    return new Finding(Warning.EARLY_RELEASE, method.methodName(), details);
-  }
-
-  /** Warns if a commit callback's lock has been released while its writes may be uncommitted. */
-  static void checkReleaseInCallback() {
-    if (Libraries.SPRING_JDBC && Snapshots.isAutoCommitOff()) {
-      Reporter.LOG_ONLY.report(Warning.RELEASE_IN_CALLBACK, currentName(), CALLBACK_ADVICE);
-    }
   }
 
   /** Checks a method whose work continues after it has returned. */
@@ -135,27 +89,31 @@ public final class OpenTransactions {
     }
   }
 
-  /** Warns if the open transaction may not see what the lock's previous holder has written. */
+  /**
+   * Warns if the open transaction may not see what the lock's previous holder has written, and no
+   * proxy can refuse the write that would follow.
+   */
   public static void checkSnapshot(Place place, Reporter reporter) {
-    Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
-    if ((declared == null
-            ? !Libraries.SPRING_JDBC
-            : declared <= TransactionDefinition.ISOLATION_READ_COMMITTED)
-        || (Libraries.SPRING_JDBC && Snapshots.isTransactionUnused())) {
+    if (!ThreadTransaction.isOpen() || (Libraries.SPRING_JDBC && Snapshots.isTransactionUnused())) {
       return;
     }
+    // This also finds the caller of lock() for the refusal, while it is on the stack.
     String caller = place.name();
+    Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
+    if (LockedTransaction.of(ThreadLocks.current()).showsStatements()
+        || (declared == null
+            ? !Libraries.SPRING_JDBC
+            : declared <= TransactionDefinition.ISOLATION_READ_COMMITTED)) {
+      return;
+    }
     String transaction = ThreadTransaction.name();
     // Asking the connection for its isolation level can take a round trip.
     if (declared != null
         || (reporter.needsCheck(Warning.STALE_SNAPSHOT, caller, transaction)
             && Snapshots.isolationKeepsSnapshot())) {
-      boolean untracked = Libraries.SPRING_JDBC && Snapshots.hasUntrackedConnection();
-      List<String> details =
-          List.of(
-              untracked ? TRACKING_ADVICE : "Acquire",
-              transaction.isEmpty() || transaction.equals(caller) ? "" : " (" + transaction + ")");
-      report(reporter, transaction, new Finding(Warning.STALE_SNAPSHOT, caller, details));
+      String name =
+          transaction.isEmpty() || transaction.equals(caller) ? "" : " (" + transaction + ")";
+      report(reporter, transaction, new Finding(Warning.STALE_SNAPSHOT, caller, List.of(name)));
     }
   }
 

@@ -75,7 +75,8 @@ public final class OwnHolds implements Holds {
    */
   public boolean add(LockedCall call, @Nullable CallRelease release, boolean mayDecline) {
     Lease acquired = release == null ? null : release.lease();
-    LockScope scope = new LockScope(call, acquired, release);
+    boolean mayBeCooldown = call.waitFor().isZero() && call.options().lease().isPresent();
+    LockScope scope = new LockScope(call, acquired, release, mayBeCooldown);
     try (scope) {
       for (Lease reentered : call.reentered().values()) {
         if (reentered instanceof ManagedLease managed) {
@@ -239,8 +240,9 @@ public final class OwnHolds implements Holds {
       return false;
     }
     lost.observe(names);
-
-    return isComplete(held());
+    List<HeldLock> valid = held();
+    valid.forEach(table.holdGuards::adopt);
+    return isComplete(valid);
   }
 
   @Override

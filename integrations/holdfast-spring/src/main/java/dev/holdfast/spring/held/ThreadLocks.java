@@ -3,10 +3,12 @@ package dev.holdfast.spring.held;
 import dev.holdfast.Lease;
 import dev.holdfast.LockLostException;
 import dev.holdfast.ReentrantWaitException;
+import dev.holdfast.guard.fence.lease.ThreadLeases;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.fence.FencedLease;
 import dev.holdfast.spring.fence.ThreadFence;
 import dev.holdfast.spring.fence.TransactionProtection;
+import dev.holdfast.spring.jpa.PersistenceContexts;
 import dev.holdfast.spring.support.Steps;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.ArrayList;
@@ -44,6 +46,14 @@ public final class ThreadLocks {
 
   final RecentLosses losses = new RecentLosses();
 
+  /** The {@link LockGuard}s that may apply to the thread's statements. */
+  final ThreadLeases guards = new ThreadLeases();
+
+  final HoldGuards holdGuards = new HoldGuards(this);
+
+  /** The last exception of a guard, which a library may wrap. */
+  @Nullable RuntimeException rejection;
+
   /** The innermost running call and transaction. Each refers to the one around it. */
   @Nullable LockScope scope;
 
@@ -70,6 +80,15 @@ public final class ThreadLocks {
   void bind() {
     boolean empty = locks.isEmpty() && losses.isEmpty() && transaction == null;
     CURRENT.set(empty && lostByJobs.isEmpty() && lostByElectors.isEmpty() ? null : this);
+    ThreadLeases.setCurrent(guards.isEmpty() ? null : guards);
+  }
+
+  RuntimeException onRejected(RuntimeException failure) {
+    rejection = failure;
+    if (transaction != null) {
+      transaction.onRejected(failure);
+    }
+    return failure;
   }
 
   ThreadFence fence() {
@@ -101,7 +120,7 @@ public final class ThreadLocks {
     for (String name : call.names()) {
       LockId id = call.lockId(name);
       new LostHolds(table).beforeReentry(id, call.options().fenced());
-      HeldLock lock = table.locks.get(id);
+      HeldLock lock = table.reenterable(id);
       if (lock != null) {
         requireNoUpgrade(lock, call);
         held.put(name, lock.lease);
@@ -117,7 +136,21 @@ public final class ThreadLocks {
                         && defaultRelease == Release.AFTER_TRANSACTION)));
     // A fenced call in a completion callback commits its own writes before it returns.
     boolean possible = call.options().fenced() ? ThreadTransaction.isOpen() : table.canKeep();
-    return call.within(held, asked && possible);
+    boolean keepsWrites =
+        (release == Release.DEFAULT ? defaultRelease : release) != Release.AFTER_METHOD;
+    return call.within(held, asked && possible, keepsWrites);
+  }
+
+  private @Nullable HeldLock reenterable(LockId id) {
+    HeldLock lock = locks.get(id);
+    if (lock == null || lock.guard == null) {
+      return lock;
+    }
+    if (lock.guard.isAbandoned()) {
+      KeptLocks.settleAfterTransaction(this, List.of(lock), /* rolledBack= */ false);
+      return locks.get(id);
+    }
+    return lock.guard.hasMinimumHoldLeft() ? null : lock;
   }
 
   private static void requireNoUpgrade(HeldLock lock, LockedCall call) {
@@ -169,7 +202,19 @@ public final class ThreadLocks {
 
   /** Called when code has stopped using these locks. */
   void leave(List<HeldLock> left) {
-    left.forEach(it -> it.extendIfOnlyKept(HeldLock.KEEP_MAX));
+    for (HeldLock lock : left) {
+      if (lock.guard != null) {
+        lock.guard.afterUse();
+        // What the code has read matters only if it has left a write to the commit.
+        if (!lock.isInUse()
+            && guards.hasReadOldSnapshot(lock.guard)
+            && !lock.guard.hasDeferredWrite
+            && !PersistenceContexts.mayHaveChanges()) {
+          guards.forgetOldSnapshot(lock.guard);
+        }
+      }
+      lock.extendIfOnlyKept(HeldLock.KEEP_MAX);
+    }
     settle(left, Runnable::run);
   }
 
@@ -193,6 +238,9 @@ public final class ThreadLocks {
       }
       Map<CallRelease, List<Lease>> freed = new LinkedHashMap<>(2);
       for (HeldLock lock : changed) {
+        if (lock.guard != null) {
+          holdGuards.removeIfUnused(lock.guard);
+        }
         if (!lock.isNeeded() && remove(lock) && lock.release != null) {
           freed.computeIfAbsent(lock.release, _ -> new ArrayList<>(1)).add(lock.lease);
         }

@@ -1,9 +1,13 @@
 package dev.holdfast.spring.held;
 
+import dev.holdfast.spring.fence.TransactionConnections;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Reporter.Finding;
+import dev.holdfast.spring.report.Warning;
+import dev.holdfast.spring.support.Libraries;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -23,12 +27,16 @@ final class TransactionFindings {
   }
 
   /** Work that suspends the transaction under the lock, as REQUIRES_NEW does, commits by itself. */
-  static void onRelease(Reporter reporter, long acquiredNanos, Finding finding) {
+  static void onRelease(Reporter reporter, long acquiredNanos, String place, String calls) {
     LockedTransaction transaction = LockedTransaction.of(ThreadLocks.current());
     TransactionFindings all = transaction.findings(reporter);
-    if (transaction.mayStillCommit()
-        && (all.resumedNanos == null || all.resumedNanos - acquiredNanos <= 0)) {
-      all.add(finding);
+    if (!transaction.mayStillCommit()) {
+      return;
+    }
+    if (Libraries.SPRING_JDBC && TransactionConnections.haveWorkSince(acquiredNanos)) {
+      all.add(new Finding(Warning.UNCOMMITTED_WRITES, place, List.of(calls)));
+    } else if (all.resumedNanos == null || all.resumedNanos - acquiredNanos <= 0) {
+      all.add(new Finding(Warning.EARLY_UNLOCK, place, List.of(calls)));
     }
   }
 

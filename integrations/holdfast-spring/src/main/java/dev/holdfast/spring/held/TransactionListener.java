@@ -1,10 +1,12 @@
 package dev.holdfast.spring.held;
 
 import dev.holdfast.spring.fence.FencedManager;
+import dev.holdfast.spring.fence.TransactionConnections;
 import dev.holdfast.spring.support.Libraries;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -14,6 +16,7 @@ import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Passes the begin and the end of one manager's transactions to their {@link LockedTransaction}. A
@@ -29,8 +32,15 @@ final class TransactionListener implements TransactionExecutionListener {
   /** Set once, when the application first fences. */
   private final AtomicReference<@Nullable FencedManager> fenced = new AtomicReference<>();
 
+  /** Found out when a lock first needs it. */
+  private final BooleanSupplier showsStatements;
+
   private TransactionListener(AbstractPlatformTransactionManager manager) {
     this.manager = manager;
+    this.showsStatements =
+        SingletonSupplier.of(
+                () -> Libraries.SPRING_JDBC && TransactionConnections.areTracked(manager))
+            ::obtain;
   }
 
   /** Makes a listener the last one, if the bean is a transaction manager or a proxy of one. */
@@ -90,7 +100,7 @@ final class TransactionListener implements TransactionExecutionListener {
       table.fence.restore(execution);
     } else if (failure == null && status != null && ThreadTransaction.isOpen()) {
       try {
-        LockedTransaction.afterBegin(table, status, fenced.get());
+        LockedTransaction.afterBegin(table, status, fenced.get(), showsStatements);
       } catch (RuntimeException | Error rejected) {
         abort(status, rejected);
         throw rejected;
@@ -156,7 +166,10 @@ final class TransactionListener implements TransactionExecutionListener {
   public void afterCommit(TransactionExecution execution, @Nullable Throwable failure) {
     if (execution.isNewTransaction() && !execution.isReadOnly()) {
       if (failure != null) {
-        CommitsUnderLock.recordPossibleCommit();
+        LockedTransaction failed = LockedTransaction.of(ThreadLocks.current(), execution);
+        if (failed == null || !failed.wasRejected()) {
+          CommitsUnderLock.recordPossibleCommit();
+        }
       } else if (synchronizing(execution) == null) {
         CommitsUnderLock.recordCommit();
       }

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.intercept;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.spring.FencingTimeouts;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.ReleaseSettings;
@@ -36,6 +37,7 @@ public final class CallResolver {
   private final FencingSupport fencing;
   private final Supplier<LockedSettings> settings;
   private final Supplier<ReleaseSettings> releaseSettings;
+  private final Supplier<FencingTimeouts> timeouts;
   private final Map<String, LockClient> clients = new ConcurrentHashMap<>();
 
   /** Clients and settings are looked up lazily. */
@@ -46,6 +48,7 @@ public final class CallResolver {
     this.fencing = fencing;
     this.settings = lazily(LockedSettings.class, LockedSettings::defaults);
     this.releaseSettings = lazily(ReleaseSettings.class, ReleaseSettings::defaults);
+    this.timeouts = lazily(FencingTimeouts.class, FencingTimeouts::defaults);
   }
 
   private <T> Supplier<T> lazily(Class<T> type, Supplier<T> defaults) {
@@ -116,7 +119,7 @@ public final class CallResolver {
             ? new FencedMethod(method, fencing.of(method), client.store(), wait)
             : null;
     return new LockedCall(
-        method, methods.reporter(), fenced, client, fullNames, wait, Map.of(), false);
+        method, methods.reporter(), fenced, client, fullNames, wait, timeouts.get().maxWait());
   }
 
   public List<String> fullNames(List<String> names) {
@@ -143,7 +146,7 @@ public final class CallResolver {
    * afterwards it would create a second client. Lazy clients are not created.
    */
   void rememberBeans() {
-    var _ = List.of(settings.get(), releaseSettings.get());
+    var _ = List.of(settings.get(), releaseSettings.get(), timeouts.get());
     String[] names = beans.getBeanNamesForType(LockClient.class, false, false);
     for (String name : names) {
       if (beans.containsSingleton(name)) {

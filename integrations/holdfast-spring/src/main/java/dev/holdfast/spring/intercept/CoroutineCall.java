@@ -28,7 +28,7 @@ public record CoroutineCall(LifeCycle cycle) {
    * @param held the leases that the coroutine already holds, by lock name
    */
   public CoroutineCall narrow(Map<String, Lease> held) {
-    LockedCall narrowed = locks().within(held, false);
+    LockedCall narrowed = locks().within(held, false, false);
     return new CoroutineCall(new LifeCycle(narrowed, cycle.invocation(), cycle.acquisition()));
   }
 

@@ -66,6 +66,25 @@ final class BoundContexts {
     return contexts.values();
   }
 
+  static int countEntities() {
+    int count = 0;
+    for (EntityManager manager : ofTransaction()) {
+      SessionWrites writes = writes(manager);
+      count += writes == null ? 0 : writes.countEntities();
+    }
+    return count;
+  }
+
+  static boolean hasChanges(boolean ifUnknown) {
+    for (EntityManager manager : ofTransaction()) {
+      SessionWrites writes = writes(manager);
+      if (writes == null ? ifUnknown : writes.hasAnyChange()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Null for an unsupported provider. */
   static @Nullable SessionWrites writes(EntityManager manager) {
     return HIBERNATE_SUPPORTED && manager.getDelegate() instanceof SessionImplementor session

@@ -79,6 +79,21 @@ public final class PersistenceContexts {
     return Libraries.JPA && !BoundContexts.contexts(false).isEmpty();
   }
 
+  /** How many entities the contexts of the thread's transaction have, as far as that is known. */
+  public static int countEntities() {
+    return Libraries.JPA ? BoundContexts.countEntities() : 0;
+  }
+
+  /** Whether the contexts of the thread's transaction are known to have something to flush. */
+  public static boolean hasChanges() {
+    return Libraries.JPA && BoundContexts.hasChanges(/* ifUnknown= */ false);
+  }
+
+  /** Like {@link #hasChanges}, but also true if the JPA provider cannot tell. */
+  public static boolean mayHaveChanges() {
+    return Libraries.JPA && BoundContexts.hasChanges(/* ifUnknown= */ true);
+  }
+
   /** The part of {@link #refresh} that needs no persistence context. */
   public static void clearSessionCaches() {
     if (MYBATIS_PRESENT) {

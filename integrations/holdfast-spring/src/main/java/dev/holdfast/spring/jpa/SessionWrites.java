@@ -94,6 +94,14 @@ final class SessionWrites implements SessionEventListener {
     }
   }
 
+  int countEntities() {
+    return session.getPersistenceContextInternal().getNumberOfManagedEntities();
+  }
+
+  boolean hasAnyChange() {
+    return describe(touched(), new Baseline(Map.of(), 0, false)) != null;
+  }
+
   boolean hasChanges(EntityWatch watch) {
     Baseline baseline = watches.get(watch);
     return baseline != null

@@ -20,7 +20,7 @@ public record LockedWorker(Function<String, LockedCall> calls, PartitionWorker w
   @Override
   public void run(Partition partition) throws Exception {
     Lease lease = partition.lease();
-    LockedCall call = calls.apply(lease.name()).within(Map.of(lease.name(), lease), false);
+    LockedCall call = calls.apply(lease.name()).within(Map.of(lease.name(), lease), false, false);
     try (LockScope scope = new LockScope(call, /* acquired= */ null, /* release= */ null)) {
       Partition seen =
           call.fenced() == null ? partition : WorkerPartition.fenced(partition, scope::isRejected);

@@ -86,6 +86,25 @@ public final class Reporter {
     return strict.isExempt(place);
   }
 
+  /** Whether it has declared the place safe, or the transaction of this name. */
+  public boolean isExempt(String place, String transaction) {
+    String method = methodOf(transaction);
+    return strict.isExempt(place) || (!method.isEmpty() && strict.isExempt(method));
+  }
+
+  /** Throws with or without strict mode, unless the place is exempt. */
+  public void refuse(Warning warning, String place, Object... details) {
+    if (!strict.isExempt(place)) {
+      throw refusal(warning, place, details);
+    }
+  }
+
+  /** Like the next method, for a mistake that the named transaction takes part in. */
+  public LockedDeclarationException refusal(Finding finding, String transaction) {
+    String advice = exemptionAdvice(finding.warning, finding.place, methodOf(transaction));
+    return new LockedDeclarationException(join(describe(finding, transaction), advice));
+  }
+
   /** Returns the failure for a mistake that is refused with or without strict mode. */
   public LockedDeclarationException refusal(Warning warning, String place, Object... details) {
     String text = warning.format(place, details);
@@ -103,7 +122,7 @@ public final class Reporter {
     Warning warning = finding.warning;
     String place = finding.place;
     String method = methodOf(transaction);
-    if (strict.isExempt(place) || (!method.isEmpty() && strict.isExempt(method))) {
+    if (isExempt(place, transaction)) {
       return !strict.isExempt(place);
     }
     boolean due = isDue(warning, key(place, transaction));
@@ -130,7 +149,7 @@ public final class Reporter {
       return StrictMode.exemptionAdvice(place);
     }
     // An old snapshot depends on the transaction alone. A release can be safe for every caller.
-    return warning == Warning.STALE_SNAPSHOT
+    return warning == Warning.STALE_SNAPSHOT || warning == Warning.OLD_SNAPSHOT_WRITE
         ? StrictMode.exemptionAdvice(method)
         : StrictMode.exemptionAdvice(place, method);
   }
@@ -220,13 +239,18 @@ public final class Reporter {
   }
 
   private boolean fails(Warning warning, String place, String method) {
-    return fails(warning, place) && (method.isEmpty() || strict.appliesTo(method));
+    return warning.rule.severity() == Severity.REFUSES_COMMIT
+        ? !isExempt(place, method)
+        : fails(warning, place) && (method.isEmpty() || strict.appliesTo(method));
   }
 
   private static void fail(Warning warning, String text, String advice) {
-    String message = join(text, "This fails because of holdfast.spring.strict. " + advice);
+    boolean refuses = warning.rule.severity() == Severity.REFUSES_COMMIT;
+    String message =
+        join(text, (refuses ? "" : "This fails because of holdfast.spring.strict. ") + advice);
     var failure = new LockedDeclarationException(message);
-    if (warning.rule.severity() != Severity.FAILS_COMMIT || !ThreadTransaction.isActive()) {
+    if (!(refuses || warning.rule.severity() == Severity.FAILS_COMMIT)
+        || !ThreadTransaction.isActive()) {
       throw failure;
     }
     new CommitFailure(failure).schedule();

@@ -19,6 +19,8 @@ record Rule(Frequency frequency, Severity severity) {
     LOGS_UNLESS_EXEMPT,
     FAILS,
     /** The caller's transaction causes it, and only its end shows whether it is a test's. */
-    FAILS_COMMIT
+    FAILS_COMMIT,
+    /** The same, even without strict mode. */
+    REFUSES_COMMIT
   }
 }

@@ -8,6 +8,7 @@ import static dev.holdfast.spring.report.Rule.Severity.FAILS;
 import static dev.holdfast.spring.report.Rule.Severity.FAILS_COMMIT;
 import static dev.holdfast.spring.report.Rule.Severity.LOGS;
 import static dev.holdfast.spring.report.Rule.Severity.LOGS_UNLESS_EXEMPT;
+import static dev.holdfast.spring.report.Rule.Severity.REFUSES_COMMIT;
 
 import dev.holdfast.spring.support.Switches;
 import java.text.MessageFormat;
@@ -120,17 +121,27 @@ public enum Warning {
   EARLY_RELEASE(
       new Rule(ONCE_PER_PLACE, FAILS_COMMIT),
       "{0} is called within a transaction, and its lock is released before that is committed: the"
-          + " next holder may not see what was written. {1}"),
+          + " next holder may not see what was written. Acquire the lock outside the transaction"),
+
   EARLY_UNLOCK(
       new Rule(ONCE_PER_PLACE, FAILS_COMMIT),
       "{0} releases a lock before its transaction is committed ({2}): the next holder may not see"
-          + " what was written. In place of {1}, use a lock from HoldfastTemplate.getLock, whose"
-          + " unlock waits for the commit. It adds any holdfast.key-prefix; the full name must stay"
-          + " the same. Lock before the transaction''s first statement, or run it at READ_COMMITTED."
+          + " what was written. "
+          + Warning.USE_GET_LOCK
           + " A lock that protects no rows needs no change"),
-  RELEASE_IN_CALLBACK(
-      new Rule(ONCE_PER_PLACE, LOGS),
-      "{0} has a commit callback whose lock is released before its writes are committed. {1}"),
+
+  UNCOMMITTED_WRITES(
+      new Rule(ONCE_PER_PLACE, REFUSES_COMMIT),
+      "{0} has written under a lock, and releases it before its transaction is committed ({2}). The"
+          + " next holder could overwrite that, so the commit is refused. "
+          + Warning.USE_GET_LOCK),
+
+  OLD_SNAPSHOT_WRITE(
+      new Rule(ONCE_PER_PLACE, REFUSES_COMMIT),
+      "{0} has read rows that may be older than lock ''{1}'', so the write that follows is rolled"
+          + " back. Its transaction took its snapshot before the lock, at REPEATABLE READ. "
+          + Warning.LOCK_FIRST),
+
   DEFAULT_RELEASE_IGNORED(
       new Rule(ONCE_PER_PLACE, LOGS),
       "{0} is asynchronous, so its lock is released when its work ends, and not after its"
@@ -138,11 +149,10 @@ public enum Warning {
           + " such transaction, and declare release = AFTER_METHOD to confirm"),
   STALE_SNAPSHOT(
       new Rule(ONCE_PER_PLACE, FAILS_COMMIT),
-      "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE{2}. If that has"
+      "{0} acquires a lock inside a transaction at REPEATABLE READ or SERIALIZABLE{1}. If that has"
           + " read before, it keeps its older snapshot, and can overwrite what the previous holder"
-          + " wrote. {1} the lock before its first statement or outside it, or give the caller"
-          + " @Transactional(isolation = READ_COMMITTED). "
-          + Switches.READ_COMMITTED_POOL),
+          + " wrote. "
+          + Warning.LOCK_FIRST),
 
   // Kotlin. Correct programs can cause these, so they do not fail in strict mode.
 
@@ -337,6 +347,16 @@ public enum Warning {
       new Rule(EVERY_TIME, FAILS),
       "Holdfast and the RedissonClient ''{0}'' can hold the same lock at once: {1}. If no process"
           + " locks through Redisson, set holdfast.redis.layout=native to end this warning.");
+
+  private static final String USE_GET_LOCK =
+      "In place of {1}, use a lock from HoldfastTemplate.getLock, whose unlock waits for the commit."
+          + " It adds any holdfast.key-prefix; the full name must stay the same. Lock before the"
+          + " transaction''s first statement, or run it at READ_COMMITTED.";
+
+  private static final String LOCK_FIRST =
+      "Acquire the lock before its first statement or outside it, or give the caller"
+          + " @Transactional(isolation = READ_COMMITTED). "
+          + Switches.READ_COMMITTED_POOL;
 
   private static final String IN_NAME = "{0}: #'{'{1}'}' in the lock''s name ''{2}'' ";
 

@@ -1,12 +1,14 @@
 package dev.holdfast.spring.startup;
 
 import dev.holdfast.LockClient;
+import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.LockedSettings;
 import dev.holdfast.spring.bytecode.SelfCalls;
 import dev.holdfast.spring.declaration.DeclaredTransactions;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.LockedMethods;
+import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencingSupport;
 import dev.holdfast.spring.intercept.LockedAdvisor;
 import dev.holdfast.spring.report.Reporter;
@@ -41,7 +43,7 @@ import org.springframework.util.ObjectUtils;
 
 /**
  * Validates one bean at startup. It parses every annotation, so that a typo fails startup even in a
- * lazy bean, and warns about annotated methods that would run without their lock.
+ * lazy bean, and refuses annotated methods that would run without their lock.
  */
 record LockedChecks(
     ConfigurableListableBeanFactory beans, String beanName, Class<?> type, Reporter reporter) {
@@ -55,6 +57,7 @@ record LockedChecks(
   Collection<LockedMethod> run(LockedMethods methods, FencingSupport fencing) {
     Object instance = beans.containsSingleton(beanName) ? beans.getSingleton(beanName) : null;
     Set<String> unfenced = new HashSet<>();
+    boolean releasesEarly = false;
     Map<String, LockedMethod> fenced = new HashMap<>();
     for (Method method : LockedMethods.annotations(type).keySet()) {
       LockedMethod locked = methods.find(method, type).orElse(null);
@@ -67,6 +70,9 @@ record LockedChecks(
       } else {
         unfenced.add(SelfCalls.signature(method));
       }
+      // A transaction keeps the other locks under which it has written.
+      releasesEarly |=
+          locked.result() != ResultKind.VALUE || locked.options().release() == Release.AFTER_METHOD;
       checkModifiers(method, AopUtils.isJdkDynamicProxy(instance), locked.options().fenced());
       checkLifecycle(method);
       checkSchedule(method, locked);
@@ -86,7 +92,7 @@ record LockedChecks(
         && !(instance instanceof FactoryBean)
         && !(unfenced.isEmpty() && fenced.isEmpty())
         && !isMock(instance)) {
-      checkProxy(instance, !fenced.isEmpty());
+      checkProxy(instance, !fenced.isEmpty(), releasesEarly);
       return fenced.values();
     }
     return List.of();
@@ -191,13 +197,14 @@ record LockedChecks(
     }
   }
 
-  private void checkProxy(Object instance, boolean fenced) {
+  private void checkProxy(Object instance, boolean fenced, boolean releasesEarly) {
     boolean locked = false;
     if (instance instanceof Advised advised) {
       for (Advisor advisor : advised.getAdvisors()) {
         if (advisor instanceof LockedAdvisor) {
           locked = true;
         } else if (!locked
+            && (fenced || releasesEarly)
             && advisor.getAdvice().getClass().getName().equals(TRANSACTION_INTERCEPTOR)) {
           refuseOrReport(fenced, Warning.TRANSACTION_OUTSIDE_LOCK, type.getName());
         }
@@ -208,12 +215,24 @@ record LockedChecks(
     }
   }
 
-  /** A fenced method must not run without its lock, so no setting turns this into a warning. */
+  /** Refuses a method that would run without its lock. Only an unfenced one can be exempt. */
   private void refuseOrReport(boolean fenced, Warning bypass, String place, Object... details) {
     if (fenced) {
       throw LockedMethod.unfenceable("A method", bypass.format(place, details));
     }
-    reporter.report(bypass, place, details);
+    if (bypass == Warning.UNREADABLE_CLASS
+        || bypass == Warning.TRANSACTION_OUTSIDE_LOCK
+        || (bypass == Warning.SELF_INVOCATION && isLocked(place))) {
+      reporter.report(bypass, place, details);
+    } else {
+      reporter.refuse(bypass, place, details);
+    }
+  }
+
+  /** Such a method may already hold the lock of the method that it calls. */
+  private boolean isLocked(String place) {
+    return LockedMethods.annotations(type).keySet().stream()
+        .anyMatch(it -> place.endsWith("." + it.getName()));
   }
 
   /** Whether Spring calls the method to initialize or destroy the bean, always on the target. */

@@ -31,6 +31,10 @@ public final class ThreadTransaction {
     return name != null ? name : Caller.ofTransactionTemplate().map(Caller::place).orElse("");
   }
 
+  public static boolean isReadOnly() {
+    return SPRING_TX_PRESENT && TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+  }
+
   /** Whether the thread is in a transaction that still accepts synchronizations. */
   public static boolean isOpen() {
     return isActive() && TransactionSynchronizationManager.isSynchronizationActive();

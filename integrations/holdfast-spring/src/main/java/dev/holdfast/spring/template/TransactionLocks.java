@@ -3,6 +3,7 @@ package dev.holdfast.spring.template;
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.spring.FencingTimeouts;
 import dev.holdfast.spring.Locked.Release;
 import dev.holdfast.spring.declaration.LockOptions;
 import dev.holdfast.spring.declaration.LockedMethod;
@@ -12,12 +13,10 @@ import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.held.ThreadLocks;
 import dev.holdfast.spring.jpa.PersistenceContexts;
-import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.support.Place;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 
 /** Implements {@code Locks.acquireForTransaction}, as a call that only hands its lock over. */
@@ -42,7 +41,13 @@ public final class TransactionLocks {
     var method = LockedMethod.ofTemplate(new Place(place, Object.class), options.build(), null);
     var request =
         new LockedCall(
-            method, Reporter.LOG_ONLY, null, client, List.of(name), wait, Map.of(), false);
+            method,
+            OpenTransactions.reporter(),
+            null,
+            client,
+            List.of(name),
+            wait,
+            FencingTimeouts.defaults().maxWait());
     LockedCall call = ThreadLocks.within(request, Release.DEFAULT);
     Lease acquired = call.reentered().isEmpty() ? lock.acquire(wait) : null;
     CallRelease release = acquired == null ? null : new CallRelease(null, call).begin(acquired);

@@ -1,4 +1,4 @@
-package dev.holdfast.guard.fence.call;
+package dev.holdfast.guard.fence.statement;
 
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;

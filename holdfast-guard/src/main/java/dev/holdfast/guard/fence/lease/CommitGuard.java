@@ -1,0 +1,445 @@
+package dev.holdfast.guard.fence.lease;
+
+import dev.holdfast.guard.fence.lease.DatabaseLock.Wait;
+import dev.holdfast.guard.fence.lease.GuardedLease.Policy;
+import dev.holdfast.guard.fence.statement.Execution;
+import dev.holdfast.guard.fence.statement.RowCounts;
+import dev.holdfast.guard.fence.statement.SqlKind;
+import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.sql.SqlReset;
+import dev.holdfast.sql.SqlTransactions;
+import dev.holdfast.sql.SqlTransactions.Status;
+import dev.holdfast.sql.Trait;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a write under a lease commit before the next holder reads, or not at all.
+ *
+ * <p>A writer takes the {@link DatabaseLock}, has the store confirm its lease, commits, and
+ * releases that lock. A new holder waits for the lock before its first statement. If the store has
+ * confirmed the writer's lease, the next holder came later, and so finds the lock taken.
+ *
+ * <p>Belongs to one borrowed connection, and is used by one thread at a time.
+ */
+public final class CommitGuard {
+
+  /** What the connection's tracker knows. */
+  public interface Tracker {
+    SqlDialect dialect() throws SQLException;
+
+    /** Whether the application has set the read-only flag. */
+    boolean isReadOnly();
+
+    /** Whether the application, rather than a fence, has a transaction open. */
+    boolean isInTransaction() throws SQLException;
+
+    /** Whether a framework's transaction is open on the thread. */
+    boolean isManaged();
+
+    /** False if a wrapper may commit the transaction. */
+    boolean seesCommit();
+  }
+
+  /** With some drivers, the read-only flag selects another server. */
+  private record Route(KnownServer.Address address, boolean readOnly) {}
+
+  private final Connection connection;
+  private final DataSource source;
+  private final Tracker tracker;
+  private final StatementLog log = new StatementLog();
+
+  // Both are null until a statement runs under a lease.
+  private @Nullable DatabaseLock lock;
+  private @Nullable GuardedTransaction open;
+
+  public CommitGuard(Connection connection, DataSource source, Tracker tracker) {
+    this.connection = connection;
+    this.source = source;
+    this.tracker = tracker;
+  }
+
+  private DatabaseLock lock() throws SQLException {
+    if (lock == null) {
+      lock = new DatabaseLock(connection, source, tracker.dialect());
+    }
+    return lock;
+  }
+
+  /** Whether the next statement must be classified, even if no fence needs that. */
+  public boolean isActive() {
+    return open != null || ThreadLeases.current() != null;
+  }
+
+  /** Null if the thread has no lease. A transaction stays with the thread that began to use it. */
+  private @Nullable GuardedTransaction transaction() {
+    ThreadLeases thread = ThreadLeases.current();
+    if (thread != null && (open == null || (open.thread != thread && open.needed.isEmpty()))) {
+      open = new GuardedTransaction(thread);
+    }
+    return open != null && open.thread == thread ? open : null;
+  }
+
+  /** Waits for earlier holders. It must precede every statement that could take a snapshot. */
+  public void beforeStatement(SqlKind kind, String sql) throws SQLException {
+    GuardedTransaction transaction = transaction();
+    if (transaction == null || kind.isSetting() || onlyReadsCounts(kind, sql)) {
+      return;
+    }
+    ThreadLeases thread = transaction.thread;
+    if (thread.lingering != lock || !mayWrite(kind)) {
+      thread.releaseLingering();
+    }
+    List<GuardedLease> leases = transaction.unnoted();
+    if (!leases.isEmpty()) {
+      boolean isOpen = tracker.isInTransaction();
+      boolean hasSnapshot = awaitEarlierHolders(thread, leases, isOpen);
+      List<GuardedLease> added = transaction.onStatement(leases, isOpen);
+      if (isOpen && !added.isEmpty() && hasOldSnapshot(transaction, hasSnapshot)) {
+        transaction.markNewerThanSnapshot(added);
+      }
+    }
+    if (transaction.hasUnnotedOldSnapshot() && StatementLog.readsSnapshot(kind, sql)) {
+      transaction.onSnapshotRead();
+    }
+  }
+
+  /** A query of ours would replace the counts that such a statement asks for. */
+  private static boolean onlyReadsCounts(SqlKind kind, String sql) {
+    return kind == SqlKind.FUNCTION_CALL && RowCounts.of(sql).readsPrevious();
+  }
+
+  private boolean mayWrite(SqlKind kind) {
+    return kind.writes() ? kind != SqlKind.ROLLBACK : kind.mayWrite() && !tracker.isReadOnly();
+  }
+
+  /** Returns whether the wait itself has taken a snapshot that lacks the awaited commit. */
+  private boolean awaitEarlierHolders(ThreadLeases thread, List<GuardedLease> all, boolean isOpen)
+      throws SQLException {
+    Route route = new Route(lock().server.address, tracker.isReadOnly());
+    List<GuardedLease> leases = all.stream().filter(it -> !it.cleared.contains(route)).toList();
+    if (leases.isEmpty()) {
+      return false;
+    }
+    GuardedLease strictest = strictest(leases);
+    Wait wait = lock().awaitOthers(leases, strictest.maxWait, thread.takenEarly);
+    // After a cooldown, the other transaction may be unrelated work of any length.
+    if (wait == Wait.TIMED_OUT && strictest.policy() == Policy.REQUIRED) {
+      List<GuardedLease> required =
+          leases.stream().filter(it -> it.policy() == Policy.REQUIRED).toList();
+      if (required.size() == leases.size()
+          || lock().awaitOthers(required, Duration.ZERO, thread.takenEarly) != Wait.NONE) {
+        throw strictest.rejectAsBusy(strictest.maxWait);
+      }
+    }
+    leases.forEach(it -> it.cleared.add(route));
+    return wait == Wait.ENDED
+        && isOpen
+        && SqlTransactions.status(connection) == Status.IN_TRANSACTION;
+  }
+
+  private static GuardedLease strictest(List<GuardedLease> leases) {
+    return leases.stream().min(Comparator.comparing(GuardedLease::policy)).orElseThrow();
+  }
+
+  /** At SERIALIZABLE, the database itself refuses a write that depends on old rows. */
+  private boolean hasOldSnapshot(GuardedTransaction transaction, boolean hasSnapshot)
+      throws SQLException {
+    SqlDialect dialect = tracker.dialect();
+    if (Boolean.FALSE.equals(transaction.keepsSnapshot)
+        || !dialect.isSupported()
+        || !(hasSnapshot || log.mayHaveSnapshot(dialect))) {
+      return false;
+    }
+    if (transaction.keepsSnapshot == null) {
+      transaction.keepsSnapshot =
+          connection.getTransactionIsolation() == Connection.TRANSACTION_REPEATABLE_READ;
+    }
+    return transaction.keepsSnapshot;
+  }
+
+  /** Sends a statement, after {@link #beforeStatement}. */
+  public @Nullable Object execute(
+      SqlKind kind, String sql, Statement statement, boolean isBatch, Execution execution)
+      throws SQLException {
+    log.add(sql);
+    GuardedTransaction transaction = transaction();
+    if (transaction == null || kind.isSetting() || onlyReadsCounts(kind, sql)) {
+      return execution.run();
+    }
+    transaction.isChecked = false;
+    if (connection.getAutoCommit()) {
+      try {
+        boolean writes = mayWrite(kind) && kind != SqlKind.BEGIN;
+        return writes
+            ? executeAlone(transaction, kind, sql, statement, isBatch, execution)
+            : execution.run();
+      } finally {
+        open = null;
+      }
+    }
+    if (mayWrite(kind)) {
+      noteWrite(transaction, kind, sql);
+    }
+    takeEarly(transaction, kind);
+    if (lock != null) {
+      lock.lastStatement = statement;
+    }
+    if (!kind.mayCommit(tracker.dialect())) {
+      if (kind.writes() && kind != SqlKind.ROLLBACK && !tracker.seesCommit()) {
+        transaction.needed.forEach(GuardedLease::require);
+      }
+      return execution.run();
+    }
+    try {
+      check(transaction);
+      transaction.needed.forEach(GuardedLease::onCommit);
+      return execution.run();
+    } finally {
+      // It may also have written after its commit, or not have committed at all.
+      transaction.isChecked = false;
+      if (transaction.takenEarly == 0) {
+        linger(transaction.thread);
+      }
+    }
+  }
+
+  /** Called for a write that is sent later, or through the driver's own objects. */
+  public void beforeUnseenWrite(SqlKind kind) throws SQLException {
+    GuardedTransaction transaction = transaction();
+    if (transaction != null && mayWrite(kind) && tracker.isInTransaction()) {
+      transaction.isChecked = false;
+      noteWrite(transaction, kind, "");
+    }
+  }
+
+  private void noteWrite(GuardedTransaction transaction, SqlKind kind, String sql)
+      throws SQLException {
+    boolean isOpen = tracker.isInTransaction();
+    transaction.onPossibleWrite(isOpen);
+    if (isOpen && kind.writes() && (kind == SqlKind.WRITE || !kind.mayCommit(tracker.dialect()))) {
+      transaction.onWrite();
+    }
+    ThreadLeases thread = transaction.thread;
+    if (transaction.writtenAfterOldRead == null
+        && !thread.oldReads.isEmpty()
+        && (kind.writes() || !sql.isEmpty())
+        && StatementLog.isMeantToWrite(kind, sql)) {
+      transaction.writtenAfterOldRead = thread.oldReads.keySet().iterator().next();
+    }
+  }
+
+  /**
+   * A lease that may be a cooldown fails no commit by expiring. So its transaction has the
+   * database's lock from the start, and the next holder waits for that.
+   */
+  private void takeEarly(GuardedTransaction transaction, SqlKind kind) throws SQLException {
+    if (tracker.isReadOnly() || !(kind.writes() || tracker.isManaged())) {
+      return;
+    }
+    List<GuardedLease> leases = transaction.mayExpire();
+    if (!leases.isEmpty() && transaction.takenEarly + leases.size() <= LockKeys.MAX) {
+      transaction.takenEarly += leases.size();
+      transaction.thread.takenEarly.add(lock());
+      var _ = lock().take(leases, Duration.ZERO);
+    }
+  }
+
+  /** Runs a statement that commits by itself. */
+  private @Nullable Object executeAlone(
+      GuardedTransaction transaction,
+      SqlKind kind,
+      String sql,
+      Statement statement,
+      boolean isBatch,
+      Execution execution)
+      throws SQLException {
+    noteWrite(transaction, kind, sql);
+    if (transaction.needed.isEmpty() && transaction.writtenAfterOldRead == null) {
+      return execution.run();
+    }
+    if (!kind.writes()
+        && statement.getFetchSize() != 0
+        && tracker.dialect().has(Trait.BLOCKING_STREAMS)) {
+      // No release could pass its stream, which may outlast the lease.
+      transaction.needed.forEach(GuardedLease::require);
+      return execution.run();
+    }
+    Execution checked =
+        () -> {
+          check(transaction);
+          transaction.needed.forEach(GuardedLease::onCommit);
+          return execution.run();
+        };
+    boolean fitsInTransaction =
+        kind.compareTo(SqlKind.WRITE) <= 0 || (kind == SqlKind.IMPLICIT_COMMIT && !isBatch);
+    Connection idle =
+        fitsInTransaction && lock().endsWithTransaction()
+            ? SqlTransactions.idleDriver(connection)
+            : null;
+    // The driver would enforce the read-only flag only in a transaction.
+    if (idle != null && !idle.isReadOnly()) {
+      try {
+        return inOwnTransaction(idle, statement, checked);
+      } catch (SQLException error) {
+        // A procedure that commits, or a command such as VACUUM. It has been rolled back.
+        if (isBatch
+            || !(SqlDialect.hasState(error, "2D000") || SqlDialect.hasState(error, "25001"))) {
+          throw error;
+        }
+      }
+    }
+    lock().lastStatement = statement;
+    try {
+      return checked.run();
+    } catch (RuntimeException rejected) {
+      if (kind == SqlKind.COMMIT) {
+        // The application has begun its transaction in SQL, so no pool would end that.
+        SqlTransactions.execute(connection, "ROLLBACK");
+      }
+      throw rejected;
+    } finally {
+      linger(transaction.thread);
+    }
+  }
+
+  /** PostgreSQL's lock needs a transaction. One for the session would not survive PgBouncer. */
+  private static @Nullable Object inOwnTransaction(
+      Connection driver, Statement statement, Execution execution) throws SQLException {
+    int fetchSize = statement.getFetchSize();
+    driver.setAutoCommit(false);
+    // Turning auto-commit on commits, and the rollback is skipped after a success.
+    try (SqlReset _ = () -> driver.setAutoCommit(true);
+        SqlReset _ = fetchSize == 0 ? SqlReset.NONE : () -> statement.setFetchSize(fetchSize)) {
+      // As with auto-commit, all rows are fetched at once. The commit would close a cursor.
+      statement.setFetchSize(0);
+      boolean succeeded = false;
+      try {
+        Object result = execution.run();
+        driver.commit();
+        succeeded = true;
+        return result;
+      } finally {
+        if (!succeeded && !driver.isClosed()) {
+          driver.rollback();
+        }
+      }
+    }
+  }
+
+  /** The next statement may ask for the row count or warnings, so the release waits for it. */
+  private void linger(ThreadLeases thread) {
+    if (lock != null && lock.linger()) {
+      thread.lingering = lock;
+    }
+  }
+
+  /**
+   * Checks the open transaction, and keeps the next holder from reading until {@link #afterEnd}. If
+   * this throws, the caller must roll back.
+   */
+  public void beforeCommit() throws SQLException {
+    GuardedTransaction transaction = open;
+    if (transaction == null || transaction.isChecked) {
+      return;
+    }
+    try {
+      check(transaction);
+    } catch (SQLException error) {
+      // PostgreSQL turns the commit of a failed transaction into a rollback.
+      if (!SqlDialect.isAborted(error)) {
+        throw error;
+      }
+    }
+    transaction.isChecked = true;
+  }
+
+  private void check(GuardedTransaction transaction) throws SQLException {
+    GuardedLease misled = transaction.writtenAfterOldRead;
+    RuntimeException refusal = misled == null ? null : misled.refuseOldSnapshot();
+    if (refusal != null) {
+      throw refusal;
+    }
+    List<GuardedLease> leases = transaction.needed.stream().filter(GuardedLease::require).toList();
+    if (leases.isEmpty()) {
+      return;
+    }
+    if (ThreadLeases.current() == transaction.thread && transaction.thread.lingering != lock) {
+      transaction.thread.releaseLingering();
+    }
+    // A cooldown must not wait for unrelated work that has outlasted an earlier one.
+    List<GuardedLease> lenient =
+        leases.stream().filter(it -> it.policy() != Policy.REQUIRED).toList();
+    List<GuardedLease> required =
+        leases.stream().filter(it -> it.policy() == Policy.REQUIRED).toList();
+    if (!required.isEmpty() && !lock().take(required, required.getFirst().maxWait)) {
+      throw required.getFirst().rejectAsBusy(required.getFirst().maxWait);
+    }
+    if (!lenient.isEmpty()) {
+      var _ = lock().take(lenient, Duration.ZERO);
+    }
+    GuardedLease.verify(leases);
+  }
+
+  /** Called just before the driver commits. */
+  public void onCommit() {
+    if (open != null) {
+      open.needed.forEach(GuardedLease::onCommit);
+    }
+  }
+
+  /** Runs a commit or rollback. If that throws, the transaction may still be open. */
+  public void end(SqlReset step) throws SQLException {
+    try {
+      step.close();
+    } catch (SQLException | RuntimeException | Error failure) {
+      if (open != null) {
+        open.isChecked = false;
+      }
+      if (lock != null) {
+        lock.release(/* mayCloseResults= */ false);
+      }
+      throw failure;
+    }
+    afterEnd();
+  }
+
+  /** Called when a transaction has ended, or is about to begin. */
+  public void afterEnd() {
+    log.clear();
+    if (lock != null) {
+      lock.release(/* mayCloseResults= */ false);
+    }
+    GuardedTransaction ended = open;
+    open = null;
+    if (ended != null) {
+      ended.thread.takenEarly.remove(lock);
+      ended.end();
+    }
+  }
+
+  /** Called before the connection returns to its pool. */
+  public void beforeClose() {
+    if (lock != null) {
+      lock.close();
+    }
+    afterEnd();
+    lock = null;
+  }
+
+  /** Whether the open transaction has run a statement after this {@link System#nanoTime}. */
+  public boolean hasRunSince(long nanos) throws SQLException {
+    return log.hasRunSince(nanos) && tracker.isInTransaction();
+  }
+
+  /** Like {@link #hasRunSince}, for a write. */
+  public boolean hasWrittenSince(long nanos) throws SQLException {
+    return hasRunSince(nanos) && log.hasWrittenSince(nanos, tracker.dialect());
+  }
+}

@@ -1,0 +1,274 @@
+package dev.holdfast.guard.fence.lease;
+
+import dev.holdfast.guard.fence.lease.KnownServer.Operation;
+import dev.holdfast.guard.fence.protocol.SqlSupplier;
+import dev.holdfast.guard.fence.protocol.SystemClock;
+import dev.holdfast.sql.NamedLockSql;
+import dev.holdfast.sql.NamedLockSql.Attempt;
+import dev.holdfast.sql.NamedLockSql.Holder;
+import dev.holdfast.sql.ParsingWrappers;
+import dev.holdfast.sql.SqlDialect;
+import dev.holdfast.sql.SqlReset;
+import dev.holdfast.sql.SqlSavepoint;
+import dev.holdfast.sql.SqlTransactions;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Gatherers;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The database's own locks on one borrowed connection. All methods do nothing where it has none.
+ * Like the connection, it is used by one thread at a time, except for {@link #releaseIfLingering}.
+ */
+final class DatabaseLock {
+  /** The result of {@link #awaitOthers}. */
+  enum Wait {
+    NONE,
+    ENDED,
+    TIMED_OUT
+  }
+
+  /** PostgreSQL and MySQL limit the size of a query. */
+  private static final int MAX_KEYS_PER_QUERY = 500;
+
+  private static final long MAX_PAUSE_MILLIS = 20;
+
+  private final Connection connection;
+  private final SqlDialect dialect;
+  final KnownServer server;
+
+  /** Guards the next three fields. The lease's thread may have passed the connection on. */
+  private final ReentrantLock mutex = new ReentrantLock();
+
+  /** The keys that the session may hold until it releases them, and its physical connection. */
+  private final Set<Long> held = new LinkedHashSet<>(2);
+
+  private Connection holder;
+
+  /** Whether no open work needs them. */
+  private boolean lingers;
+
+  /** The server's id of the session that has last taken keys. */
+  long session;
+
+  /** The application's last statement, whose open results could block the release. */
+  @Nullable Statement lastStatement;
+
+  DatabaseLock(Connection connection, DataSource source, SqlDialect dialect) throws SQLException {
+    this.connection = connection;
+    this.holder = connection;
+    this.dialect = dialect;
+    this.server = KnownServer.of(source, connection);
+  }
+
+  private @Nullable NamedLockSql sql() throws SQLException {
+    return server.locks(connection, dialect);
+  }
+
+  boolean endsWithTransaction() throws SQLException {
+    NamedLockSql sql = sql();
+    return sql != null && sql.endsWithTransaction();
+  }
+
+  /** Waits for the commits that are in progress now. Later ones cannot be an earlier holder's. */
+  Wait awaitOthers(Collection<GuardedLease> leases, Duration limit, Set<DatabaseLock> own)
+      throws SQLException {
+    NamedLockSql sql = sql();
+    if (sql == null) {
+      return Wait.NONE;
+    }
+    List<Long> keys = LockKeys.toAwait(leases);
+    // Inside PostgreSQL's transaction, the probe would take the snapshot before the wait.
+    Connection idle = sql.endsWithTransaction() ? SqlTransactions.idleDriver(connection) : null;
+    try (SqlReset _ = idle == null ? SqlReset.NONE : SqlReset.autoCommit(idle, true)) {
+      Set<Holder> awaited = holders(sql, keys, idle);
+      awaited.removeIf(it -> own.stream().anyMatch(lock -> lock.session == it.session()));
+      if (awaited.isEmpty()) {
+        return Wait.NONE;
+      }
+      long startNanos = SystemClock.INSTANCE.nanos();
+      for (long pause = 1; !awaited.isEmpty(); pause = Math.min(2 * pause, MAX_PAUSE_MILLIS)) {
+        if (SystemClock.INSTANCE.nanos() - startNanos >= limit.toNanos()) {
+          return Wait.TIMED_OUT;
+        }
+        sleep(pause);
+        awaited.retainAll(holders(sql, keys, idle));
+      }
+      return Wait.ENDED;
+    }
+  }
+
+  /** Like the statement that waits, this ignores an interrupt, and preserves it. */
+  private static void sleep(long millis) {
+    boolean interrupted = Thread.interrupted();
+    try {
+      SystemClock.INSTANCE.sleep(millis);
+    } catch (InterruptedException interrupt) {
+      interrupted = true;
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Set<Holder> holders(NamedLockSql sql, List<Long> keys, @Nullable Connection idle)
+      throws SQLException {
+    Set<Holder> all = new HashSet<>();
+    Connection physical = idle == null ? ParsingWrappers.physical(connection) : idle;
+    for (List<Long> part :
+        keys.stream().gather(Gatherers.windowFixed(MAX_KEYS_PER_QUERY)).toList()) {
+      all.addAll(run(sql, Operation.PROBE, physical, () -> sql.holders(physical, part), Set.of()));
+    }
+    return all;
+  }
+
+  /** Returns false if another session has kept a key for the whole wait. */
+  boolean take(Collection<GuardedLease> leases, Duration wait) throws SQLException {
+    NamedLockSql sql = sql();
+    if (sql == null) {
+      return true;
+    }
+    mutex.lock();
+    try {
+      lingers = false;
+      List<Long> keys = LockKeys.toTake(leases).stream().filter(it -> !held.contains(it)).toList();
+      if (keys.isEmpty()) {
+        return true;
+      }
+      holder = held.isEmpty() ? ParsingWrappers.physical(connection) : holder;
+      boolean complete = false;
+      try {
+        Attempt attempt =
+            run(
+                sql,
+                Operation.TAKE,
+                holder,
+                () -> sql.take(holder, keys, wait),
+                new Attempt(0, true));
+        session = attempt.session();
+        complete = attempt.isComplete();
+        return complete;
+      } finally {
+        if (!sql.endsWithTransaction() && sql() != null && (complete || !tryRelease(keys))) {
+          held.addAll(keys);
+        }
+      }
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  /** Returns {@code ifRefused} if the server or a proxy does not allow the operation. */
+  private <T> T run(
+      NamedLockSql sql, Operation operation, Connection physical, SqlSupplier<T> step, T ifRefused)
+      throws SQLException {
+    // A refusal must not abort the application's transaction.
+    boolean shields =
+        sql.endsWithTransaction() && !server.hasWorked(operation) && !physical.getAutoCommit();
+    try (SqlSavepoint savepoint = shields ? SqlSavepoint.set(physical) : null) {
+      T result = hidden(step);
+      if (savepoint != null) {
+        savepoint.keep();
+      }
+      server.onSuccess(operation);
+      return result;
+    } catch (SQLException error) {
+      server.onFailure(operation, error);
+      return ifRefused;
+    }
+  }
+
+  /** Another proxy beneath a wrapper must not take our statements for the application's. */
+  private static <T> T hidden(SqlSupplier<T> step) throws SQLException {
+    ThreadLeases leases = ThreadLeases.current();
+    ThreadLeases.setCurrent(null);
+    try {
+      return step.get();
+    } finally {
+      ThreadLeases.setCurrent(leases);
+    }
+  }
+
+  /** Keeps the keys of a committed statement for now. Returns false if there are none. */
+  boolean linger() {
+    mutex.lock();
+    try {
+      lingers = !held.isEmpty();
+      return lingers;
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  void releaseIfLingering() {
+    mutex.lock();
+    try {
+      if (lingers) {
+        release(/* mayCloseResults= */ false);
+      }
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  /** Never throws. If it fails, the next call tries again. */
+  void release(boolean mayCloseResults) {
+    mutex.lock();
+    try {
+      List<Long> keys = List.copyOf(held);
+      if (keys.isEmpty()
+          || tryRelease(keys)
+          || (mayCloseResults && closeResults() && tryRelease(keys))) {
+        held.clear();
+        lingers = false;
+      }
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  /** Called before the connection returns to its pool, after which it must not be used. */
+  void close() {
+    mutex.lock();
+    try {
+      release(/* mayCloseResults= */ true);
+      // If keys remain, the connection is broken, and its session has ended.
+      held.clear();
+    } finally {
+      mutex.unlock();
+    }
+  }
+
+  private boolean tryRelease(List<Long> keys) {
+    return attempt(() -> NamedLockSql.INNODB.release(holder, keys));
+  }
+
+  /** MySQL's driver sends nothing while a result is being streamed. */
+  private boolean closeResults() {
+    Statement statement = lastStatement;
+    return statement != null && attempt(statement::close);
+  }
+
+  private static boolean attempt(SqlReset step) {
+    try {
+      return hidden(() -> {
+        step.close();
+        return true;
+      });
+    } catch (SQLException | RuntimeException failure) {
+      System.getLogger(DatabaseLock.class.getName())
+          .log(Level.DEBUG, "Cannot release the database's lock", failure);
+      return false;
+    }
+  }
+}

@@ -1,0 +1,135 @@
+package dev.holdfast.guard.fence.lease;
+
+import dev.holdfast.Lease;
+import dev.holdfast.LockLostException;
+import dev.holdfast.spi.StoreLease;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A lease under which a thread's statements run. A subclass knows the code that holds it, and
+ * supplies the exceptions. Confined to that thread, except for {@link #onWriteEnded}.
+ */
+public abstract class GuardedLease {
+
+  /** What a loss means for the writes under the lease. */
+  public enum Policy {
+    /** They must not commit. */
+    REQUIRED,
+    /** The same, unless the lease time has run out, because a cooldown is meant to expire. */
+    MAY_EXPIRE,
+    /** They commit anyway. */
+    OPTIONAL
+  }
+
+  /** Bounds the questions in flight to the store. */
+  private static final int MAX_QUESTIONS = 256;
+
+  protected final Lease lease;
+
+  /** The longest wait for another holder's commit. */
+  final Duration maxWait;
+
+  /** The servers on which no earlier holder can commit any more. */
+  final List<Object> cleared = new ArrayList<>(1);
+
+  /** Its position in the {@link ThreadLeases}. */
+  long order;
+
+  /** Zero until it is needed. */
+  private long key;
+
+  protected GuardedLease(Lease lease, Duration maxWait) {
+    this.lease = lease;
+    this.maxWait = maxWait;
+  }
+
+  final long key() {
+    if (key == 0) {
+      key = LockKeys.of(storeLocation(), lease.name());
+    }
+    return key;
+  }
+
+  /** Whether a write under the lease still needs it. Throws if it does, and the lease is lost. */
+  final boolean require() {
+    if (lease.isHeld()) {
+      return true;
+    }
+    return runCheck(() -> lease.requireRemaining(Duration.ZERO));
+  }
+
+  private boolean runCheck(Runnable check) {
+    try {
+      check.run();
+      return true;
+    } catch (LockLostException lost) {
+      boolean harmless =
+          (lease instanceof StoreLease stored && stored.isReleased())
+              || policy() == Policy.OPTIONAL
+              || (policy() == Policy.MAY_EXPIRE && hasLeaseTimeEnded());
+      if (harmless) {
+        return false;
+      }
+      throw reject(lost);
+    }
+  }
+
+  /** Throws unless the store confirms each lease that is needed. */
+  static void verify(Collection<GuardedLease> leases) {
+    List<Runnable> answers = new ArrayList<>();
+    for (GuardedLease it : leases) {
+      if (it.policy() != Policy.OPTIONAL && it.lease instanceof StoreLease stored) {
+        Runnable answer = stored.startVerification();
+        answers.add(() -> it.runCheck(answer));
+      }
+      if (answers.size() == MAX_QUESTIONS) {
+        answers.forEach(Runnable::run);
+        answers.clear();
+      }
+    }
+    answers.forEach(Runnable::run);
+  }
+
+  protected abstract Policy policy();
+
+  protected abstract boolean hasLeaseTimeEnded();
+
+  /** See {@link dev.holdfast.LockClient#location}. */
+  protected abstract String storeLocation();
+
+  /** Whether the thread's next statement runs under the lease. */
+  protected abstract boolean applies();
+
+  /** Whether code is using the lock, and not just a transaction that keeps it. */
+  protected abstract boolean isInUse();
+
+  /** Called before a transaction's first statement under the lease. */
+  protected abstract void onStatement(boolean inTransaction);
+
+  /** Called before the first statement of an open transaction that may write under the lease. */
+  protected abstract void onPossibleWrite();
+
+  /** Called before the first that does write. {@link #onWriteEnded} follows, on any thread. */
+  protected abstract void onWrite();
+
+  protected abstract void onWriteEnded();
+
+  /** Called before a commit that may store something. It can succeed even if it throws. */
+  protected abstract void onCommit();
+
+  /** Returns the exception for a write that must not commit. */
+  protected abstract RuntimeException reject(LockLostException lost);
+
+  /** Returns the exception for another holder's commit that has outlasted the wait. */
+  protected abstract RuntimeException rejectAsBusy(Duration waited);
+
+  /** Whether the application has declared that old rows do no harm to the thread's transaction. */
+  protected abstract boolean allowsOldSnapshot();
+
+  /** Returns the exception for a write after a query of an old snapshot; null to let it commit. */
+  protected abstract @Nullable RuntimeException refuseOldSnapshot();
+}
