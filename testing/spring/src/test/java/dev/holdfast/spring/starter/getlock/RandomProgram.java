@@ -23,14 +23,14 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * One request of random steps, which would be correct if it never lost a lock. It sells a product
  * only under that product's lock. Confined to one thread.
  */
-final class RandomProgram {
+public final class RandomProgram {
 
   private static final int MAX_NESTING = 5;
   private static final long WAIT_MILLIS = 50;
   private static final long SHORT_LEASE_MILLIS = 60;
 
   /** What a program needs from its test. */
-  interface World {
+  public interface World {
     void onCommitted(String product);
 
     /** Lets another instance sell the product, after a revocation or the end of the lease time. */
@@ -38,7 +38,7 @@ final class RandomProgram {
   }
 
   /** The program's own reason to roll back. */
-  static final class Cancelled extends RuntimeException {
+  public static final class Cancelled extends RuntimeException {
     private static final long serialVersionUID = 1;
   }
 
@@ -61,8 +61,9 @@ final class RandomProgram {
 
   private int transactions;
   private int nesting;
+  private boolean fencesCalls = true;
 
-  RandomProgram(Shop shop, List<String> products, World world, long seed) {
+  public RandomProgram(Shop shop, List<String> products, World world, long seed) {
     this.shop = shop;
     this.holdfast = shop.holdfast;
     this.products = products;
@@ -70,7 +71,13 @@ final class RandomProgram {
     this.random = new Random(seed);
   }
 
-  void run(boolean mayOpenAView) {
+  /** Makes each call a plain one of the template, which needs no setting or bean. */
+  public RandomProgram withPlainCalls() {
+    fencesCalls = false;
+    return this;
+  }
+
+  public void run(boolean mayOpenAView) {
     if (mayOpenAView && random.nextBoolean()) {
       trace.append("view ");
       shop.openInView(() -> {
@@ -225,14 +232,11 @@ final class RandomProgram {
 
   private void call() {
     int kind = random.nextInt(4);
-    if (kind < 2) {
+    if (kind < 2 || !fencesCalls) {
       String id = pick(products);
       trace.append("template").append(numbers(List.of(id)));
-      holdfast
-          .lock(id)
-          .waitFor(Duration.ofMillis(WAIT_MILLIS))
-          .release(Locked.Release.AFTER_TRANSACTION)
-          .fenced()
+      var call = holdfast.lock(id).waitFor(Duration.ofMillis(WAIT_MILLIS));
+      (fencesCalls ? call.release(Locked.Release.AFTER_TRANSACTION).fenced() : call)
           .run(() -> stepsUnder(new Hold(List.of(id), null, false)));
       return;
     }

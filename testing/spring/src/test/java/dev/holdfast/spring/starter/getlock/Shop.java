@@ -46,20 +46,20 @@ import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ReflectionUtils;
 
 /** A Spring Boot application that counts the sales of each product. Its id names its lock. */
-final class Shop implements AutoCloseable {
+public final class Shop implements AutoCloseable {
 
   static final String STRICT = "holdfast.spring.strict=true";
   static final String FENCING = "holdfast.fencing.template=true";
   static final String TABLE =
       "CREATE TABLE IF NOT EXISTS product (id VARCHAR(40) PRIMARY KEY, sold INT NOT NULL)";
 
-  enum Access {
+  public enum Access {
     JDBC,
     JPA,
     MYBATIS
   }
 
-  interface Products {
+  public interface Products {
     @Select("SELECT sold FROM product WHERE id = #{id}")
     int sold(String id);
 
@@ -98,7 +98,7 @@ final class Shop implements AutoCloseable {
     }
   }
 
-  final HoldfastTemplate holdfast;
+  public final HoldfastTemplate holdfast;
   private final ConfigurableApplicationContext context;
   private final Access access;
   private final JdbcTemplate committed;
@@ -106,7 +106,7 @@ final class Shop implements AutoCloseable {
   private volatile boolean fenced;
 
   /** Starts an instance with its data at the JDBC URL, and with further beans. */
-  Shop(String url, Access access, List<Class<?>> beans, String... properties) {
+  public Shop(String url, Access access, List<Class<?>> beans, String... properties) {
     this.access = access;
     committed = Database.jdbc(url);
     committed.execute(TABLE);
@@ -146,7 +146,7 @@ final class Shop implements AutoCloseable {
         .collect(joining(",", "--spring.autoconfigure.exclude=", ""));
   }
 
-  <T> T bean(Class<T> type) {
+  public <T> T bean(Class<T> type) {
     return context.getBean(type);
   }
 
@@ -160,14 +160,14 @@ final class Shop implements AutoCloseable {
     return fenced ? lock.fenced() : lock;
   }
 
-  String newProduct() {
+  public String newProduct() {
     String id = UUID.randomUUID().toString();
     committed.update("INSERT INTO product VALUES (?, 0)", id);
     return id;
   }
 
   /** The committed count, as a connection outside the application sees it. */
-  int stored(String id) {
+  public int stored(String id) {
     return committed.queryForObject("SELECT sold FROM product WHERE id = ?", Integer.class, id);
   }
 
@@ -176,7 +176,7 @@ final class Shop implements AutoCloseable {
   }
 
   /** Reads the count, which also puts it into the persistence context or the session cache. */
-  int read(String id) {
+  public int read(String id) {
     return access == Access.JPA ? entities().find(ShopProduct.class, id).sold : select(id);
   }
 
@@ -187,12 +187,12 @@ final class Shop implements AutoCloseable {
   }
 
   /** Reads, adds one and writes. Only a lock keeps this from losing updates. */
-  void sell(String id) {
+  public void sell(String id) {
     sell(id, () -> {});
   }
 
   /** JPA cannot write outside a transaction, so its shop uses JDBC there. */
-  void sell(String id, ThrowingCallable afterRead) {
+  public void sell(String id, ThrowingCallable afterRead) {
     if (access == Access.JPA && TransactionSynchronizationManager.isActualTransactionActive()) {
       ShopProduct product = entities().find(ShopProduct.class, id);
       run(afterRead);
@@ -208,16 +208,16 @@ final class Shop implements AutoCloseable {
     }
   }
 
-  void sellUnderLock(String id) {
+  public void sellUnderLock(String id) {
     withLock(id, () -> sell(id));
   }
 
   /** Redisson's idiom. */
-  void withLock(String name, ThrowingCallable work) {
+  public void withLock(String name, ThrowingCallable work) {
     withLock(holdfast.getLock(name), work);
   }
 
-  void withLock(HoldfastLock plain, ThrowingCallable work) {
+  public void withLock(HoldfastLock plain, ThrowingCallable work) {
     HoldfastLock lock = ported(plain);
     run(() -> assertThat(lock.tryLock(60, SECONDS)).as("tryLock").isTrue());
     try {
@@ -228,7 +228,7 @@ final class Shop implements AutoCloseable {
   }
 
   /** The idiom with a lease time, which skips the unlock of a lost lock. */
-  void withLease(String name, long leaseMillis, ThrowingCallable work) {
+  public void withLease(String name, long leaseMillis, ThrowingCallable work) {
     HoldfastLock lock = ported(holdfast.getLock(name));
     run(() -> assertThat(lock.tryLock(60_000, leaseMillis, MILLISECONDS)).as("tryLock").isTrue());
     try {
@@ -240,15 +240,15 @@ final class Shop implements AutoCloseable {
     }
   }
 
-  void transaction(ThrowingCallable work) {
+  public void transaction(ThrowingCallable work) {
     transaction(Isolation.DEFAULT, work);
   }
 
-  void transaction(Isolation isolation, ThrowingCallable work) {
+  public void transaction(Isolation isolation, ThrowingCallable work) {
     execute(Propagation.REQUIRED, isolation, work);
   }
 
-  void requiresNew(ThrowingCallable work) {
+  public void requiresNew(ThrowingCallable work) {
     execute(Propagation.REQUIRES_NEW, Isolation.DEFAULT, work);
   }
 
@@ -271,11 +271,11 @@ final class Shop implements AutoCloseable {
   }
 
   /** Spring's JPA support translates a refusal, because it is an IllegalStateException. */
-  static Throwable withoutJpaWrapper(Throwable failure) {
+  public static Throwable withoutJpaWrapper(Throwable failure) {
     return failure instanceof InvalidDataAccessApiUsageException ? failure.getCause() : failure;
   }
 
-  static void run(ThrowingCallable work) {
+  public static void run(ThrowingCallable work) {
     try {
       work.call();
     } catch (Throwable failure) {
@@ -284,7 +284,7 @@ final class Shop implements AutoCloseable {
   }
 
   /** Skips what a failed start has left null, so that the servers before it are still stopped. */
-  static void closeAll(AutoCloseable... resources) throws Exception {
+  public static void closeAll(AutoCloseable... resources) throws Exception {
     for (AutoCloseable resource : resources) {
       if (resource != null) {
         resource.close();

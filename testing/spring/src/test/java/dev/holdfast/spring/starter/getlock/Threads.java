@@ -13,21 +13,21 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.springframework.util.ReflectionUtils;
 
 /** Runs a test's work on other threads, which share none of its holds or transactions. */
-final class Threads {
+public final class Threads {
 
   private Threads() {}
 
   /** Divides the calls among four threads, and throws the first failure. */
-  static void fromFourThreads(int calls, ThrowingCallable call) {
+  public static void fromFourThreads(int calls, ThrowingCallable call) {
     run(4, calls, call);
   }
 
-  static void onAnotherThread(ThrowingCallable call) {
+  public static void onAnotherThread(ThrowingCallable call) {
     run(1, 1, call);
   }
 
   /** Whether another thread can acquire the lock without waiting. */
-  static boolean isFree(Lock lock) {
+  public static boolean isFree(Lock lock) {
     boolean[] acquired = {false};
     onAnotherThread(() -> {
       if (lock.tryLock()) {
