@@ -4,12 +4,12 @@ import dev.holdfast.spi.DurationText;
 import java.time.Duration;
 
 /**
- * Limits how long a paused lock holder can block other {@linkplain Locked#fenced fenced} calls. A
- * fenced transaction locks its guard row, the database row that stores the lock's highest fencing
- * token. Without Spring Boot, declare a bean of this type to change the defaults.
+ * Limits how long a paused lock holder can block other calls. A commit takes the database's own
+ * lock for the name, or if it is {@linkplain Locked#fenced fenced}, the row that stores the lock's
+ * highest token. Without Spring Boot, declare a bean of this type to change the defaults.
  *
- * @param maxWait the longest wait for a lock's guard row, or for a read replica to catch up; a
- *     shorter {@link Locked#waitFor} lowers it, but not below one second
+ * @param maxWait the longest wait for another holder's commit, or for a read replica to catch up;
+ *     in a fenced call, a shorter {@link Locked#waitFor} lowers it, but not below one second
  * @param idleTimeout how long a fenced transaction may be idle before the database ends its
  *     session. Zero means the lock client's session TTL if the SQL store keeps the lock in the same
  *     database, and otherwise no limit. MariaDB and MySQL round it up to seconds; H2 and SQLite

@@ -12,7 +12,7 @@ import java.util.concurrent.locks.Lock;
  *
  * <pre>{@code
  * // In a @Transactional method:
- * HoldfastLock lock = holdfast.getLock("stock:" + id).fenced();
+ * HoldfastLock lock = holdfast.getLock("stock:" + id);
  * if (!lock.tryLock(5, TimeUnit.SECONDS)) {
  *   throw new IllegalStateException("busy");
  * }
@@ -29,14 +29,14 @@ import java.util.concurrent.locks.Lock;
  * belong to the thread and the name, not to this object, and may end in any order.
  *
  * <ul>
- *   <li><b>Only {@link #fenced()} makes it survive a pause.</b> Without that, a transaction that
- *       locks or unlocks it rolls back if it is known to be lost. Other transactions commit, and so
- *       does a holder that pauses after that check.
+ *   <li><b>A loss rolls back the JDBC writes under it,</b> with one exception. A lease time without
+ *       a wait may be a cooldown, so its end fails only a transaction that has locked or unlocked
+ *       it. Use {@link #fenced()} if such a lock protects rows.
  *   <li><b>It lasts until the commit,</b> as a row lock does. Transactions that lock the same names
  *       in opposite orders can wait for each other until one wait ends. Take a lock that protects
  *       no rows from {@link dev.holdfast.LockClient}.
  *   <li><b>It does not refresh a snapshot.</b> At REPEATABLE READ, lock before the transaction's
- *       first statement. Otherwise, a warning is logged, and a fenced lock refuses its work.
+ *       first statement. Otherwise, a write that follows a query under the lock is refused.
  * </ul>
  *
  * <p>A method that acquires throws {@link dev.holdfast.LockLostException} if it would reenter a

@@ -10,7 +10,7 @@ import java.time.Duration;
  * HoldfastTemplate#partitions}. Instances are immutable and thread-safe.
  *
  * <pre>{@code
- * holdfast.partitions("outbox", 64).fenced().start(partition -> {
+ * holdfast.partitions("outbox", 64).start(partition -> {
  *   while (partition.isActive()) {
  *     outbox.sendNext(partition.index()); // a @Transactional method
  *   }
@@ -18,7 +18,8 @@ import java.time.Duration;
  * }</pre>
  *
  * <p>A worker holds its partition's lock as a {@link Locked} method would: {@link
- * Locks#currentLease()} returns the lease, and calls for the same lock reenter it.
+ * Locks#currentLease()} returns the lease, and calls for the same lock reenter it. Its JDBC writes
+ * commit before its successor reads, or not at all.
  */
 public interface HoldfastPartitionGroup extends PartitionGroup {
 

@@ -29,7 +29,7 @@ import org.springframework.transaction.support.TransactionTemplate;
  * bean. It is thread-safe.
  *
  * <pre>{@code
- * Order order = holdfast.lock("stock:" + id).fenced().call(() -> orders.place(id));
+ * Order order = holdfast.lock("stock:" + id).call(() -> orders.place(id));
  * }</pre>
  *
  * <p>The prefix, defaults and exceptions are those of the annotation, and nested calls of either
@@ -315,9 +315,9 @@ public class HoldfastTemplate {
      * @param <T> the type of the result
      * @param work runs on the caller's thread
      * @return the work's result
-     * @throws dev.holdfast.LockNotAcquiredException if the lock stayed busy, or if a fenced call
-     *     could not use it. In the second case, part of the work may have run, but it has committed
-     *     no JDBC write
+     * @throws dev.holdfast.LockNotAcquiredException if the lock stayed busy, or if the call could
+     *     not use it. In the second case, part of the work may have run, but it has committed no
+     *     JDBC write unless the message says so
      * @throws java.util.concurrent.CancellationException if the wait was interrupted; the thread's
      *     interrupt status stays set
      */

@@ -23,14 +23,17 @@ import org.springframework.core.annotation.AliasFor;
  * <p>The lock is acquired before the method's transaction begins, and released after it ends. If
  * the caller begins the transaction, see {@link #release}. Nested annotated calls on one thread are
  * reentrant. A {@link Lease} parameter receives the lease if the caller passes null; {@link
- * Locks#currentLease()} also returns it. By default, if the lock is lost before the method ends,
- * the call throws {@link LockLostException}, even if its transaction has committed: use {@link
- * #fenced} to protect database writes.
+ * Locks#currentLease()} also returns it.
+ *
+ * <p>A JDBC write on the method's thread commits before the next holder reads, or not at all. If
+ * the lock is lost before the method ends, the call throws {@link LockLostException}, whose message
+ * says whether an earlier commit stays. Use {@link #fenced} if the method reads from a replica, or
+ * if the store can have two primaries.
  *
  * <p>On a class, it applies to all public methods without their own annotation. Self-invocation and
- * private, static or final methods bypass the proxy and take no lock. Detectable cases cause a
- * warning at startup, or fail it if the method is fenced. Spring's calls to initialize or destroy
- * the bean take no lock either, and cause a warning.
+ * private, static or final methods bypass the proxy and take no lock. Most detectable cases fail
+ * startup. Spring's calls to initialize or destroy the bean take no lock either, and cause a
+ * warning.
  *
  * <p>A method that returns a {@link java.util.concurrent.CompletionStage}, {@code Mono} or {@code
  * Flux} holds the lock until that completes. Each subscription acquires the lock again, and is not
@@ -289,17 +292,17 @@ public @interface Locked {
   OnLost onLost() default OnLost.REPORT;
 
   /**
-   * When to release the lock if the caller has an open transaction. With {@link
-   * Release#AFTER_TRANSACTION}, later calls in that transaction reenter the lock, and a lost lease
-   * prevents its commit unless {@link #onLost} is {@link OnLost#LOG}. That check precedes JPA's
-   * last flush. A read lock cannot be upgraded. The value is rejected at startup for asynchronous
-   * and reactive methods, if all transaction managers are reactive, and for a fenced method that
-   * suspends its caller's transaction.
+   * When to release the lock if the caller has an open transaction. While that transaction keeps
+   * the lock, later calls reenter it, and a lost lease prevents the commit unless {@link #onLost}
+   * is {@link OnLost#LOG}. A read lock cannot be upgraded. {@link Release#AFTER_TRANSACTION} is
+   * rejected at startup for asynchronous and reactive methods, if all transaction managers are
+   * reactive, and for a fenced method that suspends its caller's transaction. Any other fenced
+   * method needs it to join its caller's transaction.
    *
-   * <p>At REPEATABLE READ or SERIALIZABLE, a transaction that has read before the call keeps its
-   * older snapshot. In that case a warning is logged, and a call of a {@linkplain #fenced fenced}
-   * method is refused. Only an application that fences sees statements, so others get the warning
-   * even if the transaction has not read.
+   * <p>At REPEATABLE READ, a transaction that has read before the call keeps its older snapshot. If
+   * it queries that under the lock and then writes, its commit throws {@link
+   * LockedDeclarationException}. A call of a {@linkplain #fenced fenced} method is refused at once,
+   * also at SERIALIZABLE.
    *
    * <p>A fenced call is also refused if its caller's transaction is read-only and has run a
    * statement, uses a data source without a proxy, or is one of several managers' transactions.
@@ -312,11 +315,13 @@ public @interface Locked {
   Release release() default Release.DEFAULT;
 
   /**
-   * Whether the database rejects this method's writes once the lock is lost. Before the first JDBC
-   * statement on the method's thread, the fencing token is recorded in the lock's guard row, a
-   * database row that stores the lock's highest token. Both the token and the lease are checked
-   * before every commit. If the SQL store keeps the lock in the same database, the lock's own row
-   * is checked, and no guard row is needed.
+   * Whether the database checks the lock's token, which also covers lagging replicas and a store
+   * with two primaries. Fence all callers of a name, or none.
+   *
+   * <p>Before the first JDBC statement on the method's thread, the fencing token is recorded in the
+   * lock's guard row, a database row that stores the lock's highest token. Both the token and the
+   * lease are checked before every commit. If the SQL store keeps the lock in the same database,
+   * the lock's own row is checked, and no guard row is needed.
    *
    * <p>A rejected call throws {@link FencedRollbackException} if it has committed no JDBC write,
    * and {@link PartialCommitException} otherwise, regardless of {@link #onLost}. Other effects,

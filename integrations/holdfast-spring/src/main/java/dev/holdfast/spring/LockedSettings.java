@@ -12,7 +12,7 @@ import org.springframework.core.Ordered;
  * @param order the order of the lock advice; the transaction advice has {@link
  *     Ordered#LOWEST_PRECEDENCE}, so with any lower value the lock is held around the transaction
  * @param warn whether to warn about annotated methods that would run without their lock, for
- *     example because a call bypasses the proxy
+ *     example because a call bypasses the proxy; false does not prevent a failure of startup
  * @param shutdownTimeout how long shutdown waits for lock holders
  */
 public record LockedSettings(

@@ -9,10 +9,8 @@ import java.util.Optional;
 
 /**
  * Access to the lease that the calling thread holds through {@link Locked}, and locks that last as
- * long as its Spring transaction. Such locks do not fence the transaction: a holder that pauses
- * just before its commit can still write. Like {@link Locked#release}, they cause a warning if the
- * transaction's snapshot may be older than the lock. Most code can use {@link
- * HoldfastTemplate#getLock} instead.
+ * long as its Spring transaction. Such locks protect its commit as an unfenced {@link Locked}
+ * method does. Most code can use {@link HoldfastTemplate#getLock} instead.
  */
 public final class Locks {
 

@@ -19,12 +19,12 @@ class QuotedClassesTest {
 
   @Test
   void changedOrOmittedLine_isFound() {
-    String locked = "@Locked(name = \"room:#{#room}\", fenced = true)";
+    String locked = "@Locked(\"room:#{#room}\")";
     String method = "public boolean book(long room, LocalDate from, LocalDate to) {";
 
     assertThat(problems(quoting(locked, "@Transactional", method))).isEmpty();
     assertThat(problems(quoting(locked, method))).hasSize(1);
-    assertThat(problems(quoting(locked.replace("true", "false")))).hasSize(1);
+    assertThat(problems(quoting(locked.replace("room:", "hall:")))).hasSize(1);
   }
 
   private static MarkdownPage quoting(String... lines) {

@@ -107,6 +107,7 @@ class WarningsPageTest {
       case "LOGS_UNLESS_EXEMPT" -> List.of("logs unless exempt");
       case "FAILS" -> List.of("fails startup", "fails before the work", "fails after the work");
       case "FAILS_COMMIT" -> List.of("fails the commit");
+      case "REFUSES_COMMIT" -> List.of("refuses the commit");
       default -> throw new IllegalArgumentException("Unknown severity: " + severity);
     };
   }

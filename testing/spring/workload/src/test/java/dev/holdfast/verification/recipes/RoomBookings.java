@@ -11,7 +11,7 @@ import org.springframework.transaction.annotation.Transactional;
 class RoomBookings {
   @Autowired JdbcTemplate jdbc;
 
-  @Locked(name = "room:#{#room}", fenced = true)
+  @Locked("room:#{#room}")
   @Transactional
   public boolean book(long room, LocalDate from, LocalDate to) {
     String overlaps = "SELECT count(*) FROM booking WHERE room = ? AND ends > ? AND starts < ?";
