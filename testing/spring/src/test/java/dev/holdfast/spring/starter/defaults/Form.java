@@ -38,6 +38,12 @@ enum Form {
     }
 
     @Async
+    public CompletableFuture<Void> task(Runnable work) {
+      work.run();
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Async
     @Locked(name = "#{#name}", waitFor = "60s")
     public CompletableFuture<Void> async(String name, Runnable work) {
       work.run();
@@ -90,7 +96,7 @@ enum Form {
     }
   }
 
-  private static void join(CompletableFuture<Void> result) {
+  static void join(CompletableFuture<Void> result) {
     try {
       result.join();
     } catch (CompletionException failure) {

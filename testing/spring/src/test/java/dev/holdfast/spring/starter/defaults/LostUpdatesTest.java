@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
+import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.LockedDeclarationException;
@@ -211,6 +212,30 @@ class LostUpdatesTest {
               }));
 
       assertThat(shop.stored(id)).isEqualTo(20);
+    }
+
+    @Test
+    @Tag("full")
+    void successorOfACommitThatStaysStalled_givesUp_andEndsNoSession() {
+      String id = shop.newProduct();
+      var successor = new AtomicReference<Throwable>();
+      Stall.IN_COMMIT.plan(
+          Sale.TRANSACTION,
+          () -> {
+            revoke(id);
+            successor.set(catchThrowable(new Successor(rival, id, id).sale::join));
+          });
+
+      assertThatThrownBy(
+              () -> Sale.TRANSACTION.run(shop, id, work -> Form.TEMPLATE.run(shop, id, work)))
+          .isInstanceOf(LockLostException.class);
+
+      assertThat(successor.get())
+          .cause()
+          .isInstanceOf(LockNotAcquiredException.class)
+          .hasMessageContainingAll(id, "paused in its commit");
+      rivalSells(id);
+      assertThat(shop.stored(id)).isEqualTo(2);
     }
 
     @Test

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -60,11 +61,17 @@ abstract class Shops {
 
   /** Lets a {@link Stall} happen between the pool and the driver. */
   static class Spy implements BeanPostProcessor {
+    static final LongAdder STEPS = new LongAdder();
+
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
       if (bean instanceof HikariDataSource pool) {
         SpyDataSource spy = new SpyDataSource(pool.getJdbcUrl());
-        spy.listener = (step, connection) -> Stall.before(step);
+        spy.listener =
+            (step, connection) -> {
+              STEPS.increment();
+              Stall.before(step);
+            };
         pool.setDataSource(spy);
       }
       return bean;

@@ -50,7 +50,7 @@ public final class Shop implements AutoCloseable {
 
   static final String STRICT = "holdfast.spring.strict=true";
   static final String FENCING = "holdfast.fencing.template=true";
-  static final String TABLE =
+  public static final String TABLE =
       "CREATE TABLE IF NOT EXISTS product (id VARCHAR(40) PRIMARY KEY, sold INT NOT NULL)";
 
   public enum Access {
