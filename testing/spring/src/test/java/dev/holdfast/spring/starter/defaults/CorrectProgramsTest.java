@@ -120,7 +120,7 @@ class CorrectProgramsTest {
 
     @Test
     void gapLock_stillPreventsASecondBooking() {
-      assumeTrue(isInnodb());
+      assumeTrue(isInnodb(), "Only for MariaDB and MySQL");
       jdbc.execute("CREATE TABLE booking (room INT, KEY (room))");
       var bothHaveLooked = new CyclicBarrier(2);
       Runnable book =
@@ -381,7 +381,7 @@ class CorrectProgramsTest {
 
     @Test
     void autoCommittedUpdate_returnsMoreRowsThanItsFetchSize() {
-      assumeTrue(database.isPostgresql());
+      assumeTrue(database.isPostgresql(), "Only for PostgreSQL");
       JdbcTemplate fetchingOne = jdbc(shop);
       fetchingOne.setFetchSize(1);
       String update = "UPDATE product SET sold = sold + 1 WHERE id IN (?, ?) RETURNING id";
@@ -393,7 +393,7 @@ class CorrectProgramsTest {
 
     @Test
     void autoCommittedWrite_leavesItsRowCountAndItsKey() {
-      assumeTrue(isInnodb());
+      assumeTrue(isInnodb(), "Only for MariaDB and MySQL");
       jdbc.execute("CREATE TABLE log (id INT AUTO_INCREMENT PRIMARY KEY) AUTO_INCREMENT = 7");
 
       locked(() ->
@@ -428,7 +428,7 @@ class CorrectProgramsTest {
     @Test
     @Tag("full")
     void manyTransactionsWithManyLocks_fitIntoTheServersMemory() {
-      assumeTrue(database == Database.POSTGRESQL);
+      assumeTrue(database == Database.POSTGRESQL, "Only for PostgreSQL");
       var together = new CyclicBarrier(55);
       Runnable meet = () -> Shop.run(() -> together.await(TIMEOUT.toSeconds(), SECONDS));
       List<String> products = Stream.generate(shop::newProduct).limit(55).toList();
@@ -458,8 +458,7 @@ class CorrectProgramsTest {
 
     @Test
     void migration_runsUnderALock(@TempDir Path scripts) throws IOException {
-      // PgBouncer does not support Flyway's own lock.
-      assumeTrue(database != Database.PGBOUNCER);
+      assumeTrue(database != Database.PGBOUNCER, "Flyway needs a session of its own");
       Files.writeString(
           scripts.resolve("V2__notes.sql"),
           """
