@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.testing.LogCapture;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -55,8 +56,8 @@ class OpenTransactionsTest {
 
     @Transactional
     public void callInner() {
-      inner.joins();
-      inner.joins();
+      inner.joins().join();
+      inner.joins().join();
       inner.requiresNew();
     }
   }
@@ -64,7 +65,9 @@ class OpenTransactionsTest {
   static class Inner {
     @Locked("joins")
     @Transactional
-    public void joins() {}
+    public CompletableFuture<Void> joins() {
+      return CompletableFuture.completedFuture(null);
+    }
 
     @Locked("apart")
     @Transactional(propagation = Propagation.REQUIRES_NEW)
@@ -93,7 +96,7 @@ class OpenTransactionsTest {
   }
 
   @Test
-  void lockInsideTheCallersTransaction_logsOneWarningInEachContext() {
+  void asynchronousCallInsideTheCallersTransaction_logsOneWarningInEachContext() {
     assertOneWarning();
     assertOneWarning();
   }
@@ -128,6 +131,7 @@ class OpenTransactionsTest {
     @Locked("self")
     public void callee() {}
 
+    @Locked("other")
     public void caller() {
       callee();
     }
@@ -135,7 +139,7 @@ class OpenTransactionsTest {
 
   @Test
   void warningsAboutProxiesTurnedOff_lostUpdatesAreStillReported() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring");
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
         var context =
             TestApplication.start(
                 "memory://OpenTransactions",

@@ -249,7 +249,12 @@ public final class TrackedConnection implements CommitGuard.Tracker {
     try {
       guard.beforeCommit();
     } catch (SQLException | RuntimeException | Error rejected) {
+      FencedCall fencing = transaction.owner();
       FencedTransaction.quietly(this::rollback);
+      if (fencing != null) {
+        // If one outage has lost both locks, the caller expects the fence's exception.
+        fencing.requireLeases();
+      }
       throw rejected;
     }
   }

@@ -193,7 +193,7 @@ public final class CommitGuard {
     }
     if (!kind.mayCommit(tracker.dialect())) {
       if (kind.writes() && kind != SqlKind.ROLLBACK && !tracker.seesCommit()) {
-        transaction.needed.forEach(GuardedLease::require);
+        checkAhead(transaction);
       }
       return execution.run();
     }
@@ -207,6 +207,21 @@ public final class CommitGuard {
       if (transaction.takenEarly == 0) {
         linger(transaction.thread);
       }
+    }
+  }
+
+  /**
+   * Checks before a write whose commit may be a wrapper's. Only PostgreSQL's lock lasts until then,
+   * and the store is asked once for each lease.
+   */
+  private void checkAhead(GuardedTransaction transaction) throws SQLException {
+    List<GuardedLease> leases = transaction.needed.stream().filter(GuardedLease::require).toList();
+    if (transaction.checkedAhead < transaction.needed.size() && !leases.isEmpty()) {
+      if (lock().endsWithTransaction()) {
+        var _ = lock().take(leases, Duration.ZERO);
+      }
+      GuardedLease.verify(leases);
+      transaction.checkedAhead = transaction.needed.size();
     }
   }
 

@@ -42,6 +42,9 @@ final class GuardedTransaction {
   /** How many leases have had their database locks from their first statement on. */
   int takenEarly;
 
+  /** How many of the {@link #needed} leases the store has confirmed before a write. */
+  int checkedAhead;
+
   GuardedTransaction(ThreadLeases thread) {
     this.thread = thread;
   }

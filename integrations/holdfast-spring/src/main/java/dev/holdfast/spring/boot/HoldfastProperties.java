@@ -193,7 +193,8 @@ public record HoldfastProperties(
    * Proxy settings.
    *
    * @param order Order of the lock advice. Advice with a lower value runs first.
-   * @param warnOnUnproxied Whether to warn at startup about annotated methods that take no lock.
+   * @param warnOnUnproxied Whether to warn at startup about annotated methods that may take no
+   *     lock. It prevents no startup failure.
    */
   public record Spring(
       @DefaultValue("2147482647") int order, @DefaultValue("true") boolean warnOnUnproxied) {}

@@ -34,6 +34,9 @@ public final class CallRelease {
   private volatile @Nullable RunningCall running;
   private volatile @Nullable Lease lease;
 
+  /** What the method's thread has committed under the lease, for a release on another thread. */
+  private volatile String commits = "";
+
   /** How many of the lease's locks are in the {@link ThreadLocks}. Confined to that thread. */
   private int entries;
 
@@ -67,6 +70,11 @@ public final class CallRelease {
 
   public Lease lease() {
     return Objects.requireNonNull(lease);
+  }
+
+  /** Called on the method's thread when it has returned a future. */
+  public void noteCommits() {
+    commits = CommitsUnderLock.warning(lease());
   }
 
   void onEntered() {
@@ -111,7 +119,7 @@ public final class CallRelease {
     try {
       close.run();
     } catch (RuntimeException failure) {
-      onReleaseFailure(CommitsUnderLock.explain(failure, closing), null);
+      onReleaseFailure(CommitsUnderLock.explain(failure, CommitsUnderLock.warning(closing)), null);
     }
   }
 
@@ -126,7 +134,7 @@ public final class CallRelease {
           if (!(Futures.cause(releaseFailure) instanceof RuntimeException cause)) {
             throw new CompletionException(Futures.cause(releaseFailure));
           }
-          onReleaseFailure(cause, failure);
+          onReleaseFailure(CommitsUnderLock.explain(cause, commits), failure);
           return null;
         })
         .whenComplete((released, problem) -> end());

@@ -88,10 +88,10 @@ public final class CommitsUnderLock {
         : String.valueOf(lost.getMessage());
   }
 
-  /** Adds what was committed under the lease to the failure of its release on this thread. */
-  static RuntimeException explain(RuntimeException failure, Lease lease) {
-    return failure instanceof LockLostException lost && !warning(lease).isEmpty()
-        ? withMessage(lost, String.valueOf(lost.getMessage()), warning(lease))
+  /** Adds a {@link #warning} to the failure of a release. */
+  static RuntimeException explain(RuntimeException failure, String warning) {
+    return failure instanceof LockLostException lost && !warning.isEmpty()
+        ? withMessage(lost, String.valueOf(lost.getMessage()), warning)
         : failure;
   }
 

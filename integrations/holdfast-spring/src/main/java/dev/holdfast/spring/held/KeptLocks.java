@@ -119,6 +119,7 @@ final class KeptLocks {
   /** A JTA server has ended the transaction on its own thread, which must not touch the table. */
   void abort() {
     for (HeldLock lock : locks) {
+      KeptByWrites.remove(lock);
       if (lock.release != null) {
         var _ = lock.release.releaseAsync(lock.release.lease(), null);
       }

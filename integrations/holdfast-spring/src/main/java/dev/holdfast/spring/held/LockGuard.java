@@ -5,6 +5,8 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.fence.lease.GuardedLease;
 import dev.holdfast.spi.DurationText;
+import dev.holdfast.spring.Locked.Release;
+import dev.holdfast.spring.PartialCommitException;
 import dev.holdfast.spring.report.Reporter.Finding;
 import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
@@ -39,6 +41,9 @@ final class LockGuard extends GuardedLease {
 
   /** Whether the holds protect no further work, because they may never be unlocked. */
   boolean dismissed;
+
+  /** Whether the rest of the transaction that keeps the lock is the code that uses it. */
+  boolean isUsedByTransaction;
 
   boolean sawStatement;
 
@@ -87,13 +92,26 @@ final class LockGuard extends GuardedLease {
     if (keeps && lease.isHeld()) {
       if (open != null) {
         open.keep(lock, policy != Policy.OPTIONAL);
+        if (call.options().release() == Release.DEFAULT) {
+          KeptByWrites.add(lock);
+        }
       }
       synchronized (this) {
         awaitsConnections = openWrites > 0;
       }
     } else if (keeps && open != null && policy == Policy.REQUIRED && !lock.isFenced()) {
       open.kept().require(lock);
+    } else if (!call.keepsWrites() && open != null && releasesEarlyBySetting()) {
+      var finding = new Finding(Warning.EARLY_RELEASE, call.method().methodName(), List.of());
+      open.findings(call.reporter()).add(finding);
     }
+  }
+
+  /** Unlike a method's own {@code release}, the application's default says nothing about it. */
+  private boolean releasesEarlyBySetting() {
+    return lock.release != null
+        && lock.transaction == null
+        && call.method().expectsCommitBeforeRelease();
   }
 
   /** Called if code under the lock has left work to the thread's transaction. */
@@ -155,6 +173,7 @@ final class LockGuard extends GuardedLease {
   @Override
   protected boolean isInUse() {
     return lock.calls > 0
+        || (isUsedByTransaction && lock.transaction != null)
         || (!dismissed && !lock.holds.isEmpty() && table.heldByTasks.contains(lock));
   }
 
@@ -217,12 +236,18 @@ final class LockGuard extends GuardedLease {
 
   @Override
   protected RuntimeException rejectAsBusy(Duration waited) {
+    String name = lease.name();
+    String store = lock.id.client().store();
     String message =
         ("Lock '%s' could not be used within %s: another holder's transaction has the database's"
-                + " lock for it. That holder may be paused in its commit%s")
-            .formatted(lease.name(), DurationText.of(waited), CommitsUnderLock.warning(lease));
+                + " lock for it. That holder may be paused in its commit")
+            .formatted(name, DurationText.of(waited));
+    var busy = new LockNotAcquiredException(message, name, store, null);
+    // The caller would take a busy lock to mean that nothing was committed, and retry.
     return table.onRejected(
-        new LockNotAcquiredException(message, lease.name(), lock.id.client().store(), null));
+        CommitsUnderLock.warning(lease).isEmpty()
+            ? busy
+            : new PartialCommitException(call.method().methodName(), name, store, busy));
   }
 
   @Override

@@ -167,6 +167,12 @@ public final class LockScope implements AutoCloseable {
     required.forEach(CommitsUnderLock::requireHeld);
   }
 
+  /** Like {@link #keep}, for locks under which the rest of the transaction runs. */
+  public void keepForRestOfTransaction() {
+    guards().forEach(it -> it.isUsedByTransaction = true);
+    keep();
+  }
+
   /** Returns the lease for the application, which may close it on any thread. */
   public Lease exposeLease() {
     for (HeldLock lock : locks) {

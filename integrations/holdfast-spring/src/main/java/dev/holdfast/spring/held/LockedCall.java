@@ -59,6 +59,20 @@ public record LockedCall(
     this(method, reporter, fenced, client, names, waitFor, Map.of(), false, false, commitWait);
   }
 
+  public LockedCall withReporter(Reporter other) {
+    return new LockedCall(
+        method,
+        other,
+        fenced,
+        client,
+        names,
+        waitFor,
+        reentered,
+        keepsLocks,
+        keepsWrites,
+        commitWait);
+  }
+
   public boolean failsOnLoss() {
     return options().onLost() != OnLost.LOG;
   }

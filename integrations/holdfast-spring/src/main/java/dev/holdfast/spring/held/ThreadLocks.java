@@ -206,7 +206,7 @@ public final class ThreadLocks {
       if (lock.guard != null) {
         lock.guard.afterUse();
         // What the code has read matters only if it has left a write to the commit.
-        if (!lock.isInUse()
+        if (!lock.guard.isInUse()
             && guards.hasReadOldSnapshot(lock.guard)
             && !lock.guard.hasDeferredWrite
             && !PersistenceContexts.mayHaveChanges()) {
@@ -254,6 +254,7 @@ public final class ThreadLocks {
   }
 
   private boolean remove(HeldLock lock) {
+    KeptByWrites.remove(lock);
     boolean removed = locks.remove(lock.id, lock);
     if (removed && lock.hidden != null) {
       locks.put(lock.id, lock.hidden);

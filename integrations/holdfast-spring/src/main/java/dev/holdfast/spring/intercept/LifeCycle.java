@@ -7,6 +7,7 @@ import dev.holdfast.spring.declaration.DeferredWork;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.held.CallRelease;
+import dev.holdfast.spring.held.KeptByWrites;
 import dev.holdfast.spring.held.LockScope;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
@@ -74,7 +75,7 @@ public record LifeCycle(
     try {
       lease = acquire().orElse(null);
     } catch (LockNotAcquiredException failure) {
-      busy = failure;
+      busy = KeptByWrites.explain(call, failure);
     }
     boolean returnsFuture = call.method().result() == ResultKind.STAGE;
     if (lease == null) {

@@ -29,6 +29,7 @@ final class StageCalls {
       }
     }
     if (result instanceof CompletionStage<?> work) {
+      release.noteCommits();
       return thenRelease(work, release);
     }
     release.release();

@@ -178,7 +178,9 @@ public final class Reporter {
       }
     }
     for (Finding it : findings) {
-      if (!committed && fails(it.warning, it.place, methodOf(transaction))) {
+      boolean refuses = it.warning.rule.severity() == Severity.REFUSES_COMMIT;
+      String exemptible = refuses && !silences ? "" : methodOf(transaction);
+      if (!committed && fails(it.warning, it.place, exemptible)) {
         fail(it.warning, text.apply(it), advice.apply(it));
       }
     }

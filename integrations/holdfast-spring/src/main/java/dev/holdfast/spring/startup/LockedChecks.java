@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
@@ -222,16 +223,17 @@ record LockedChecks(
     }
     if (bypass == Warning.UNREADABLE_CLASS
         || bypass == Warning.TRANSACTION_OUTSIDE_LOCK
-        || (bypass == Warning.SELF_INVOCATION && isLocked(place))) {
+        || (bypass == Warning.SELF_INVOCATION && mayBeHarmless(place))) {
       reporter.report(bypass, place, details);
     } else {
       reporter.refuse(bypass, place, details);
     }
   }
 
-  /** Such a method may already hold the lock of the method that it calls. */
-  private boolean isLocked(String place) {
-    return LockedMethods.annotations(type).keySet().stream()
+  /** A locked caller may already hold the lock, and the methods of Object only read. */
+  private boolean mayBeHarmless(String place) {
+    return Stream.concat(
+            LockedMethods.annotations(type).keySet().stream(), Stream.of(Object.class.getMethods()))
         .anyMatch(it -> place.endsWith("." + it.getName()));
   }
 

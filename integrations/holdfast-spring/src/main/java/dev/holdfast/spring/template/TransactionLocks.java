@@ -13,6 +13,7 @@ import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.held.ThreadLocks;
 import dev.holdfast.spring.jpa.PersistenceContexts;
+import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.support.Place;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
@@ -42,7 +43,7 @@ public final class TransactionLocks {
     var request =
         new LockedCall(
             method,
-            OpenTransactions.reporter(),
+            Reporter.LOG_ONLY,
             null,
             client,
             List.of(name),
@@ -51,8 +52,10 @@ public final class TransactionLocks {
     LockedCall call = ThreadLocks.within(request, Release.DEFAULT);
     Lease acquired = call.reentered().isEmpty() ? lock.acquire(wait) : null;
     CallRelease release = acquired == null ? null : new CallRelease(null, call).begin(acquired);
-    try (LockScope scope = new LockScope(call, acquired, release)) {
-      scope.keep();
+    // The client has told the transaction its reporter during the acquisition.
+    LockedCall reported = call.withReporter(OpenTransactions.reporter());
+    try (LockScope scope = new LockScope(reported, acquired, release)) {
+      scope.keepForRestOfTransaction();
       if (acquired != null) {
         OpenTransactions.checkSnapshot(method.place(), OpenTransactions.reporter());
       }

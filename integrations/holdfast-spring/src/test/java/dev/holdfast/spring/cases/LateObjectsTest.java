@@ -88,11 +88,21 @@ class LateObjectsTest {
     }
   }
 
+  static class LockedCaller {
+    @Locked("caller")
+    public void caller() {
+      callee();
+    }
+
+    @Locked("callee")
+    public void callee() {}
+  }
+
   @Test
   void classOfABean_isNotReportedAgain() {
     try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
-        var context = TestApplication.start(STORE, SelfCalling.class)) {
-      context.getBeanFactory().createBean(SelfCalling.class);
+        var context = TestApplication.start(STORE, LockedCaller.class)) {
+      context.getBeanFactory().createBean(LockedCaller.class);
 
       assertThat(warnings.messages()).hasSize(1);
     }

@@ -8,9 +8,7 @@ import dev.holdfast.spring.EnableLocked;
 import dev.holdfast.spring.FencedRollbackException;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locked.Release;
-import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.testing.LogCapture;
-import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -26,17 +24,14 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Scope;
 import org.springframework.core.Ordered;
-import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
-import org.springframework.transaction.support.TransactionTemplate;
 
 /** The warning for a data source without a proxy names its cause, and the remedy works. */
 class MissingProxyAdviceTest {
 
-  private static final String PROPERTY = "holdfast.fencing.template";
   private static final String DECLARE = "Declare the data source as a bean";
 
   interface Work {
@@ -141,20 +136,7 @@ class MissingProxyAdviceTest {
 
   @ParameterizedTest
   @EnumSource
-  void hiddenFencedMethod_isToldToSetTheProperty(Hidden hidden) {
-    declare(() -> pool);
-    start(hidden.bean);
-
-    assertThat(advice()).contains(PROPERTY + "=true").doesNotContain(DECLARE);
-  }
-
-  @ParameterizedTest
-  @EnumSource
-  void hiddenFencedMethod_withTheProperty_isFenced(Hidden hidden) {
-    context
-        .getEnvironment()
-        .getPropertySources()
-        .addFirst(new MapPropertySource("test", Map.of(PROPERTY, true)));
+  void hiddenFencedMethod_isFenced(Hidden hidden) {
     declare(() -> pool);
     start(hidden.bean);
 
@@ -162,19 +144,7 @@ class MissingProxyAdviceTest {
   }
 
   @Test
-  void refusalOfAHiddenFencedMethod_hasTheSameAdvice() {
-    declare(() -> pool);
-    start(Object.class);
-    var caller = new TransactionTemplate(context.getBean(JdbcTransactionManager.class));
-
-    assertThatThrownBy(() -> caller.executeWithoutResult(status -> insert()))
-        .isInstanceOf(LockedDeclarationException.class)
-        .hasMessageContaining(PROPERTY + "=true")
-        .hasMessageNotContaining(DECLARE);
-  }
-
-  @Test
-  void lazyPrototypeOfAKnownClass_needsNoProperty() {
+  void lazyPrototypeOfAKnownClass_isFenced() {
     declare(() -> pool);
     context.registerBean(
         FencedWork.class, it -> it.setLazyInit(true), it -> it.setScope("prototype"));
@@ -188,21 +158,14 @@ class MissingProxyAdviceTest {
     declare(() -> pool);
     start(DelegatingDataSource::new, Object.class);
 
-    assertThat(advice()).contains(PROPERTY).doesNotContain(DECLARE);
+    assertFenced();
   }
 
   @Test
   void sourceThatIsNoBean_isToldToBecomeOne() {
     start(FencedWork.class);
 
-    assertThat(advice()).contains(DECLARE).doesNotContain(PROPERTY);
-  }
-
-  @Test
-  void sourceThatIsNoBean_withAHiddenFencedMethod_isToldBothSteps() {
-    start(Object.class);
-
-    assertThat(advice()).contains(DECLARE, PROPERTY);
+    assertThat(advice()).contains(DECLARE);
   }
 
   @Test
@@ -210,7 +173,7 @@ class MissingProxyAdviceTest {
     declare(() -> new FinalSource(pool));
     start(FencedWork.class);
 
-    assertThat(advice()).contains("DelegatingDataSource").doesNotContain(DECLARE, PROPERTY);
+    assertThat(advice()).contains("DelegatingDataSource").doesNotContain(DECLARE);
   }
 
   @Test
@@ -226,7 +189,7 @@ class MissingProxyAdviceTest {
     declare(() -> pool);
     start(FencedWork.class, EagerProcessor.class);
 
-    assertThat(advice()).contains("@Lazy").doesNotContain(DECLARE, PROPERTY);
+    assertThat(advice()).contains("@Lazy").doesNotContain(DECLARE);
   }
 
   @Test

@@ -1,9 +1,11 @@
 package dev.holdfast.spring.cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.Lease;
 import dev.holdfast.spring.Locked;
+import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.TestApplication;
 import dev.holdfast.testing.LogCapture;
@@ -257,11 +259,21 @@ class OwnProxyTest {
       assertThat(context.getBean(FinalCaller.class).execute("")).isEqualTo("pay");
       assertThat(warnings.messages()).isEmpty();
     }
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
-        var context = TestApplication.start(STORE, FinalCallerOnThis.class)) {
+    assertRefused("execute calls pay", Map.of(), FinalCallerOnThis.class);
+    try (var context =
+        TestApplication.start(STORE, exempt("FinalCallerOnThis"), FinalCallerOnThis.class)) {
       assertThat(context.getBean(FinalCallerOnThis.class).other()).isEqualTo(NO_LOCK);
-      assertThat(warnings.messages()).singleElement().asString().contains("execute calls pay");
     }
+  }
+
+  private static Map<String, Object> exempt(String places) {
+    return Map.of("holdfast.spring.strict-exempt", places);
+  }
+
+  private static void assertRefused(String call, Map<String, Object> properties, Class<?> bean) {
+    assertThatThrownBy(() -> TestApplication.start(STORE, properties, bean))
+        .isInstanceOf(LockedDeclarationException.class)
+        .hasMessageContaining(call);
   }
 
   static class InnerConstructor {
@@ -291,16 +303,11 @@ class OwnProxyTest {
   }
 
   @Test
-  void callInAConstructor_isReportedOnlyIfItIsOnTheOuterObject() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
-        var context =
-            TestApplication.start(STORE, InnerConstructor.class, NestedConstructor.class)) {
+  void callInAConstructor_isRefusedOnlyIfItIsOnTheOuterObject() {
+    assertRefused("<init> calls pay", Map.of(), InnerConstructor.class);
+    try (var context = TestApplication.start(STORE, NestedConstructor.class)) {
       assertThat(new NestedConstructor.Receipt(context.getBean(NestedConstructor.class)).lock)
           .isEqualTo("pay");
-      assertThat(warnings.messages())
-          .singleElement()
-          .asString()
-          .contains("InnerConstructor", "<init> calls pay");
     }
   }
 
@@ -318,9 +325,14 @@ class OwnProxyTest {
 
   @Test
   void callsOnThis_takeNoLock_andEachIsReportedOnce() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
-        var context = TestApplication.start(STORE, OnThis.class)) {
+    assertRefused("calls pay", Map.of(), OnThis.class);
+    try (var context = TestApplication.start(STORE, exempt("OnThis"), OnThis.class)) {
       assertThat(context.getBean(OnThis.class).calls()).hasSize(10).containsOnly(NO_LOCK);
+    }
+    // Startup stops at the first call, but all calls of a later object are logged.
+    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
+        var context = TestApplication.start(STORE, Object.class)) {
+      context.getBeanFactory().createBean(OnThis.class);
       List<String> callers = new ArrayList<>();
       for (String text : warnings.messages()) {
         Pattern.compile("(\\S+) calls pay")

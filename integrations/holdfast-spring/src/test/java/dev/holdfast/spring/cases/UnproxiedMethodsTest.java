@@ -1,7 +1,7 @@
 package dev.holdfast.spring.cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.Lease;
 import dev.holdfast.spring.Locked;
@@ -9,7 +9,10 @@ import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.Locks;
 import dev.holdfast.spring.TestApplication;
 import dev.holdfast.testing.LogCapture;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.BeanFactory;
@@ -105,30 +108,31 @@ class UnproxiedMethodsTest {
   }
 
   @Test
-  void methodsThatBypassTheProxy_causeWarnings() {
-    try (LogCapture warnings = LogCapture.of("dev.holdfast.spring.report");
-        var context =
-            TestApplication.start(
-                STORE, BypassesProxy.class, Typed.class, Early.class, Processor.class)) {
-      assertThat(context.getBean(Early.class)).isNotNull();
-      assertThat(warnings.messages())
-          .anyMatch(it -> it.contains("caller calls callee"))
-          .anyMatch(it -> it.contains("reference calls callee"))
-          .anyMatch(it -> it.contains("baseCaller calls inherited"))
-          .anyMatch(it -> it.contains("BypassesProxy.privateMethod() is @Locked and private"))
-          .anyMatch(it -> it.contains("BypassesProxy.finalMethod() is @Locked and final"))
-          .anyMatch(it -> it.contains("BypassesProxy.staticMethod() is @Locked and static"))
-          .anyMatch(it -> it.contains("Early") && it.contains("no proxy"))
-          .noneMatch(it -> it.contains("Typed"));
+  void methodsThatBypassTheProxy_failStartup_untilEachIsExempt() {
+    Class<?>[] beans = {BypassesProxy.class, Typed.class, Early.class, Processor.class};
+    List<String> messages = new ArrayList<>();
+    StringJoiner places = new StringJoiner(",");
+    for (int i = 0; i < 7; i++) {
+      Map<String, Object> exempt = Map.of("holdfast.spring.strict-exempt", places.toString());
+      String message =
+          catchThrowableOfType(
+                  LockedDeclarationException.class,
+                  () -> TestApplication.start(STORE, exempt, beans))
+              .getMessage();
+      messages.add(message);
+      places.add(message.replaceFirst(".* add (\\S+) to holdfast.spring.strict-exempt", "$1"));
     }
-  }
 
-  @Test
-  void strictMode_failsStartup() {
-    Map<String, Object> strict = Map.of("holdfast.spring.strict", true);
-    assertThatThrownBy(() -> TestApplication.start(STORE, strict, Base.class))
-        .isInstanceOf(LockedDeclarationException.class)
-        .hasMessageContaining("add Base.baseCaller to holdfast.spring.strict-exempt");
+    TestApplication.start(STORE, Map.of("holdfast.spring.strict-exempt", places.toString()), beans)
+        .close();
+    assertThat(messages)
+        .anyMatch(it -> it.contains("caller calls callee"))
+        .anyMatch(it -> it.contains("reference calls callee"))
+        .anyMatch(it -> it.contains("baseCaller calls inherited"))
+        .anyMatch(it -> it.contains("BypassesProxy.privateMethod() is @Locked and private"))
+        .anyMatch(it -> it.contains("BypassesProxy.finalMethod() is @Locked and final"))
+        .anyMatch(it -> it.contains("BypassesProxy.staticMethod() is @Locked and static"))
+        .anyMatch(it -> it.contains("Early") && it.contains("no proxy"));
   }
 
   @Test

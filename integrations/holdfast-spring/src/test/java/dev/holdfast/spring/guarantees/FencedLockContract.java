@@ -151,8 +151,10 @@ abstract class FencedLockContract extends FencedLockFixture {
   }
 
   @Test
-  void withoutFenced_aLostLockAroundTheTransactionCommits() {
-    assertStores(1, under(get("a"), transaction(deposit, losing("a"))));
+  void withoutFenced_aLostLockAroundTheTransactionRollsItBack() {
+    Runnable work = under(get("a"), transaction(deposit, losing("a")));
+
+    assertStores(0, () -> assertThatThrownBy(work::run).isInstanceOf(LockLostException.class));
   }
 
   @Test

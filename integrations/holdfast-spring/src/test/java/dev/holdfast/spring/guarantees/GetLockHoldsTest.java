@@ -193,11 +193,12 @@ class GetLockHoldsTest extends GetLockFixture {
   }
 
   @Test
-  void lockThatIsNeverUnlocked_doesNotDisturbOtherNames() {
+  void lockThatIsNeverUnlocked_failsOneLaterTransaction() {
     transaction(get("a")::lock).run();
     lock("b").run(steps(get("c")::lock, () -> assertThat(lease().name()).isEqualTo("b")));
     lose("a");
 
+    assertThatThrownBy(transaction(this::deposit)::run).isInstanceOf(LockLostException.class);
     transaction(get("b")::lock, this::deposit, get("b")::unlock).run();
     lock("b").fenced().run(transaction(this::deposit));
 

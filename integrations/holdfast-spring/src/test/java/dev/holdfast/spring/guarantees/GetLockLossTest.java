@@ -202,7 +202,7 @@ class GetLockLossTest extends GetLockFixture {
     Runnable kept = () -> lock("a").release(Locked.Release.AFTER_TRANSACTION).run(() -> {});
     Runnable close = () -> lock("a").onLost(Locked.OnLost.LOG).run(() -> lease().close());
 
-    assertThatThrownBy(transaction(kept, this::deposit, close)::run)
+    assertThatThrownBy(transaction(this::deposit, kept, close)::run)
         .hasMessageContaining("it was released");
 
     assertThat(committed()).isZero();

@@ -372,11 +372,12 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
-  void cooldownAroundAFencedHold_expiresWithoutFailingLaterWork() {
+  void lostCooldownAroundAFencedHold_failsOnlyOneLaterTransaction() {
     get("a").lock(1, HOURS);
+    Runnable later = transaction(this::deposit);
+    Runnable fails = failing(LockLostException.class, later);
 
-    assertStores(
-        2, under("a", transaction(this::deposit)), losing("a"), transaction(this::deposit));
+    assertStores(2, under("a", transaction(this::deposit)), losing("a"), fails, later);
     assertThat(get("a").isHeldByCurrentThread()).isFalse();
   }
 
@@ -590,11 +591,11 @@ class LostFencedLockTest extends FencedLockFixture {
   }
 
   @Test
-  void manyOtherHolds_doNotEvictIt() {
+  void manyOtherHolds_doNotEvictIt() throws InterruptedException {
     steps(locking("a"), losing("a")).run();
 
     for (int i = 0; i < 200; i++) {
-      get("cooldown" + i).lock(1, MILLISECONDS);
+      var _ = get("cooldown" + i).tryLock(0, 1, MILLISECONDS);
     }
 
     rejected.run();

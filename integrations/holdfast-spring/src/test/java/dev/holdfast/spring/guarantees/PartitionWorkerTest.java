@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.LockLostException;
 import dev.holdfast.Partition;
 import dev.holdfast.PartitionWorker;
 import dev.holdfast.Partitions;
@@ -100,9 +101,15 @@ class PartitionWorkerTest extends FencedLockFixture {
   }
 
   @Test
-  void withoutFence_lostLeaseCommits() throws Exception {
+  void withoutFence_lostLeaseCommitsNothing() throws Exception {
     plainWorker.run(_ -> under("plain/0").run());
-    plainWorker.run(it -> assertStores(1, transaction(this::deposit, () -> lose(it.lease()))));
+    plainWorker.run(it -> {
+      Runnable work = transaction(this::deposit, () -> lose(it.lease()));
+      assertStores(
+          0,
+          failing(LockLostException.class, work),
+          failing(LockLostException.class, this::depositWithSql));
+    });
   }
 
   @Test

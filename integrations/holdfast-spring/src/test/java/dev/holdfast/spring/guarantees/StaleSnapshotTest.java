@@ -18,7 +18,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Strict mode refuses a transaction whose snapshot is older than its lock, and frees the lock. */
+/** Without a proxy, strict mode refuses a transaction whose snapshot is older than its lock. */
 class StaleSnapshotTest extends DatabaseFixture {
 
   static class Service {
@@ -32,7 +32,7 @@ class StaleSnapshotTest extends DatabaseFixture {
         .getEnvironment()
         .getPropertySources()
         .addFirst(new MapPropertySource("strict", Map.of("holdfast.spring.strict", "true")));
-    start(Setup.JDBC, Service.class);
+    start(Setup.JDBC_WITHOUT_BEAN, Service.class);
   }
 
   @ParameterizedTest

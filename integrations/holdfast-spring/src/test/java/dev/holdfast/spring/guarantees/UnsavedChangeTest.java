@@ -2,6 +2,7 @@ package dev.holdfast.spring.guarantees;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -138,10 +139,15 @@ class UnsavedChangeTest extends FencedLockFixture {
 
   private Runnable cooldown(String name, Runnable work) {
     return () -> {
-      get(name).lock(300, MILLISECONDS);
+      takeCooldown(name, 300);
       work.run();
       awaitEnd(name);
     };
+  }
+
+  private void takeCooldown(String name, long millis) {
+    assertThatCode(() -> assertThat(get(name).tryLock(0, millis, MILLISECONDS)).isTrue())
+        .doesNotThrowAnyException();
   }
 
   @ParameterizedTest
@@ -351,7 +357,7 @@ class UnsavedChangeTest extends FencedLockFixture {
           cooldown("a", deposit),
           () -> {
             for (int i = 0; i < 300; i++) {
-              get("cooldown:" + i).lock(500, MILLISECONDS);
+              takeCooldown("cooldown:" + i, 500);
             }
           });
       return null;

@@ -79,6 +79,15 @@ abstract class CallsFixture {
     new JdbcTemplate(context.getBean(DataSource.class)).update("INSERT INTO sale VALUES (1)");
   }
 
+  void query() {
+    new JdbcTemplate(context.getBean(DataSource.class)).queryForList("SELECT id FROM sale");
+  }
+
+  void queryAndSell() {
+    query();
+    sell();
+  }
+
   int sales() {
     return new JdbcTemplate(database).queryForObject("SELECT count(*) FROM sale", Integer.class);
   }

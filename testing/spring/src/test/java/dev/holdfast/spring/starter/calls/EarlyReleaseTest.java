@@ -2,6 +2,7 @@ package dev.holdfast.spring.starter.calls;
 
 import static java.time.Duration.ZERO;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.DistributedLock;
@@ -11,6 +12,8 @@ import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locks;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -31,10 +34,7 @@ class EarlyReleaseTest extends CallsFixture {
     MULTI_CLOSE,
     TWO_LOCKS,
     ELAPSED_HOLD,
-    TEMPLATE_ELAPSED_HOLD,
-    AFTER_ANOTHER_TRANSACTION,
-    TEMPLATE,
-    JOINING_TEMPLATE
+    AFTER_ANOTHER_TRANSACTION
   }
 
   enum Twin {
@@ -54,6 +54,9 @@ class EarlyReleaseTest extends CallsFixture {
     READ_LOCK,
     FOR_TRANSACTION,
     AFTER_COMMIT,
+    TEMPLATE,
+    JOINING_TEMPLATE,
+    TEMPLATE_ELAPSED_HOLD,
     TEMPLATE_KEPT,
     TEMPLATE_CONFIRMED,
     ELECTION
@@ -108,31 +111,34 @@ class EarlyReleaseTest extends CallsFixture {
           locked(lock, this::sell);
         }
         case ELAPSED_HOLD -> locked(lock.atLeast(MOMENT), this::sellSlowly);
-        case TEMPLATE_ELAPSED_HOLD ->
-            holdfast.lock("a").atLeast(MOMENT).waitFor(HOUR).run(this::sellSlowly);
-        case TEMPLATE -> holdfast.lock("a").run(this::sell);
-        case JOINING_TEMPLATE -> holdfast.lock("a").inTransaction(transaction).run(this::sell);
       }
     });
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void mistake_isLoggedOnce_andCommits(Mistake mistake) {
+  @Test
+  void releaseWithoutAWrite_isLoggedOnce_andCommits() {
     start();
-    make(mistake);
-    make(mistake);
+    ThrowingCallable work =
+        () -> {
+          locked(locks().lock("a"), () -> {});
+          sell();
+        };
+
+    inTransaction(work);
+    inTransaction(work);
+
     assertThat(sales()).isEqualTo(2);
     assertThat(log.lines())
         .singleElement()
         .asString()
-        .containsPattern("EarlyReleaseTest\\.(make|locked) .* before .* READ_COMMITTED");
+        .containsPattern("EarlyReleaseTest\\.locked .* before .* READ_COMMITTED");
   }
 
   @ParameterizedTest
   @EnumSource
-  void mistakeInStrictMode_failsEveryTime_andLeavesNoRowOrLock(Mistake mistake) {
-    start(STRICT);
+  void mistake_failsEveryTime_andLeavesNoRowOrLock(Mistake mistake) {
+    start();
+
     assertStrictFailure(() -> make(mistake), "committed");
     assertStrictFailure(() -> make(mistake), "committed");
     assertThat(sales()).isZero();
@@ -148,9 +154,10 @@ class EarlyReleaseTest extends CallsFixture {
       context.registerBean(LockClient.class, () -> other);
     }
     start();
-    make(Mistake.UNLOCK);
+
+    assertStrictFailure(() -> make(Mistake.UNLOCK), "In place of lock and unlock");
+
     assertThat(locks()).isSameAs(other);
-    assertThat(log.lines()).singleElement().asString().contains("In place of lock and unlock");
   }
 
   @Test
@@ -166,7 +173,35 @@ class EarlyReleaseTest extends CallsFixture {
           });
       sellUnderAKeptLock();
     });
-    assertThat(log.lines()).singleElement().asString().contains("releases a lock before");
+    assertThat(log.lines()).singleElement().asString().contains("the commit is refused");
+    assertThat(sales()).isOne();
+  }
+
+  @Test
+  void releaseAfterTheMethodAsTheDefault_isLoggedIfTheMethodHasWritten() {
+    start("holdfast.default-release=after-method");
+
+    inTransaction(() -> holdfast.lock("a").run(this::query));
+    assertThat(log.lines()).isEmpty();
+    inTransaction(() -> {
+      holdfast.lock("a").run(this::sell);
+      assertThat(held()).isEmpty();
+    });
+
+    assertThat(sales()).isOne();
+    assertThat(log.lines()).singleElement().asString().contains("released before");
+  }
+
+  @Test
+  void timeoutBehindALockThatAWriteHasKept_namesTheEarlyRelease() {
+    start();
+    Runnable waiter = () -> holdfast.lock("a").waitFor(MOMENT).run(() -> {});
+
+    inTransaction(() -> {
+      holdfast.lock("a").run(this::sell);
+      assertThatThrownBy(CompletableFuture.runAsync(waiter)::join)
+          .hasMessageContainingAll("was not acquired", "release = AFTER_METHOD");
+    });
   }
 
   @Test
@@ -229,6 +264,10 @@ class EarlyReleaseTest extends CallsFixture {
           });
       case FOR_TRANSACTION -> inTransaction(this::sellUnderAKeptLock);
       case AFTER_COMMIT -> inTransaction(() -> closeAfterCommit(sellUnder(lock)));
+      case TEMPLATE -> inTransaction(() -> call.run(this::sell));
+      case JOINING_TEMPLATE -> inTransaction(() -> call.inTransaction(transaction).run(this::sell));
+      case TEMPLATE_ELAPSED_HOLD ->
+          inTransaction(() -> call.atLeast(MOMENT).waitFor(HOUR).run(this::sellSlowly));
       case TEMPLATE_KEPT ->
           inTransaction(() -> call.release(Locked.Release.AFTER_TRANSACTION).run(this::sell));
       case TEMPLATE_CONFIRMED ->

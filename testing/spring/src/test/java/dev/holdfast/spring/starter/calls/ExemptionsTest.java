@@ -1,6 +1,7 @@
 package dev.holdfast.spring.starter.calls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.holdfast.DistributedLock;
 import dev.holdfast.Lease;
@@ -34,8 +35,7 @@ class ExemptionsTest extends CallsFixture {
 
   enum Finding {
     UNLOCK,
-    ANNOTATION,
-    TEMPLATE,
+    UNLOCK_AFTER_A_WRITE,
     SNAPSHOT,
     SNAPSHOT_BY_HAND,
     DECIMAL,
@@ -94,12 +94,18 @@ class ExemptionsTest extends CallsFixture {
     transaction.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
     switch (finding) {
       case UNLOCK -> inTransaction(this::refreshToken);
-      case ANNOTATION -> inTransaction(() -> orders.pay(1));
-      case TEMPLATE -> inTransaction(() -> call.run(this::sell));
+      case UNLOCK_AFTER_A_WRITE -> inTransaction(this::sellAndCloseEarly);
       case SNAPSHOT ->
-          inTransaction(() -> call.release(Locked.Release.AFTER_TRANSACTION).run(this::sell));
+          inTransaction(() -> {
+            query();
+            call.run(this::queryAndSell);
+          });
       case SNAPSHOT_BY_HAND ->
-          inTransaction(() -> Locks.acquireForTransaction(locks(), "a", Duration.ZERO));
+          inTransaction(() -> {
+            query();
+            Locks.acquireForTransaction(locks(), "a", Duration.ZERO);
+            queryAndSell();
+          });
       case DECIMAL -> orders.pay(BigDecimal.TEN);
       case COLLECTION -> orders.pay(List.of(1));
       case DETACHED_ARGUMENT -> orders.greet(new Partner());
@@ -112,10 +118,13 @@ class ExemptionsTest extends CallsFixture {
   @ParameterizedTest
   @EnumSource
   void exemptionInTheWarning_silencesIt_inEitherMode(Finding finding) {
-    provoke(finding, EXEMPT + "Other.place");
-    assertThat(log.lines()).hasSize(1);
-    var advice = Pattern.compile("add (\\S+) to (holdfast\\S+\\w)").matcher(log.lines().get(0));
-    assertThat(advice.find()).as(log.lines().get(0)).isTrue();
+    Throwable refusal = catchThrowable(() -> provoke(finding, EXEMPT + "Other.place"));
+    List<String> logged = List.copyOf(log.lines());
+    assertThat(logged).hasSizeBetween(refusal == null ? 1 : 0, 1);
+    String message = refusal == null ? logged.getFirst() : refusal.getMessage();
+    var advice = Pattern.compile("add (\\S+) to (holdfast\\S+\\w)").matcher(message);
+    assertThat(advice.find()).as(message).isTrue();
+
     for (boolean strict : List.of(false, true)) {
       ExemptionsTest restarted = new ExemptionsTest();
       try {
@@ -125,7 +134,8 @@ class ExemptionsTest extends CallsFixture {
         restarted.close();
       }
     }
-    assertThat(log.lines()).hasSize(1);
+
+    assertThat(log.lines()).isEqualTo(logged);
   }
 
   @Test
@@ -147,14 +157,13 @@ class ExemptionsTest extends CallsFixture {
   void exemptRelease_hidesNoOtherInItsTransaction(String transactionalMethod) {
     start(EXEMPT + "ExemptionsTest.refreshToken");
     transaction.setName(getClass().getName() + "." + transactionalMethod);
-    inTransaction(() -> {
-      refreshToken();
-      sellAndCloseEarly();
-    });
-    assertThat(log.lines())
-        .singleElement()
-        .asString()
-        .contains("add ExemptionsTest.sellAndCloseEarly to");
+    assertStrictFailure(
+        () ->
+            inTransaction(() -> {
+              refreshToken();
+              sellAndCloseEarly();
+            }),
+        "add ExemptionsTest.sellAndCloseEarly to");
   }
 
   @Test

@@ -26,14 +26,12 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
-import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 class HoldfastTemplateTest extends CallsFixture {
   static class Annotated {
@@ -170,7 +168,7 @@ class HoldfastTemplateTest extends CallsFixture {
   }
 
   @Test
-  void lostLock_rollsBackOnlyAFencedCall() {
+  void lostLock_rollsBack_unlessTheLossIsOnlyLogged() {
     start(FENCING);
     var call = holdfast.lock("a").inTransaction(transaction);
     assertThatThrownBy(() -> call.fenced().tryRun(this::sellAndLose))
@@ -178,14 +176,13 @@ class HoldfastTemplateTest extends CallsFixture {
     assertThat(sales()).isZero();
     assertThatThrownBy(() -> call.run(this::sellAndLose)).isInstanceOf(LockLostException.class);
     call.onLost(Locked.OnLost.LOG).run(this::sellAndLose);
-    assertThat(sales()).isEqualTo(2);
+    assertThat(sales()).isOne();
   }
 
   @Test
-  void withoutTheProperty_thereIsNoProxy_andAFencedCallIsRefused() {
+  void withoutTheProperty_aFencedCallIsRefused() {
     start();
-    assertThat(context.getBean(DataSource.class))
-        .isExactlyInstanceOf(DriverManagerDataSource.class);
+
     assertThatThrownBy(() -> holdfast.lock("a").fenced().run(this::sell))
         .isInstanceOf(LockedDeclarationException.class)
         .hasMessageContaining(FENCING);

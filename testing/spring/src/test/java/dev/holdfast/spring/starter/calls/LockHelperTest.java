@@ -1,11 +1,13 @@
 package dev.holdfast.spring.starter.calls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.spring.HoldfastLock;
 import dev.holdfast.spring.HoldfastTemplate;
 import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.Locked.Release;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -27,11 +29,11 @@ class LockHelperTest extends CallsFixture {
   private static final String ORDERS = Orders.class.getName();
 
   enum Mistake {
-    SNAPSHOT_OF_GET_LOCK("getLock", Helper::getLock),
-    SNAPSHOT_OF_TEMPLATE("keptTemplate", Helper::keptTemplate),
-    SNAPSHOT_OF_ANNOTATION("keptAnnotation", Helper::keptAnnotation),
-    RELEASE_BY_TEMPLATE("template", Helper::template),
-    RELEASE_BY_ANNOTATION("annotation", Helper::annotation);
+    GET_LOCK("getLock", Helper::getLock),
+    KEPT_TEMPLATE("keptTemplate", Helper::keptTemplate),
+    KEPT_ANNOTATION("keptAnnotation", Helper::keptAnnotation),
+    TEMPLATE("template", Helper::template),
+    ANNOTATION("annotation", Helper::annotation);
 
     final String method;
 
@@ -46,26 +48,45 @@ class LockHelperTest extends CallsFixture {
 
   static class Helper {
     @Autowired HoldfastTemplate holdfast;
+    @Autowired DataSource source;
+
+    private void queryAndSell() {
+      new JdbcTemplate(source).queryForObject("SELECT count(*) FROM sale", Integer.class);
+      new JdbcTemplate(source).update("INSERT INTO sale VALUES (1)");
+    }
 
     public void getLock() {
       HoldfastLock lock = holdfast.getLock("stock");
       assertThat(lock.tryLock()).isTrue();
-      lock.unlock();
+      try {
+        queryAndSell();
+      } finally {
+        lock.unlock();
+      }
     }
 
     public void keptTemplate() {
-      holdfast.lock("stock").release(Release.AFTER_TRANSACTION).run(() -> {});
+      holdfast.lock("stock").release(Release.AFTER_TRANSACTION).run(this::queryAndSell);
     }
 
     @Locked(name = "stock", release = Release.AFTER_TRANSACTION)
-    public void keptAnnotation() {}
+    public void keptAnnotation() {
+      queryAndSell();
+    }
 
     public void template() {
-      holdfast.lock("stock").run(() -> {});
+      holdfast.lock("stock").run(this::queryAndSell);
     }
 
     @Locked("stock")
-    public void annotation() {}
+    public void annotation() {
+      queryAndSell();
+    }
+
+    @Locked("stock")
+    public CompletableFuture<String> future() {
+      return CompletableFuture.completedFuture("done");
+    }
 
     @Locked("stock")
     public Mono<String> publisher() {
@@ -75,14 +96,12 @@ class LockHelperTest extends CallsFixture {
 
   static class Orders {
     @Autowired Helper helper;
-    @Autowired HoldfastTemplate holdfast;
     @Autowired DataSource source;
     @Autowired PlatformTransactionManager manager;
 
     private void queryLockAndSell(Mistake mistake) {
       new JdbcTemplate(source).queryForObject("SELECT count(*) FROM sale", Integer.class);
       mistake.lock.accept(helper);
-      new JdbcTemplate(source).update("INSERT INTO sale VALUES (1)");
     }
 
     @Transactional(isolation = Isolation.REPEATABLE_READ)
@@ -93,12 +112,6 @@ class LockHelperTest extends CallsFixture {
     @Transactional(isolation = Isolation.REPEATABLE_READ)
     public void refund(Mistake mistake) {
       queryLockAndSell(mistake);
-    }
-
-    @Transactional(isolation = Isolation.REPEATABLE_READ)
-    public void payWithToken(Mistake mistake) {
-      queryLockAndSell(mistake);
-      holdfast.lock("token").run(() -> {});
     }
 
     /** Its transaction has no name. */
@@ -128,16 +141,15 @@ class LockHelperTest extends CallsFixture {
 
   @ParameterizedTest
   @EnumSource
-  void eachTransaction_isNamedInOneWarning_withItsExemption(Mistake mistake) {
+  void eachTransaction_isNamedInItsRefusal_withItsExemption(Mistake mistake) {
     Orders orders = orders();
-    runAll(orders, mistake);
-    runAll(orders, mistake);
-    assertThat(log.lines())
-        .allMatch(it -> it.contains("Helper." + mistake.method))
-        .satisfiesExactly(
-            it -> assertThat(it).contains(ORDERS + ".pay", "add Orders.pay to"),
-            it -> assertThat(it).contains(ORDERS + ".refund", "add Orders.refund to"),
-            it -> assertThat(it).contains(ORDERS + ".cancel", "add Orders.cancel to"));
+    String helper = "Helper." + mistake.method;
+
+    assertThatThrownBy(() -> orders.pay(mistake))
+        .hasMessageContainingAll(helper, ORDERS + ".pay", "add Orders.pay to");
+    assertThatThrownBy(() -> orders.cancel(mistake))
+        .hasMessageContainingAll(helper, ORDERS + ".cancel", "add Orders.cancel to");
+    assertThat(sales()).isZero();
   }
 
   @ParameterizedTest
@@ -160,23 +172,19 @@ class LockHelperTest extends CallsFixture {
     assertThat(sales()).isEqualTo(3);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void transactionThatIsExemptForItsOwnRelease_stillLogsTheHelper(Mistake mistake) {
-    orders(STRICT, EXEMPT + "Orders.payWithToken").payWithToken(mistake);
-    assertThat(log.lines()).singleElement().asString().contains("Helper." + mistake.method);
-  }
-
   @Test
   void templateThatOnlyJoins_isNotNamedAsTheTransaction() {
     Orders orders = orders();
-    inTransaction(() -> orders.cancel(Mistake.RELEASE_BY_ANNOTATION));
-    assertThat(log.lines()).singleElement().asString().doesNotContain("cancel");
+    transaction.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
+
+    assertThatThrownBy(() -> inTransaction(() -> orders.cancel(Mistake.ANNOTATION)))
+        .hasMessageContaining("snapshot")
+        .hasMessageNotContaining("cancel");
   }
 
   @Test
   void correctTransaction_behindTheSameHelper_isSilent() {
-    orders(STRICT).ship(Mistake.SNAPSHOT_OF_GET_LOCK);
+    orders(STRICT).ship(Mistake.GET_LOCK);
     assertThat(log.lines()).isEmpty();
     assertThat(sales()).isOne();
   }
@@ -186,11 +194,15 @@ class LockHelperTest extends CallsFixture {
     orders();
     transaction.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
     Helper helper = context.getBean(Helper.class);
-    holdfast.lock("order").inTransaction(transaction).run(helper::getLock);
-    assertThat(log.lines())
-        .singleElement()
-        .asString()
-        .contains("add LockHelperTest.transactionOfTheHoldfastTemplate_isNamedAfterItsCaller to");
+    Runnable work =
+        () -> {
+          query();
+          helper.getLock();
+        };
+
+    assertThatThrownBy(() -> holdfast.lock("order").inTransaction(transaction).run(work))
+        .hasMessageContaining(
+            "add LockHelperTest.transactionOfTheHoldfastTemplate_isNamedAfterItsCaller to");
   }
 
   @Test
@@ -214,8 +226,8 @@ class LockHelperTest extends CallsFixture {
     orders();
     for (int i = 0; i < 3; i++) {
       transaction.setName("import orders-" + i + ".csv");
-      inTransaction(context.getBean(Helper.class)::annotation);
+      inTransaction(() -> context.getBean(Helper.class).future().join());
     }
-    assertThat(log.lines()).singleElement().asString().contains("add Helper.annotation to");
+    assertThat(log.lines()).singleElement().asString().contains("add Helper.future to");
   }
 }

@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.spring.Locked;
-import dev.holdfast.spring.Locks;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,9 +16,11 @@ import reactor.core.publisher.Mono;
 
 class StrictModeTest extends CallsFixture {
   static class Orders {
+    /** No transaction can keep the lock of a method that returns a future. */
     @Locked("a")
-    public void pay(long id, Runnable work) {
+    public CompletableFuture<Void> pay(long id, Runnable work) {
       work.run();
+      return CompletableFuture.completedFuture(null);
     }
 
     @Locked(name = "a", release = Locked.Release.AFTER_TRANSACTION)
@@ -93,7 +94,7 @@ class StrictModeTest extends CallsFixture {
       })
   void exemption_hasSeveralSpellings(String value) {
     Orders orders = startOrders(STRICT, "holdfast.spring.strict-exempt" + value);
-    inTransaction(() -> orders.pay(1, this::sell));
+    inTransaction(() -> orders.pay(1, this::sell).join());
     assertThat(sales()).isOne();
   }
 
@@ -101,24 +102,29 @@ class StrictModeTest extends CallsFixture {
   @ValueSource(strings = {"", ",", "Order", "Orders.p", "Orders.keep"})
   void earlyRelease_fails_ifOnlyOtherPlacesAreExempt(String exempt) {
     Orders orders = startOrders(STRICT, "holdfast.spring.strict-exempt=" + exempt);
-    assertStrictFailure(() -> inTransaction(() -> orders.pay(1, this::sell)), "add Orders.pay to");
+    assertStrictFailure(
+        () -> inTransaction(() -> orders.pay(1, this::sell).join()), "add Orders.pay to");
     assertThat(sales()).isZero();
     assertThat(held()).isEmpty();
-    orders.pay(1, () -> inTransaction(this::sell));
+    orders.pay(1, () -> inTransaction(this::sell)).join();
     assertThat(sales()).isOne();
   }
 
   @Test
-  void keptLockWithAnOldSnapshot_fails_andIsReleased() {
-    Orders orders = startOrders(STRICT);
+  void writeAfterAQueryOfAnOldSnapshot_fails_andItsLockIsReleased() {
+    Orders orders = startOrders();
     transaction.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
-    assertStrictFailure(() -> inTransaction(() -> orders.keep(this::sell)), "snapshot");
-    assertStrictFailure(
-        () -> inTransaction(() -> Locks.acquireForTransaction(locks(), "a", Duration.ZERO)),
-        "snapshot");
+    ThrowingCallable kept =
+        () -> {
+          query();
+          orders.keep(this::queryAndSell);
+        };
+
+    assertStrictFailure(() -> inTransaction(kept), "snapshot");
+    assertThat(sales()).isZero();
     assertThat(held()).isEmpty();
     transaction.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
-    inTransaction(() -> orders.keep(this::sell));
+    inTransaction(kept);
     assertThat(sales()).isOne();
   }
 
@@ -145,8 +151,9 @@ class StrictModeTest extends CallsFixture {
     StrictModeTest lenient = new StrictModeTest();
     try {
       Orders lenientOrders = lenient.startOrders();
-      assertStrictFailure(() -> inTransaction(() -> orders.pay(1, this::sell)), "Orders.pay");
-      lenient.inTransaction(() -> lenientOrders.pay(1, lenient::sell));
+      assertStrictFailure(
+          () -> inTransaction(() -> orders.pay(1, this::sell).join()), "Orders.pay");
+      lenient.inTransaction(() -> lenientOrders.pay(1, lenient::sell).join());
       assertThat(lenient.sales()).isOne();
     } finally {
       lenient.close();

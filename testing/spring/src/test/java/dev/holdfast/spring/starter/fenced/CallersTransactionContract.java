@@ -394,7 +394,7 @@ abstract class CallersTransactionContract {
   }
 
   @Test
-  void staleSnapshot_isRefusedWhenFenced_andOtherwiseLoggedOnce(CapturedOutput output) {
+  void staleSnapshot_refusesAFencedCall_butNoOtherThatLeavesItUnused(CapturedOutput output) {
     Isolation repeatable = database.isPostgresql() ? Isolation.REPEATABLE_READ : Isolation.DEFAULT;
     transaction(repeatable, () -> calls.fenced(id, this::deposit));
     for (Isolation isolation : List.of(repeatable, repeatable, Isolation.SERIALIZABLE)) {
@@ -409,7 +409,7 @@ abstract class CallersTransactionContract {
           });
     }
     assertBalances(1, 0);
-    assertThat(output).containsOnlyOnce("JoiningCalls.unfenced(String, Runnable) acquires a lock");
+    assertThat(output).doesNotContain("acquires a lock");
   }
 
   @Test

@@ -9,19 +9,20 @@ import dev.holdfast.LockClient;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.guard.testing.Store;
 import dev.holdfast.spring.starter.fenced.Bank.Access;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 class CallersTransactionTest {
@@ -59,20 +60,29 @@ class CallersTransactionTest {
 
   @Test
   @Tag("slow")
-  @ExtendWith(OutputCaptureExtension.class)
-  void commitCallbackOfAManagerThatIsNoBean_causesAWarning(CapturedOutput output) {
+  void commitCallback_keepsItsLock_alsoIfTheManagerIsNoBean() {
     try (Bank bank = new Bank.Setup(Database.H2.create(), Access.JDBC).start()) {
       JoiningCalls calls = bank.context.getBean(JoiningCalls.class);
       String id = bank.openAccount();
-      Runnable work = () -> Bank.afterCommit(() -> calls.unfenced(id, () -> bank.add(id, 1)));
-      String warning = "released before its writes are committed";
+      DistributedLock lock = bank.context.getBean(LockClient.class).lock(id);
+      List<Boolean> locked = new ArrayList<>();
+      Runnable work =
+          () ->
+              TransactionSynchronizationManager.registerSynchronization(
+                  new TransactionSynchronization() {
+                    @Override
+                    public void afterCompletion(int status) {
+                      calls.unfenced(id, () -> bank.add(id, 1));
+                      locked.add(lock.isLocked());
+                    }
+                  });
 
       bank.transaction(work);
-      assertThat(output).doesNotContain(warning);
       new TransactionTemplate(new JdbcTransactionManager(bank.jdbc.getDataSource()))
           .executeWithoutResult(status -> work.run());
 
-      assertThat(output).containsOnlyOnce(warning);
+      assertThat(locked).containsExactly(true, true);
+      assertThat(lock.isLocked()).isFalse();
       assertThat(bank.committedBalance(id)).isEqualTo(2);
     }
   }

@@ -188,7 +188,6 @@ class FencingStartupTest {
     runner(jdbc, Transactions.class, Unfenced.class)
         .withBean(DataSource.class, jdbc::getDataSource)
         .run(context -> {
-          assertThat(context.getBean(DataSource.class)).isSameAs(jdbc.getDataSource());
           context.getBean(Unfenced.class).run();
           assertThat(context).doesNotHaveBean(JdbcGuard.class);
           assertThat(

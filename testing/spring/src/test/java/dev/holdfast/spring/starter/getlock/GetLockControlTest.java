@@ -13,7 +13,10 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Shows that the other tests' code does lose updates with a lock that ignores the transaction. */
+/**
+ * Shows that the other tests' code does lose updates with an exempt lock that ignores the
+ * transaction.
+ */
 @Tag("slow")
 class GetLockControlTest {
 
@@ -21,7 +24,11 @@ class GetLockControlTest {
   void saleBetweenUnlockAndCommit_isLostWithLockClient_andExcludedWithGetLock() {
     try (RedisServer redis = RedisServer.start();
         Shop shop =
-            new Shop(Database.POSTGRESQL.create(), Access.JPA, "holdfast.url=" + redis.uri())) {
+            new Shop(
+                Database.POSTGRESQL.create(),
+                Access.JPA,
+                "holdfast.url=" + redis.uri(),
+                "holdfast.spring.strict-exempt=GetLockControlTest")) {
       String early = shop.newProduct();
       assertThat(sellTwice(shop, early, shop.bean(LockClient.class).lock(early))).isEqualTo(2);
       assertThat(shop.stored(early)).isEqualTo(1);

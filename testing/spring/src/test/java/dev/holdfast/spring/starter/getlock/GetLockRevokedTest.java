@@ -165,7 +165,7 @@ class GetLockRevokedTest {
       var notice = proxy.dropPush(1);
       revoke(RevokeMode.FORCE);
       notice.awaitTriggered(Duration.ofSeconds(60));
-      fenced(other, () -> other.sell(id));
+      onAnotherThread(() -> fenced(other, () -> other.sell(id)));
       assertThat(lock.isHeldByCurrentThread()).isTrue();
 
       assertThatThrownBy(() -> fenced(shop, () -> shop.sell(id)))

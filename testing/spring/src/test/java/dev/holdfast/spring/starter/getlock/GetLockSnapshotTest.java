@@ -21,11 +21,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.transaction.annotation.Isolation;
 
-/** No lock can refresh a transaction's snapshot, so {@code getLock} reports an old one. */
+/**
+ * No lock can refresh a transaction's snapshot, so {@code getLock} refuses to write from an old
+ * one.
+ */
 @Tag("slow")
 class GetLockSnapshotTest {
 
-  private static final String SNAPSHOT = "keeps its older snapshot";
+  private static final String SNAPSHOT = "took its snapshot before the lock";
 
   @RegisterExtension final LogCapture warnings = LogCapture.warningsInEachTest("dev.holdfast");
 
@@ -40,8 +43,8 @@ class GetLockSnapshotTest {
   @ParameterizedTest
   @CsvSource({"MYSQL, JPA", "MYSQL, MYBATIS", "POSTGRESQL, JPA", "POSTGRESQL, MYBATIS"})
   @CiCases("MYSQL, MYBATIS")
-  void afterARead_isReported_withoutAdviceOnAPropertyThatIsSet(Database database, Access access) {
-    try (Shop shop = new Shop(database.create(), access, store, Shop.FENCING)) {
+  void afterARead_overwritesNoUpdate(Database database, Access access) {
+    try (Shop shop = new Shop(database.create(), access, store)) {
       String id = shop.newProduct();
 
       Throwable failure =
@@ -54,26 +57,23 @@ class GetLockSnapshotTest {
                     shop.sellUnderLock(id);
                   }));
 
-      // PostgreSQL refuses the stale write. MySQL lets it replace the other thread's.
+      // PostgreSQL itself refuses the stale write.
       if (database.isPostgresql()) {
         assertThat(failure).hasStackTraceContaining("could not serialize access");
       } else {
-        assertThat(failure).isNull();
+        assertThat(failure)
+            .isInstanceOf(LockedDeclarationException.class)
+            .hasMessageContaining(SNAPSHOT);
       }
       assertThat(shop.stored(id)).isEqualTo(1);
-      assertThat(warnings.lines())
-          .singleElement()
-          .asString()
-          .contains(SNAPSHOT)
-          .doesNotContain("holdfast.fencing.template");
     }
   }
 
   @ParameterizedTest
   @CsvSource({"MYSQL, JPA", "MYSQL, MYBATIS", "POSTGRESQL, JPA", "POSTGRESQL, MYBATIS"})
   @CiCases("MYSQL, JPA")
-  void afterARead_failsEveryCommitInStrictMode(Database database, Access access) {
-    try (Shop shop = new Shop(database.create(), access, store, Shop.FENCING, Shop.STRICT)) {
+  void afterARead_failsEveryCommit(Database database, Access access) {
+    try (Shop shop = new Shop(database.create(), access, store)) {
       String id = shop.newProduct();
       ThrowingCallable work =
           () -> {
@@ -96,14 +96,14 @@ class GetLockSnapshotTest {
   @ParameterizedTest
   @EnumSource
   @CiCases("MYBATIS")
-  void firstThing_withoutTheProxy_storesAll_andTheWarningNamesTheProperty(Access access) {
+  void firstThing_storesAll_withoutAWarning(Access access) {
     try (Shop shop = new Shop(Database.MYSQL.create(), access, store)) {
       String id = shop.newProduct();
 
       fromFourThreads(80, () -> shop.transaction(() -> shop.sellUnderLock(id)));
 
       assertThat(shop.stored(id)).isEqualTo(80);
-      assertThat(warnings.lines()).singleElement().asString().contains(SNAPSHOT, Shop.FENCING);
+      assertThat(warnings.lines()).isEmpty();
     }
   }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.Lease;
 import dev.holdfast.LockClient;
+import dev.holdfast.LockLostException;
 import dev.holdfast.Partition;
 import dev.holdfast.PartitionWorker;
 import dev.holdfast.Partitions;
@@ -56,13 +57,12 @@ class PartitionsTest {
   @ParameterizedTest
   @CsvSource({"MARIADB, JPA", "POSTGRESQL, JDBC", "MYSQL, MYBATIS", "POSTGRESQL, JPA"})
   @CiCases("POSTGRESQL, JDBC")
-  void staleWorker_losesAnUpdate_unlessItIsFenced(Database database, Access access)
-      throws Exception {
+  void staleWorker_losesNoUpdate(Database database, Access access) throws Exception {
     String url = database.assumeAvailable().create();
     try (Shop first = shop(database, url, access);
         Shop second = shop(database, url, access)) {
       assertThat(sellTwice(first, second, /* fenced= */ true)).isEqualTo(new Sales(1, 1));
-      assertThat(sellTwice(first, second, /* fenced= */ false)).isEqualTo(new Sales(2, 1));
+      assertThat(sellTwice(first, second, /* fenced= */ false)).isEqualTo(new Sales(1, 1));
     }
   }
 
@@ -85,7 +85,7 @@ class PartitionsTest {
                       successorSold.await();
                     }));
             staleSold.complete(true);
-          } catch (FencedRollbackException rejected) {
+          } catch (FencedRollbackException | LockLostException rejected) {
             staleSold.complete(false);
           } catch (RuntimeException failure) {
             staleSold.completeExceptionally(failure);

@@ -41,7 +41,10 @@ class TransactionAdviceTest {
   /** Where the mistake loses one of two interleaved updates. */
   private enum Loss {
     ALWAYS,
-    ON_MYSQL,
+    /** It would, but its commit is refused. */
+    REFUSED,
+    /** It would, but the lock lasts until the commit. There is no message. */
+    PREVENTED,
     NOT_SHOWN
   }
 
@@ -70,7 +73,7 @@ class TransactionAdviceTest {
           "KEEP READ_COMMITTED");
   private static final Remedy SEPARATE = new Remedy("REQUIRES_NEW", "REQUIRES_NEW");
   private static final Remedy IN_CALLBACK =
-      new Remedy("In a commit callback, use only REQUIRES_NEW", "REQUIRES_NEW");
+      new Remedy("In a commit callback, use the propagation REQUIRES_NEW", "REQUIRES_NEW");
   private static final Remedy SEPARATE_INSTEAD =
       new Remedy("remove any release = AFTER_TRANSACTION", "REQUIRES_NEW -KEEP");
   private static final Remedy ISOLATION =
@@ -78,13 +81,14 @@ class TransactionAdviceTest {
 
   private static final List<Mistake> IN_CODE =
       List.of(
-          new Mistake(CALLS, "", Loss.ALWAYS, OUTSIDE, KEEP, SEPARATE),
-          new Mistake("FUTURE", "", Loss.ALWAYS, OUTSIDE),
-          new Mistake("UNLOCK, CLOSE", "", Loss.ALWAYS, GET_LOCK, GET_LOCK_FIRST),
+          new Mistake(CALLS, "REPEATABLE_READ", Loss.REFUSED, FIRST, TEMPLATE_OUTSIDE, ISOLATION),
+          new Mistake(CALLS, "READ_COMMITTED", Loss.PREVENTED),
+          new Mistake("FUTURE", "READ_COMMITTED", Loss.ALWAYS, OUTSIDE),
+          new Mistake("UNLOCK, CLOSE", "", Loss.REFUSED, GET_LOCK, GET_LOCK_FIRST),
           new Mistake(
               CALLS + ", FOR_TRANSACTION, GET_LOCK",
               "KEEP REPEATABLE_READ",
-              Loss.ON_MYSQL,
+              Loss.REFUSED,
               FIRST,
               TEMPLATE_OUTSIDE,
               ISOLATION),
@@ -129,29 +133,27 @@ class TransactionAdviceTest {
               "JPA NO_CALLER NO_TRANSACTION",
               Loss.ALWAYS,
               new Remedy("inTransaction to a HoldfastTemplate call", "-NO_TRANSACTION")),
-          new Mistake("LOCKED, TEMPLATE", "AFTER_COMMIT", Loss.ALWAYS, IN_CALLBACK),
-          new Mistake("LOCKED, TEMPLATE", "AFTER_COMPLETION", Loss.ALWAYS, SEPARATE),
+          new Mistake("LOCKED, TEMPLATE", "JPA AFTER_COMMIT", Loss.ALWAYS, IN_CALLBACK),
+          new Mistake("LOCKED, TEMPLATE", "JPA AFTER_COMPLETION", Loss.ALWAYS, IN_CALLBACK),
+          new Mistake("LOCKED, TEMPLATE", "-JPA AFTER_COMMIT", Loss.PREVENTED),
+          new Mistake("LOCKED, TEMPLATE", "-JPA AFTER_COMPLETION", Loss.PREVENTED),
           new Mistake(CALLS, "FENCED AFTER_COMMIT", Loss.NOT_SHOWN, SEPARATE),
           new Mistake(CALLS, "FENCED KEEP AFTER_COMMIT", Loss.NOT_SHOWN, SEPARATE_INSTEAD),
           new Mistake(CALLS, "JPA FENCED AFTER_COMPLETION", Loss.NOT_SHOWN, SEPARATE));
 
   private static final List<Mistake> WITH_MYBATIS =
       List.of(
-          new Mistake("UNLOCK, CLOSE", "MYBATIS", Loss.ALWAYS, GET_LOCK, GET_LOCK_FIRST),
-          new Mistake(CALLS, "MYBATIS", Loss.ALWAYS, OUTSIDE, KEEP, SEPARATE));
+          new Mistake("UNLOCK, CLOSE", "MYBATIS", Loss.REFUSED, GET_LOCK, GET_LOCK_FIRST),
+          new Mistake(CALLS, "MYBATIS READ_COMMITTED", Loss.PREVENTED));
 
   private static final List<Mistake> IN_SETUP =
       List.of(
           new Mistake(
-              CALLS,
-              "-JPA MANAGER_SUBCLASS KEEP READ_COMMITTED AFTER_COMMIT",
-              Loss.NOT_SHOWN,
-              SEPARATE_INSTEAD),
-          new Mistake(
-              "LOCKED", "MANAGER_SUBCLASS KEEP AFTER_COMPLETION", Loss.ALWAYS, SEPARATE_INSTEAD),
+              CALLS, "-JPA MANAGER_SUBCLASS KEEP READ_COMMITTED AFTER_COMMIT", Loss.PREVENTED),
+          new Mistake("LOCKED", "-JPA MANAGER_SUBCLASS KEEP AFTER_COMPLETION", Loss.PREVENTED),
           new Mistake(
               "FUTURE",
-              "KEEP_BY_DEFAULT",
+              "KEEP_BY_DEFAULT READ_COMMITTED",
               Loss.ALWAYS,
               new Remedy(
                   "outside any such transaction, and declare release = AFTER_METHOD",
@@ -222,7 +224,7 @@ class TransactionAdviceTest {
       for (String form : mistake.forms.split(", ", -1)) {
         String program = (jpa ? "JPA " : "") + form + " " + mistake.traits;
         if (traits(program).contains(Trait.JPA) == jpa) {
-          checks.add(() -> provoke(program, mistake, server));
+          checks.add(() -> provoke(program, mistake));
           mistake.remedies.forEach(
               it -> checks.add(() -> assertWorks(program + " STRICT " + it.edit)));
         }
@@ -231,13 +233,18 @@ class TransactionAdviceTest {
     assertAll(checks);
   }
 
-  private void provoke(String program, Mistake mistake, DatabaseProgram server) throws Exception {
+  private void provoke(String program, Mistake mistake) throws Exception {
+    if (mistake.loss == Loss.PREVENTED) {
+      assertWorks(program + " STRICT");
+      return;
+    }
     interleave(traits(program));
     assertThat(String.join("\n", messages()))
         .as("%s, which counts %d", program, amount())
         .contains(mistake.remedies.stream().map(Remedy::words).toList());
-    if (mistake.loss == Loss.ALWAYS
-        || (mistake.loss == Loss.ON_MYSQL && server == DatabaseProgram.MYSQL)) {
+    if (mistake.loss == Loss.REFUSED) {
+      assertThat(amount()).as(program).isEqualTo(2 - failures.size());
+    } else if (mistake.loss == Loss.ALWAYS) {
       // A change to an entity in a completion callback fails its call, instead of being dropped.
       assertThat(failures).as(program).allMatch(it -> it.contains("The change was discarded"));
       assertThat(amount()).as(program).isLessThan(2);

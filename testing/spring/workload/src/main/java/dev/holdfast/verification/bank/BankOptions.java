@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
       "  dev/chaos spring --duration 10m",
       "  dev/chaos spring --database mariadb --idle-timeout 3s",
       "  dev/chaos spring --sql-store",
-      "  dev/chaos spring --duration 10s --faults pause-before-flush --unfenced    (must fail)",
+      "  dev/chaos spring --duration 10s --faults pause-before-flush --unprotected    (must fail)",
       "",
       "Exit code: 0 if all checks pass, 1 if not, 64 for wrong arguments. A failed run keeps its logs."
     })
@@ -72,8 +72,16 @@ final class BankOptions {
           "Sets holdfast.fencing.idle-timeout. Default: off, or the TTL with --sql-store.")
   @Nullable Duration idleTimeout;
 
-  @Option(names = "--unfenced", description = "Locks without fencing, which must lose updates.")
+  @Option(names = "--unfenced", description = "Locks with the default settings, without fencing.")
   boolean unfenced;
+
+  boolean unprotected;
+
+  @Option(names = "--unprotected", description = "Commits after a loss, which must lose updates.")
+  void setUnprotected(boolean value) {
+    unprotected = value;
+    unfenced |= value;
+  }
 
   @Option(
       names = "--faults",
@@ -162,9 +170,14 @@ final class BankOptions {
             DurationText.of(duration),
             sqlStore ? database + " with the SQL store" : database,
             DurationText.of(ttl),
-            unfenced ? "unfenced" : "fenced",
+            profile(),
             idleTimeout == null ? "default" : DurationText.of(idleTimeout),
             processes,
             threads);
+  }
+
+  /** Selects the service's variant. */
+  String profile() {
+    return unprotected ? "unprotected" : unfenced ? "unfenced" : "fenced";
   }
 }

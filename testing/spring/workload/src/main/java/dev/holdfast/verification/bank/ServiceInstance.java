@@ -72,7 +72,7 @@ final class ServiceInstance implements AutoCloseable {
       properties.put("holdfast.fencing.idle-timeout", DurationText.of(options.idleTimeout));
     }
     if (options.unfenced) {
-      properties.put("spring.profiles.active", "unfenced");
+      properties.put("spring.profiles.active", options.profile());
     }
     properties.putAll(options.properties);
     String[] arguments =

@@ -28,8 +28,14 @@ class BankChaosTest {
 
   @Test
   @Tag("full")
-  void unfencedTransfers_pausedBeforeTheirFlush_loseUpdates() throws Exception {
-    assertThat(run("--unfenced", "--faults=pause-before-flush", "--database=mariadb"))
+  void unfencedTransfers_pausedBeforeTheirFlush_passAllChecks() throws Exception {
+    assertThat(run("--unfenced", "--faults=pause-before-flush", "--database=mariadb")).isEmpty();
+  }
+
+  @Test
+  @Tag("full")
+  void unprotectedTransfers_pausedBeforeTheirFlush_loseUpdates() throws Exception {
+    assertThat(run("--unprotected", "--faults=pause-before-flush", "--database=mariadb"))
         .satisfiesExactly(
             total -> assertThat(total).startsWith("TOTAL"),
             balances -> assertThat(balances).startsWith("LOST UPDATE"));

@@ -32,6 +32,8 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
@@ -257,7 +259,7 @@ class FrameworkRetryTest extends AdviceFixture {
     lenient(bean)
         .run(context -> {
           assertThat(log.lines()).hasSize(1);
-          writeAndLoseOnce(context);
+          commitAndLoseOnce(context);
           assertThat(rows(context)).isEqualTo(2);
         });
     assertThat(log.lines())
@@ -280,7 +282,7 @@ class FrameworkRetryTest extends AdviceFixture {
   void policyWithoutTheLoss_writesOnce(Class<?> bean) {
     strict(bean)
         .run(context -> {
-          assertThatThrownBy(() -> writeAndLoseOnce(context))
+          assertThatThrownBy(() -> commitAndLoseOnce(context))
               .isInstanceOfAny(LockLostException.class, PartialCommitException.class);
           assertThat(rows(context)).isOne();
         });
@@ -352,6 +354,26 @@ class FrameworkRetryTest extends AdviceFixture {
         context,
         () -> {
           insert(context);
+          loseOnce(context);
+        });
+  }
+
+  private void commitAndLoseOnce(ApplicationContext context) {
+    call(
+        context,
+        () -> {
+          insert(context);
+          if (TransactionSynchronizationManager.isActualTransactionActive()) {
+            // An earlier loss would roll the row back.
+            TransactionSynchronizationManager.registerSynchronization(
+                new TransactionSynchronization() {
+                  @Override
+                  public void afterCommit() {
+                    loseOnce(context);
+                  }
+                });
+            return;
+          }
           loseOnce(context);
           new JdbcTemplate(context.getBean(DataSource.class)).update("UPDATE entry SET id = 2");
         });

@@ -46,8 +46,6 @@ import org.springframework.transaction.annotation.Transactional;
 @ExtendWith(SuiteServers.Resolver.class)
 class QuartzTest {
 
-  private static final String PROXIES = "holdfast.fencing.template=true";
-
   public static class PlainJob implements Job {
     @Override
     @Locked(name = "job", fenced = true)
@@ -158,22 +156,9 @@ class QuartzTest {
   }
 
   @Test
-  void fencedJob_isFencedThroughJdbcTemplate_andToldWhatGivesTheProxy() throws Exception {
-    Instance first = start();
-    Instance second = start();
-
-    assertRejectsStaleHolder(PlainJob.class, first, second, Instance::insert);
-
-    assertThat(warnings.messages())
-        .filteredOn(it -> it.contains("has no fencing proxy"))
-        .isNotEmpty()
-        .allSatisfy(it -> assertThat(it).contains(PROXIES, "Quartz").doesNotContain("Declare"));
-  }
-
-  @Test
-  void fencedJob_withTheAdvisedProperty_isFencedOnAnyConnection() throws Exception {
-    Instance first = start(PROXIES, "holdfast.spring.strict=true");
-    Instance second = start(PROXIES, "holdfast.spring.strict=true");
+  void fencedJob_isFencedOnAnyConnection() throws Exception {
+    Instance first = start("holdfast.spring.strict=true");
+    Instance second = start("holdfast.spring.strict=true");
 
     assertRejectsStaleHolder(PlainJob.class, first, second, Instance::insertDirectly);
     // The final execute runs on the class-based proxy, which therefore sees executeInternal.
@@ -184,7 +169,7 @@ class QuartzTest {
 
   @Test
   void jobThatTakesNoLock_isReportedOnce() {
-    Instance instance = start(PROXIES);
+    Instance instance = start();
 
     for (int run = 0; run < 2; run++) {
       assertThat(holdsLock(instance, AnnotatedSpringJob.class)).isFalse();
@@ -199,7 +184,7 @@ class QuartzTest {
 
   @Test
   void executeInternal_behindAnInterfaceProxy_isReported() {
-    Instance instance = start(PROXIES, "spring.aop.proxy-target-class=false");
+    Instance instance = start("spring.aop.proxy-target-class=false");
 
     assertThat(holdsLock(instance, SpringJob.class)).isFalse();
     assertThat(holdsLock(instance, AnnotatedSpringJob.class)).isTrue();

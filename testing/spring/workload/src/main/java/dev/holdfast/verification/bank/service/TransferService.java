@@ -7,9 +7,8 @@ import org.springframework.transaction.annotation.Transactional;
 
 /**
  * Locks both accounts, the lower id first, and books a transfer. Each lock needs its own bean,
- * because {@code @Locked} applies only to calls through a Spring proxy. Each bean has a fenced and
- * an unfenced variant, because the annotation's {@code fenced} attribute cannot be configured at
- * run time.
+ * because {@code @Locked} applies only to calls through a Spring proxy. Each bean has three
+ * variants, because the attributes of an annotation cannot be configured at run time.
  */
 interface TransferService {
 
@@ -19,7 +18,7 @@ interface TransferService {
   void transfer(TransferRequest request);
 
   @Service
-  @Profile("!unfenced")
+  @Profile("!unfenced & !unprotected")
   class Fenced implements TransferService {
     private final FencedInner inner;
 
@@ -35,7 +34,7 @@ interface TransferService {
   }
 
   @Service
-  @Profile("!unfenced")
+  @Profile("!unfenced & !unprotected")
   class FencedInner {
     private final Ledger ledger;
 
@@ -76,6 +75,38 @@ interface TransferService {
     }
 
     @Locked(name = HIGHER)
+    @Transactional
+    public void transfer(TransferRequest request) {
+      ledger.book(request);
+    }
+  }
+
+  @Service
+  @Profile("unprotected")
+  class Unprotected implements TransferService {
+    private final UnprotectedInner inner;
+
+    Unprotected(UnprotectedInner inner) {
+      this.inner = inner;
+    }
+
+    @Override
+    @Locked(name = LOWER, onLost = Locked.OnLost.LOG)
+    public void transfer(TransferRequest request) {
+      inner.transfer(request);
+    }
+  }
+
+  @Service
+  @Profile("unprotected")
+  class UnprotectedInner {
+    private final Ledger ledger;
+
+    UnprotectedInner(Ledger ledger) {
+      this.ledger = ledger;
+    }
+
+    @Locked(name = HIGHER, onLost = Locked.OnLost.LOG)
     @Transactional
     public void transfer(TransferRequest request) {
       ledger.book(request);
