@@ -102,7 +102,7 @@
       <properties>
         <surefire.includes>
           **/boot3/*Test, ActuatorTest, CounterTest, FencedLockProcessesTest,
-          GetLockPostgresqlTest, LinkageTest, OpenInViewTest, RedissonBeanTest
+          GetLockPostgresqlTest, LinkageTest, OpenInViewTest, PausedProcessTest, RedissonBeanTest
         </surefire.includes>
       </properties>
     </profile>
@@ -118,6 +118,7 @@
       <properties>
         <test>
           **/boot3/*Test, **/starter/*Test, **/calls/*Test, **/getlock/*Test, **/jpa/*Test,
+          **/defaults/*Test,
           !PausedJobsTest, CallersTransactionTest$Postgresql*, EquivalenceTest$PostgresqlJpa,
           FencingTest$Postgresql*, SqlStoreTest$Postgresql, GeneratedEquivalencePostgresqlTest,
           DataSourceBeansTest, DataSourcesTest, FencingStartupTest, LateWorkTest, MigrationsTest,

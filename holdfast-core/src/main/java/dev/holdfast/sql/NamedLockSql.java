@@ -53,11 +53,29 @@ public enum NamedLockSql {
       String locks = repeat("(pg_advisory_xact_lock_shared(?) IS NULL)::int", keys, ", ");
       long[] row =
           rows(connection, onPrimary("SELECT pg_backend_pid(), " + locks), keys).getFirst();
-      return new Attempt(row[0], true);
+      return new Attempt(row[0], true, false);
+    }
+
+    // A pooler greets the driver with a process id of its own, and would keep the lock.
+    @Override
+    public Attempt takeForSession(Connection connection, List<Long> keys, Duration wait)
+        throws SQLException {
+      if (!(PostgresqlDialect.backendPid(connection) instanceof Integer pid)) {
+        return new Attempt(0, true, false);
+      }
+      String lock =
+          "CASE WHEN pg_backend_pid() = %d THEN pg_advisory_lock_shared(?) IS NULL END::int"
+              .formatted(pid);
+      String query = onPrimary("SELECT pg_backend_pid(), " + repeat(lock, keys, ", "));
+      long session = rows(connection, query, keys).getFirst()[0];
+      return new Attempt(session, true, session == pid);
     }
 
     @Override
-    public void release(Connection connection, List<Long> keys) {}
+    public void release(Connection connection, List<Long> keys) throws SQLException {
+      String query = "SELECT " + repeat("pg_advisory_unlock_shared(?)::int", keys, ", ");
+      var _ = rows(connection, onPrimary(query), keys);
+    }
 
     private static String onPrimary(String query) {
       return PostgresqlDialect.INSTANCE.onPrimary(query);
@@ -92,7 +110,7 @@ public enum NamedLockSql {
       String lock = "GET_LOCK(?, %d)".formatted(wait.isZero() ? 0 : SqlDialect.seconds(wait));
       String query = "SELECT CONNECTION_ID(), " + repeat(lock, keys, " AND ");
       long[] row = rows(connection, query, names(keys)).getFirst();
-      return new Attempt(row[0], row[1] == 1);
+      return new Attempt(row[0], row[1] == 1, true);
     }
 
     @Override
@@ -109,7 +127,7 @@ public enum NamedLockSql {
   public record Holder(long session, long detail) {}
 
   /** The session that has asked for keys, and whether it has got all of them. */
-  public record Attempt(long session, boolean isComplete) {}
+  public record Attempt(long session, boolean isComplete, boolean needsRelease) {}
 
   public abstract boolean endsWithTransaction();
 
@@ -120,7 +138,13 @@ public enum NamedLockSql {
   public abstract Attempt take(Connection connection, List<Long> keys, Duration wait)
       throws SQLException;
 
-  /** Ignores a key that the session does not hold. */
+  /** Like {@link #take}, outside a transaction. It may take nothing behind a pooler. */
+  public Attempt takeForSession(Connection connection, List<Long> keys, Duration wait)
+      throws SQLException {
+    return take(connection, keys, wait);
+  }
+
+  /** Ends the session's own locks. Ignores a key that it does not hold. */
   public abstract void release(Connection connection, List<Long> keys) throws SQLException;
 
   private static String repeat(String expression, List<Long> keys, String separator) {

@@ -173,6 +173,11 @@ public final class PostgresqlDialect extends SqlDialect implements KeptTransacti
     }
   }
 
+  /** The process id that the driver was greeted with; null if the driver is out of reach. */
+  static @Nullable Object backendPid(Connection connection) throws SQLException {
+    return SqlTransactions.askDriver(connection, DRIVER, "getBackendPID");
+  }
+
   /** Sets a fenced call's mark. Pgpool-II stops balancing a transaction at its first SET. */
   @Override
   public void prepareTransaction(SqlBatch batch) {

@@ -27,6 +27,9 @@ public final class SpyDataSource extends DriverManagerDataSource {
   /** Runs before auto-commit is enabled, which commits the connection's open transaction. */
   public volatile Runnable beforeAutoCommit = () -> {};
 
+  /** Whether it also sees the steps on an interface of the driver that {@code unwrap} returns. */
+  public volatile boolean followsUnwrap;
+
   public SpyDataSource(String url) {
     super(url);
   }
@@ -46,7 +49,9 @@ public final class SpyDataSource extends DriverManagerDataSource {
   private Object spy(Object target, Class<?> type, Connection real, String preparedSql) {
     return Proxy.newProxyInstance(
         getClass().getClassLoader(),
-        new Class<?>[] {type},
+        Connection.class.isAssignableFrom(type) || !(target instanceof Connection)
+            ? new Class<?>[] {type}
+            : new Class<?>[] {type, Connection.class},
         (proxy, method, args) -> {
           String sql = args != null && args[0] instanceof String text ? text : preparedSql;
           if (method.getName().equals("equals")) {
@@ -60,6 +65,13 @@ public final class SpyDataSource extends DriverManagerDataSource {
           }
           try {
             Object result = method.invoke(target, args);
+            if (followsUnwrap
+                && method.getName().equals("unwrap")
+                && result == real
+                && args[0] instanceof Class<?> wanted
+                && wanted.isInterface()) {
+              return spy(real, wanted, real, "");
+            }
             return Statement.class.isAssignableFrom(method.getReturnType())
                 ? spy(result, method.getReturnType(), real, sql)
                 : result;

@@ -5,6 +5,7 @@ import dev.holdfast.spring.cycle.EarlyProxyPostProcessor;
 import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.fence.DataSourcePostProcessor;
 import dev.holdfast.spring.fence.FencingSupport;
+import dev.holdfast.spring.held.ClosingThread;
 import dev.holdfast.spring.held.EarlyReleases;
 import dev.holdfast.spring.held.TransactionManagerPostProcessor;
 import dev.holdfast.spring.intercept.LockedAdvisor;
@@ -52,6 +53,12 @@ class LockedConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static FencingSupport holdfastFencingSupport(ConfigurableListableBeanFactory factory) {
     return new FencingSupport(factory, TransactionManagerPostProcessor::slots);
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static ClosingThread holdfastClosingThread(ConfigurableApplicationContext context) {
+    return new ClosingThread(context);
   }
 
   @Bean

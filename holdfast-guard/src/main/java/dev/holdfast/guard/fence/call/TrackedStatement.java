@@ -98,7 +98,9 @@ public final class TrackedStatement {
     if (isBatch && batch != null) {
       kind = kind.combine(batch.kind());
     }
-    Object result = execute(kind, sql == null ? preparedSql : sql, statement, isBatch, execution);
+    Object result =
+        execute(
+            kind, sql == null ? preparedSql : sql, statement, isBatch ? batch : null, execution);
     // A batch that has thrown may still be the driver's.
     batch = isBatch ? null : batch;
     return result;
@@ -106,14 +108,18 @@ public final class TrackedStatement {
 
   /** Runs SQL of a known kind, or the write of an updatable result set. */
   public @Nullable Object execute(
-      SqlKind kind, String sql, Statement statement, boolean isBatch, Execution execution)
+      SqlKind kind,
+      String sql,
+      Statement statement,
+      @Nullable SqlScript script,
+      Execution execution)
       throws SQLException {
     connection.guard.beforeStatement(kind, sql);
     return executeFenced(
         kind,
         sql,
         statement,
-        () -> connection.guard.execute(kind, sql, statement, isBatch, execution));
+        () -> connection.guard.execute(kind, sql, statement, script, execution));
   }
 
   private @Nullable Object executeFenced(

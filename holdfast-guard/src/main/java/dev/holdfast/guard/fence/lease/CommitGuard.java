@@ -5,6 +5,7 @@ import dev.holdfast.guard.fence.lease.GuardedLease.Policy;
 import dev.holdfast.guard.fence.statement.Execution;
 import dev.holdfast.guard.fence.statement.RowCounts;
 import dev.holdfast.guard.fence.statement.SqlKind;
+import dev.holdfast.guard.fence.statement.SqlScript;
 import dev.holdfast.sql.SqlDialect;
 import dev.holdfast.sql.SqlReset;
 import dev.holdfast.sql.SqlTransactions;
@@ -16,6 +17,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +52,11 @@ public final class CommitGuard {
   /** With some drivers, the read-only flag selects another server. */
   private record Route(KnownServer.Address address, boolean readOnly) {}
 
+  private static final Pattern DIAGNOSTICS =
+      Pattern.compile(
+          "(?i)\\s*+(?:show\\s++(?:count\\(\\*\\)\\s*+)?(?:warnings|errors)"
+              + "|select\\s++@@(?:session\\.)?(?:warning|error)_count)\\b");
+
   private final Connection connection;
   private final DataSource source;
   private final Tracker tracker;
@@ -77,13 +84,22 @@ public final class CommitGuard {
     return open != null || ThreadLeases.current() != null;
   }
 
-  /** Null if the thread has no lease. A transaction stays with the thread that began to use it. */
+  /** Null if the thread has no lease. */
   private @Nullable GuardedTransaction transaction() {
     ThreadLeases thread = ThreadLeases.current();
-    if (thread != null && (open == null || (open.thread != thread && open.needed.isEmpty()))) {
-      open = new GuardedTransaction(thread);
+    if (thread == null) {
+      return null;
     }
-    return open != null && open.thread == thread ? open : null;
+    if (open == null) {
+      open = new GuardedTransaction(thread);
+    } else if (open.thread != thread) {
+      // Another thread has the connection now, or this one has had no lock in between.
+      if (lock != null && open.thread.takenEarly.remove(lock)) {
+        thread.takenEarly.add(lock);
+      }
+      open = open.continueUnder(thread);
+    }
+    return open;
   }
 
   /** Waits for earlier holders. It must precede every statement that could take a snapshot. */
@@ -110,9 +126,10 @@ public final class CommitGuard {
     }
   }
 
-  /** A query of ours would replace the counts that such a statement asks for. */
+  /** A query of ours would replace the counts or warnings that such a statement asks for. */
   private static boolean onlyReadsCounts(SqlKind kind, String sql) {
-    return kind == SqlKind.FUNCTION_CALL && RowCounts.of(sql).readsPrevious();
+    return (kind == SqlKind.FUNCTION_CALL && RowCounts.of(sql).readsPrevious())
+        || (!kind.writes() && DIAGNOSTICS.matcher(sql).lookingAt());
   }
 
   private boolean mayWrite(SqlKind kind) {
@@ -164,9 +181,9 @@ public final class CommitGuard {
     return transaction.keepsSnapshot;
   }
 
-  /** Sends a statement, after {@link #beforeStatement}. */
+  /** Sends a statement after {@link #beforeStatement}, with its batch if that has its own SQL. */
   public @Nullable Object execute(
-      SqlKind kind, String sql, Statement statement, boolean isBatch, Execution execution)
+      SqlKind kind, String sql, Statement statement, @Nullable SqlScript batch, Execution execution)
       throws SQLException {
     log.add(sql);
     GuardedTransaction transaction = transaction();
@@ -178,7 +195,7 @@ public final class CommitGuard {
       try {
         boolean writes = mayWrite(kind) && kind != SqlKind.BEGIN;
         return writes
-            ? executeAlone(transaction, kind, sql, statement, isBatch, execution)
+            ? executeAlone(transaction, kind, sql, statement, batch, execution)
             : execution.run();
       } finally {
         open = null;
@@ -246,7 +263,7 @@ public final class CommitGuard {
         && !thread.oldReads.isEmpty()
         && (kind.writes() || !sql.isEmpty())
         && StatementLog.isMeantToWrite(kind, sql)) {
-      transaction.writtenAfterOldRead = thread.oldReads.keySet().iterator().next();
+      transaction.writtenAfterOldRead = thread.oldReads.keySet().stream().findAny().orElse(null);
     }
   }
 
@@ -272,47 +289,41 @@ public final class CommitGuard {
       SqlKind kind,
       String sql,
       Statement statement,
-      boolean isBatch,
+      @Nullable SqlScript batch,
       Execution execution)
       throws SQLException {
     noteWrite(transaction, kind, sql);
     if (transaction.needed.isEmpty() && transaction.writtenAfterOldRead == null) {
       return execution.run();
     }
-    if (!kind.writes()
-        && statement.getFetchSize() != 0
+    if (kind != SqlKind.WRITE
+        && statement.getFetchSize() == Integer.MIN_VALUE
         && tracker.dialect().has(Trait.BLOCKING_STREAMS)) {
-      // No release could pass its stream, which may outlast the lease.
-      transaction.needed.forEach(GuardedLease::require);
+      // No release could pass its stream, during which the thread may write on another connection.
+      transaction.thread.releaseLingering();
+      GuardedLease.verify(validLeases(transaction));
+      transaction.needed.forEach(GuardedLease::onCommit);
       return execution.run();
     }
-    Execution checked =
-        () -> {
-          check(transaction);
-          transaction.needed.forEach(GuardedLease::onCommit);
-          return execution.run();
-        };
-    boolean fitsInTransaction =
-        kind.compareTo(SqlKind.WRITE) <= 0 || (kind == SqlKind.IMPLICIT_COMMIT && !isBatch);
-    Connection idle =
-        fitsInTransaction && lock().endsWithTransaction()
-            ? SqlTransactions.idleDriver(connection)
-            : null;
+    Connection idle = lock().endsWithTransaction() ? SqlTransactions.idleDriver(connection) : null;
     // The driver would enforce the read-only flag only in a transaction.
-    if (idle != null && !idle.isReadOnly()) {
-      try {
-        return inOwnTransaction(idle, statement, checked);
-      } catch (SQLException error) {
-        // A procedure that commits, or a command such as VACUUM. It has been rolled back.
-        if (isBatch
-            || !(SqlDialect.hasState(error, "2D000") || SqlDialect.hasState(error, "25001"))) {
-          throw error;
-        }
-      }
+    if (idle != null && !idle.isReadOnly() && fitsInTransaction(kind, sql, batch)) {
+      var _ = validLeases(transaction);
+      return inOwnTransaction(
+          idle,
+          statement,
+          () -> {
+            Object result = execution.run();
+            check(transaction);
+            transaction.needed.forEach(GuardedLease::onCommit);
+            return result;
+          });
     }
     lock().lastStatement = statement;
     try {
-      return checked.run();
+      check(transaction);
+      transaction.needed.forEach(GuardedLease::onCommit);
+      return execution.run();
     } catch (RuntimeException rejected) {
       if (kind == SqlKind.COMMIT) {
         // The application has begun its transaction in SQL, so no pool would end that.
@@ -324,7 +335,16 @@ public final class CommitGuard {
     }
   }
 
-  /** PostgreSQL's lock needs a transaction. One for the session would not survive PgBouncer. */
+  /** A procedure may commit, and some DDL refuses a transaction. */
+  private boolean fitsInTransaction(SqlKind kind, String sql, @Nullable SqlScript batch)
+      throws SQLException {
+    if (kind.compareTo(SqlKind.WRITE) > 0 && (kind != SqlKind.IMPLICIT_COMMIT || batch != null)) {
+      return false;
+    }
+    return !(batch == null ? new SqlScript(tracker.dialect()).add(sql) : batch).runsProcedure();
+  }
+
+  /** This also works behind a pooler, and needs the database's lock only after the statement. */
   private static @Nullable Object inOwnTransaction(
       Connection driver, Statement statement, Execution execution) throws SQLException {
     int fetchSize = statement.getFetchSize();
@@ -348,9 +368,12 @@ public final class CommitGuard {
     }
   }
 
-  /** The next statement may ask for the row count or warnings, so the release waits for it. */
-  private void linger(ThreadLeases thread) {
-    if (lock != null && lock.linger()) {
+  /** InnoDB's next statement may ask for the row count or warnings, so the release waits for it. */
+  private void linger(ThreadLeases thread) throws SQLException {
+    boolean keepsResults = tracker.dialect().has(Trait.BLOCKING_STREAMS);
+    if (lock != null && !keepsResults) {
+      lock.release(/* mayCloseResults= */ false);
+    } else if (lock != null && lock.linger()) {
       thread.lingering = lock;
     }
   }
@@ -375,13 +398,18 @@ public final class CommitGuard {
     transaction.isChecked = true;
   }
 
-  private void check(GuardedTransaction transaction) throws SQLException {
+  /** The leases that its commit needs. Throws if it is known that it must not commit. */
+  private static List<GuardedLease> validLeases(GuardedTransaction transaction) {
     GuardedLease misled = transaction.writtenAfterOldRead;
     RuntimeException refusal = misled == null ? null : misled.refuseOldSnapshot();
     if (refusal != null) {
       throw refusal;
     }
-    List<GuardedLease> leases = transaction.needed.stream().filter(GuardedLease::require).toList();
+    return transaction.needed.stream().filter(GuardedLease::require).toList();
+  }
+
+  private void check(GuardedTransaction transaction) throws SQLException {
+    List<GuardedLease> leases = validLeases(transaction);
     if (leases.isEmpty()) {
       return;
     }
@@ -434,7 +462,9 @@ public final class CommitGuard {
     GuardedTransaction ended = open;
     open = null;
     if (ended != null) {
-      ended.thread.takenEarly.remove(lock);
+      if (lock != null) {
+        ended.thread.takenEarly.remove(lock);
+      }
       ended.end();
     }
   }

@@ -20,8 +20,11 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +60,8 @@ final class DatabaseLock {
 
   /** Whether no open work needs them. */
   private boolean lingers;
+
+  private int readerSlot;
 
   /** The server's id of the session that has last taken keys. */
   long session;
@@ -132,39 +137,57 @@ final class DatabaseLock {
     return all;
   }
 
-  /** Returns false if another session has kept a key for the whole wait. */
-  boolean take(Collection<GuardedLease> leases, Duration wait) throws SQLException {
+  /**
+   * Returns false if another session has kept the key of an exclusive lease for the whole wait.
+   * Readers never wait for each other: if all of their slots are busy, one goes without.
+   */
+  boolean take(List<GuardedLease> leases, Duration wait) throws SQLException {
     NamedLockSql sql = sql();
     if (sql == null) {
       return true;
     }
+    Map<Boolean, List<GuardedLease>> byMode =
+        leases.stream().collect(Collectors.partitioningBy(GuardedLease::isExclusive));
     mutex.lock();
     try {
       lingers = false;
-      List<Long> keys = LockKeys.toTake(leases).stream().filter(it -> !held.contains(it)).toList();
-      if (keys.isEmpty()) {
-        return true;
+      if (!take(sql, LockKeys.toTake(byMode.getOrDefault(true, List.of()), sql, 0), wait)) {
+        return false;
       }
-      holder = held.isEmpty() ? ParsingWrappers.physical(connection) : holder;
-      boolean complete = false;
-      try {
-        Attempt attempt =
-            run(
-                sql,
-                Operation.TAKE,
-                holder,
-                () -> sql.take(holder, keys, wait),
-                new Attempt(0, true));
-        session = attempt.session();
-        complete = attempt.isComplete();
-        return complete;
-      } finally {
-        if (!sql.endsWithTransaction() && sql() != null && (complete || !tryRelease(keys))) {
-          held.addAll(keys);
-        }
+      List<GuardedLease> readers = byMode.getOrDefault(false, List.of());
+      for (int i = 0;
+          i < LockKeys.READER_SLOTS
+              && !take(sql, LockKeys.toTake(readers, sql, readerSlot), Duration.ZERO);
+          i++) {
+        readerSlot = (readerSlot + 1) % LockKeys.READER_SLOTS;
       }
+      return true;
     } finally {
       mutex.unlock();
+    }
+  }
+
+  private boolean take(NamedLockSql sql, List<Long> wanted, Duration wait) throws SQLException {
+    List<Long> keys = wanted.stream().filter(it -> !held.contains(it)).toList();
+    if (keys.isEmpty() || sql() == null) {
+      return true;
+    }
+    holder = held.isEmpty() ? ParsingWrappers.physical(connection) : holder;
+    boolean forSession =
+        !sql.endsWithTransaction()
+            || (holder.getAutoCommit() && SqlTransactions.idleDriver(holder) != null);
+    SqlSupplier<Attempt> step =
+        () -> forSession ? sql.takeForSession(holder, keys, wait) : sql.take(holder, keys, wait);
+    // A statement that fails may have taken some of the keys.
+    Attempt attempt = new Attempt(session, false, forSession);
+    try {
+      attempt = run(sql, Operation.TAKE, holder, step, new Attempt(0, true, false));
+      session = attempt.session();
+      return attempt.isComplete();
+    } finally {
+      if (attempt.needsRelease() && (attempt.isComplete() || !tryRelease(keys))) {
+        held.addAll(keys);
+      }
     }
   }
 
@@ -250,7 +273,7 @@ final class DatabaseLock {
   }
 
   private boolean tryRelease(List<Long> keys) {
-    return attempt(() -> NamedLockSql.INNODB.release(holder, keys));
+    return attempt(() -> Objects.requireNonNull(dialect.namedLocks()).release(holder, keys));
   }
 
   /** MySQL's driver sends nothing while a result is being streamed. */

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A lease under which a thread's statements run. A subclass knows the code that holds it, and
- * supplies the exceptions. Confined to that thread, except for {@link #onWriteEnded}.
+ * supplies the exceptions. Confined to that thread, except that another may end a transaction,
+ * which calls the methods for its check and its end.
  */
 public abstract class GuardedLease {
 
@@ -52,6 +53,10 @@ public abstract class GuardedLease {
       key = LockKeys.of(storeLocation(), lease.name());
     }
     return key;
+  }
+
+  final boolean isExclusive() {
+    return !(lease instanceof StoreLease stored) || stored.isExclusive();
   }
 
   /** Whether a write under the lease still needs it. Throws if it does, and the lease is lost. */

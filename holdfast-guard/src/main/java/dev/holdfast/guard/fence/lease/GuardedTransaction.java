@@ -49,6 +49,19 @@ final class GuardedTransaction {
     this.thread = thread;
   }
 
+  /** The same transaction, for the statements under other leases. */
+  GuardedTransaction continueUnder(ThreadLeases next) {
+    newerThanSnapshot.forEach(it -> thread.oldReads.remove(it, this));
+    GuardedTransaction continued = new GuardedTransaction(next);
+    continued.needed.addAll(needed);
+    continued.seen.addAll(seen);
+    continued.written.addAll(written);
+    continued.newerThanSnapshot.addAll(newerThanSnapshot);
+    continued.writtenAfterOldRead = writtenAfterOldRead;
+    continued.takenEarly = takenEarly;
+    return continued;
+  }
+
   /** The leases that no statement has run under since code began to use them. */
   List<GuardedLease> unnoted() {
     return thread.since(statementOrder);

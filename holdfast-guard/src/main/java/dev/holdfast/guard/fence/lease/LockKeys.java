@@ -2,14 +2,16 @@ package dev.holdfast.guard.fence.lease;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.holdfast.sql.NamedLockSql;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.LongStream;
 
 /**
  * Maps lock names to the keys of the database's locks. All instances and releases must agree on
@@ -17,11 +19,14 @@ import java.util.stream.LongStream;
  */
 final class LockKeys {
 
-  /**
-   * The most keys that a transaction takes, which is PostgreSQL's default room for each session.
-   * With more names, it takes the keys of their groups, of which there are as many.
-   */
+  /** PostgreSQL's default room for each session. It is also the number of groups. */
   static final int MAX = 64;
+
+  /** {@code GET_LOCK} has no limit, but becomes slow with many keys. */
+  private static final int MAX_FOR_SESSION = 1024;
+
+  /** Readers have keys of their own, and several, because {@code GET_LOCK} is never shared. */
+  static final int READER_SLOTS = 4;
 
   /** "holdfas" in ASCII, and a byte for the group. */
   private static final long FIRST_GROUP = 0x686f_6c64_6661_7300L;
@@ -44,23 +49,35 @@ final class LockKeys {
     }
   }
 
-  /** The keys for a commit, in the order that prevents deadlocks. */
-  static List<Long> toTake(Collection<GuardedLease> leases) {
-    LongStream keys = leases.stream().mapToLong(GuardedLease::key);
-    return (leases.size() > MAX ? keys.map(LockKeys::group) : keys)
+  /**
+   * The keys for a commit, in the order that prevents deadlocks. Too many names are replaced by
+   * their groups.
+   */
+  static List<Long> toTake(Collection<GuardedLease> leases, NamedLockSql sql, int readerSlot) {
+    boolean grouped = leases.size() > (sql.endsWithTransaction() ? MAX : MAX_FOR_SESSION);
+    return leases.stream()
+        .map(it ->
+            grouped ? group(it.key()) : it.isExclusive() ? it.key() : reader(it.key(), readerSlot))
         .distinct()
         .sorted()
-        .boxed()
         .toList();
   }
 
-  /** All keys that an earlier holder of these locks may have taken. */
+  /** All keys that an earlier holder may have taken, unless it shares the lock with this one. */
   static List<Long> toAwait(Collection<GuardedLease> leases) {
-    return leases.stream()
-        .flatMapToLong(it -> LongStream.of(it.key(), group(it.key())))
-        .distinct()
-        .boxed()
-        .toList();
+    Set<Long> keys = new LinkedHashSet<>();
+    for (GuardedLease lease : leases) {
+      keys.add(lease.key());
+      keys.add(group(lease.key()));
+      for (int slot = 0; lease.isExclusive() && slot < READER_SLOTS; slot++) {
+        keys.add(reader(lease.key(), slot));
+      }
+    }
+    return List.copyOf(keys);
+  }
+
+  private static long reader(long key, int slot) {
+    return key ^ (slot + 1);
   }
 
   private static long group(long key) {

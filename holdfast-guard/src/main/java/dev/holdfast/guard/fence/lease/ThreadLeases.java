@@ -3,16 +3,18 @@ package dev.holdfast.guard.fence.lease;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The leases under which one thread's statements may run. Confined to that thread. */
+/**
+ * The leases under which one thread's statements may run. Confined to that thread, except that
+ * another may end a transaction, and so remove it from the two concurrent collections.
+ */
 public final class ThreadLeases {
   private static final ThreadLocal<@Nullable ThreadLeases> CURRENT = new ThreadLocal<>();
 
@@ -22,10 +24,10 @@ public final class ThreadLeases {
   long lastOrder;
 
   /** The leases under which a query has read an old snapshot, and that snapshot's transaction. */
-  final Map<GuardedLease, GuardedTransaction> oldReads = new HashMap<>(0);
+  final Map<GuardedLease, GuardedTransaction> oldReads = new ConcurrentHashMap<>();
 
   /** The locks of open transactions, for which the thread must not wait. */
-  final Set<DatabaseLock> takenEarly = new HashSet<>(0);
+  final Set<DatabaseLock> takenEarly = ConcurrentHashMap.newKeySet();
 
   /** The lock of a statement that has committed, whose results a release would replace. */
   @Nullable DatabaseLock lingering;

@@ -111,7 +111,7 @@ final class FencedStatement implements InvocationHandler {
     }
     Execution execution = () -> invokeTarget(target, method, args);
     if (parent != null && ROW_WRITES.contains(name)) {
-      return tracked.execute(SqlKind.WRITE, "", parent, /* isBatch= */ false, execution);
+      return tracked.execute(SqlKind.WRITE, "", parent, /* script= */ null, execution);
     }
     Object result =
         name.startsWith("execute")

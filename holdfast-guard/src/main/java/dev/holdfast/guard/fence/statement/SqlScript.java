@@ -18,10 +18,13 @@ public final class SqlScript {
   private static final Pattern AUTO_COMMIT = Pattern.compile("(?i)\\bautocommit\\b");
   private static final Pattern CONTINUES = Pattern.compile("(?i)\\b(?:(to)|and\\s++chain)\\b");
 
+  private static final Pattern PROCEDURE = Pattern.compile("(?i)(?:call|do)\\b");
+
   private final SqlDialect dialect;
   private final Set<String> savepoints = new HashSet<>();
   private SqlKind kind = SqlKind.NONE;
   private boolean mayCommit;
+  private boolean runsProcedure;
   private boolean switchesSchema;
   private boolean hasLocalSetting;
 
@@ -53,6 +56,11 @@ public final class SqlScript {
     return hasLocalSetting && kind == SqlKind.READ ? SqlKind.FUNCTION_CALL : kind;
   }
 
+  /** Whether it has a CALL or DO, which PostgreSQL lets commit only outside a transaction. */
+  public boolean runsProcedure() {
+    return runsProcedure;
+  }
+
   public SqlScript add(String sql) {
     for (String statement : SqlLexer.split(sql, dialect)) {
       if (!statement.isBlank()) {
@@ -77,6 +85,7 @@ public final class SqlScript {
   }
 
   private void add(SqlKind next, String statement) {
+    runsProcedure |= PROCEDURE.matcher(statement).lookingAt();
     boolean commits = next.mayCommit(dialect);
     if (firstEnd != null) {
       // DDL overwrites no update, and some must follow a COMMIT because it refuses a transaction.

@@ -277,9 +277,8 @@ class SelfCallsTest : ProgramFixture() {
     }
 
     @Test
-    fun `a direct call is reported once, and fails in strict mode`() {
-        assertThat(warningsDuring { start(client, Direct::class.java).close() }).hasSize(1)
-        assertThat(failureOf<LockedDeclarationException> { outcomeOf<Direct> { enter() } })
+    fun `a direct call fails startup`() {
+        assertThat(failureOf<LockedDeclarationException> { start(client, Direct::class.java) })
             .hasMessageContaining("enter calls buy")
     }
 }

@@ -53,10 +53,9 @@ class MockedBeansTest {
   }
 
   @Test
-  void realObjectInItsPlace_isReported() {
-    replace(Orders.class, new Orders()).run(context -> assertThat(context).hasFailed());
-
-    assertThat(warnings).singleElement().asString().contains("and no proxy");
+  void realObjectInItsPlace_failsStartup() {
+    replace(Orders.class, new Orders())
+        .run(context -> assertThat(context).getFailure().hasMessageContaining("and no proxy"));
   }
 
   /** Replaces a bean as {@code @MockitoBean} does, in a context whose startup may fail. */

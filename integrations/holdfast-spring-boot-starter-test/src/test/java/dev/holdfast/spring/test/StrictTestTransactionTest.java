@@ -77,7 +77,8 @@ class StrictTestTransactionTest {
 
   @Test
   void applicationsTransactionInsideIt_stillFails() {
-    assertThatThrownBy(() -> orders.separately(orders::pay))
+    assertThatThrownBy(
+            () -> orders.separately(() -> locks.lock("a").tryAcquire().orElseThrow().close()))
         .hasMessageContaining("holdfast.spring.strict");
   }
 }

@@ -15,6 +15,18 @@ import org.springframework.transaction.TransactionManager;
 public final class TransactionConnections {
   private TransactionConnections() {}
 
+  /** Gives a JDBC manager a proxy if its data source is not a bean that has one. */
+  public static void track(TransactionManager manager) {
+    if (manager instanceof DataSourceTransactionManager jdbc) {
+      DataSource source = jdbc.getDataSource();
+      if (source != null
+          && DataSourceProxy.needsProxy(source)
+          && !DataSourceProxy.isAlwaysFenced(source)) {
+        jdbc.setDataSource(DataSourceProxy.of(source));
+      }
+    }
+  }
+
   /** Whether the manager's statements and commits pass a proxy. Logs the consequence if not. */
   public static boolean areTracked(TransactionManager manager) {
     DataSource source =

@@ -14,6 +14,8 @@ final class HoldGuards {
   /** Each commit checks all guarded leases, and a loop can take any number of cooldowns. */
   private static final int MAX_USED_COOLDOWNS = 8;
 
+  private static final int MAX_COOLDOWNS = 64;
+
   private final ThreadLocks table;
 
   /** The acquisitions that may be cooldowns, oldest first. */
@@ -26,7 +28,7 @@ final class HoldGuards {
   void addCooldown(CallRelease acquisition, List<LockGuard> guards) {
     while (cooldowns.size() >= MAX_USED_COOLDOWNS) {
       Map.Entry<CallRelease, List<LockGuard>> oldest = cooldowns.firstEntry();
-      if (!oldest.getValue().getFirst().sawStatement) {
+      if (!oldest.getValue().getFirst().sawStatement && cooldowns.size() < MAX_COOLDOWNS) {
         break;
       }
       cooldowns.pollFirstEntry().getValue().forEach(this::dismiss);
@@ -46,6 +48,10 @@ final class HoldGuards {
         dismiss(guard);
       }
     }
+  }
+
+  void dismissAll() {
+    table.guards.all().forEach(it -> dismiss((LockGuard) it));
   }
 
   private void dismiss(LockGuard guard) {

@@ -209,7 +209,7 @@ final class LockGuard extends GuardedLease {
         return;
       }
       awaitsConnections = false;
-      if (!Thread.currentThread().equals(thread)) {
+      if (!isOwnThread()) {
         abandoned = lock.release != null;
         if (lock.release != null) {
           var _ = lock.release.releaseAsync(lock.release.lease(), null);
@@ -223,15 +223,17 @@ final class LockGuard extends GuardedLease {
   @Override
   protected void onCommit() {
     // The listener of a Spring transaction knows its outcome.
-    if (table.transaction == null || !table.transaction.isCommitting()) {
+    if (isOwnThread() && (table.transaction == null || !table.transaction.isCommitting())) {
       CommitsUnderLock.recordPossibleCommit();
     }
   }
 
   @Override
   protected RuntimeException reject(LockLostException lost) {
-    table.holdGuards.afterRejection();
-    return table.onRejected(CommitsUnderLock.explainRejectedWrite(lost, lease));
+    if (isOwnThread()) {
+      table.holdGuards.afterRejection();
+    }
+    return report(CommitsUnderLock.explainRejectedWrite(lost, lease));
   }
 
   @Override
@@ -240,14 +242,22 @@ final class LockGuard extends GuardedLease {
     String store = lock.id.client().store();
     String message =
         ("Lock '%s' could not be used within %s: another holder's transaction has the database's"
-                + " lock for it. That holder may be paused in its commit")
+                + " lock for it. That holder may be paused, or its transaction has outlasted its lease time")
             .formatted(name, DurationText.of(waited));
     var busy = new LockNotAcquiredException(message, name, store, null);
     // The caller would take a busy lock to mean that nothing was committed, and retry.
-    return table.onRejected(
+    return report(
         CommitsUnderLock.warning(lease).isEmpty()
             ? busy
             : new PartialCommitException(call.method().methodName(), name, store, busy));
+  }
+
+  private boolean isOwnThread() {
+    return Thread.currentThread().equals(thread);
+  }
+
+  private RuntimeException report(RuntimeException failure) {
+    return isOwnThread() ? table.onRejected(failure) : failure;
   }
 
   @Override
@@ -263,6 +273,6 @@ final class LockGuard extends GuardedLease {
     }
     var finding =
         new Finding(Warning.OLD_SNAPSHOT_WRITE, call.method().methodName(), List.of(lease.name()));
-    return table.onRejected(call.reporter().refusal(finding, reader));
+    return report(call.reporter().refusal(finding, reader));
   }
 }

@@ -53,6 +53,9 @@ final class TransactionListener implements TransactionExecutionListener {
         // The fields of a generated subclass, such as a mock, may be uninitialized.
         && manager.getTransactionExecutionListeners() != null) {
       var _ = slotOf(manager);
+      if (Libraries.SPRING_JDBC) {
+        TransactionConnections.track(manager);
+      }
     }
   }
 

@@ -10,9 +10,11 @@ import dev.holdfast.spring.declaration.LockedMethods;
 import dev.holdfast.spring.declaration.ResultKind;
 import dev.holdfast.spring.fence.FencedMethod;
 import dev.holdfast.spring.fence.FencingSupport;
+import dev.holdfast.spring.fence.TestTransactions;
 import dev.holdfast.spring.held.LockedCall;
 import dev.holdfast.spring.held.OpenTransactions;
 import dev.holdfast.spring.held.ThreadLocks;
+import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +40,7 @@ public final class CallResolver {
   private final Supplier<LockedSettings> settings;
   private final Supplier<ReleaseSettings> releaseSettings;
   private final Supplier<FencingTimeouts> timeouts;
+  private final Supplier<TestTransactions> tests;
   private final Map<String, LockClient> clients = new ConcurrentHashMap<>();
 
   /** Clients and settings are looked up lazily. */
@@ -49,6 +52,7 @@ public final class CallResolver {
     this.settings = lazily(LockedSettings.class, LockedSettings::defaults);
     this.releaseSettings = lazily(ReleaseSettings.class, ReleaseSettings::defaults);
     this.timeouts = lazily(FencingTimeouts.class, FencingTimeouts::defaults);
+    this.tests = lazily(TestTransactions.class, () -> () -> false);
   }
 
   private <T> Supplier<T> lazily(Class<T> type, Supplier<T> defaults) {
@@ -109,7 +113,10 @@ public final class CallResolver {
       return call;
     }
     Coroutines.refuseIfHeldByCoroutine(call);
-    return ThreadLocks.within(call, defaultRelease);
+    // Outside the test, the call's own transaction would end before its lock.
+    boolean inTest =
+        defaultRelease == Release.DEFAULT && ThreadTransaction.isOpen() && tests.get().isActive();
+    return ThreadLocks.within(call, inTest ? Release.AFTER_METHOD : defaultRelease);
   }
 
   private LockedCall newCall(LockedMethod method, LockClient client, List<String> fullNames) {
@@ -146,7 +153,7 @@ public final class CallResolver {
    * afterwards it would create a second client. Lazy clients are not created.
    */
   void rememberBeans() {
-    var _ = List.of(settings.get(), releaseSettings.get(), timeouts.get());
+    var _ = List.of(settings.get(), releaseSettings.get(), timeouts.get(), tests.get());
     String[] names = beans.getBeanNamesForType(LockClient.class, false, false);
     for (String name : names) {
       if (beans.containsSingleton(name)) {

@@ -32,7 +32,7 @@ class StaleSnapshotTest extends DatabaseFixture {
         .getEnvironment()
         .getPropertySources()
         .addFirst(new MapPropertySource("strict", Map.of("holdfast.spring.strict", "true")));
-    start(Setup.JDBC_WITHOUT_BEAN, Service.class);
+    start(Setup.JPA_WITHOUT_BEAN, Service.class);
   }
 
   @ParameterizedTest

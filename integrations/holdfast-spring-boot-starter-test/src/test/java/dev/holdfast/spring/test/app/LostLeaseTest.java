@@ -50,9 +50,9 @@ class LostLeaseTest {
   }
 
   @Test
-  void unfencedMethod_commits_andReportsTheLoss() {
+  void unfencedMethod_isRolledBack_andReportsTheLoss() {
     assertThatThrownBy(() -> service.addLocked(this::revoke)).isInstanceOf(LockLostException.class);
-    assertThat(notes.count()).isOne();
+    assertThat(notes.count()).isZero();
   }
 
   @Test

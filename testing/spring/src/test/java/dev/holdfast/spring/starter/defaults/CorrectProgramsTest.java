@@ -32,12 +32,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.RowCallbackHandler;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.annotation.Isolation;
 
@@ -144,6 +146,68 @@ class CorrectProgramsTest {
           .singleElement()
           .isInstanceOf(ConcurrencyFailureException.class);
       assertThat(jdbc.queryForList("SELECT 1 FROM booking")).hasSize(1);
+    }
+
+    private void withConnection(ThrowingConsumer<JdbcTemplate> work) {
+      Shop.run(() -> {
+        try (Connection open = shop.bean(DataSource.class).getConnection()) {
+          work.accept(new JdbcTemplate(new SingleConnectionDataSource(open, true)));
+        }
+      });
+    }
+
+    @Test
+    void readersThatWrite_doNotWaitForEachOther() {
+      var reading = shop.holdfast.lock(id).mode(Locked.Mode.READ);
+      Runnable second = () -> reading.run(() -> jdbc.update(WRITE, query(other) + 1, other));
+
+      reading.run(() ->
+          withConnection(own -> {
+            own.update(INCREMENT, id);
+            onAnotherThread(second::run);
+          }));
+
+      assertStored(1, 1);
+    }
+
+    @Test
+    void streamAfterAWrite_letsTheThreadWriteOnAnotherConnection() {
+      assumeTrue(database == Database.MYSQL, "Only MySQL's streams block their connection");
+
+      locked(() ->
+          withConnection(own -> {
+            own.update(INCREMENT, id);
+            own.setFetchSize(Integer.MIN_VALUE);
+            RowCallbackHandler each = row -> jdbc.update(INCREMENT, row.getString(1));
+            own.query("SELECT id, MD5(sold) FROM product WHERE id = ?", each, other);
+          }));
+
+      assertStored(1, 1);
+    }
+
+    @Test
+    void warnings_followTheirAutoCommittedWrite() {
+      assumeTrue(isInnodb(), "Only for MariaDB and MySQL");
+
+      locked(() ->
+          withConnection(own -> {
+            own.update("INSERT IGNORE INTO product (id, sold) VALUES (?, 0)", id);
+            assertThat(own.queryForList("SHOW WARNINGS")).hasSize(1);
+          }));
+    }
+
+    @Test
+    void blockThatCommits_runsOnce_alsoInABatch() {
+      assumeTrue(database.isPostgresql(), "Only for PostgreSQL");
+      jdbc.execute("CREATE SEQUENCE runs");
+      String block = "DO $$ BEGIN PERFORM nextval('runs'); COMMIT; END $$";
+
+      locked(() -> {
+        jdbc.execute(block);
+        jdbc.batchUpdate(block);
+      });
+
+      assertThat(jdbc.queryForObject("SELECT nextval('runs')", Integer.class)).isEqualTo(3);
     }
 
     @Test
@@ -346,7 +410,6 @@ class CorrectProgramsTest {
     void applicationWithAnotherPrefix_isNotBlockedByAStalledCommit() {
       try (Shop neighbour = start(url, Access.JDBC, redis.uri() + "?prefix=other", List.of())) {
         Stall.IN_COMMIT.plan(
-            Sale.TRANSACTION,
             () -> assertThat(new Successor(neighbour, id, other).sale).succeedsWithin(TIMEOUT));
         Sale.TRANSACTION.run(shop, id, this::locked);
       }
@@ -446,7 +509,7 @@ class CorrectProgramsTest {
                             Form.TEMPLATE.run(
                                 busy, product + i, () -> jdbc(busy).update(INCREMENT, product));
                           }
-                          Stall.IN_COMMIT.plan(Sale.TRANSACTION, meet);
+                          Stall.IN_COMMIT.plan(meet);
                           jdbc(busy).update(INCREMENT, product);
                           meet.run();
                         })))

@@ -12,10 +12,13 @@ import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.testing.Database;
 import dev.holdfast.spring.HoldfastLock;
+import dev.holdfast.spring.Locked;
 import dev.holdfast.spring.LockedDeclarationException;
 import dev.holdfast.spring.starter.getlock.Shop;
 import dev.holdfast.spring.starter.getlock.Shop.Access;
 import dev.holdfast.testing.Depth;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -23,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,6 +34,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 
@@ -105,7 +111,7 @@ class LostUpdatesTest {
                 id,
                 work ->
                     lock.accept(name -> {
-                      stall.plan(sale, () -> pause.accept(name));
+                      stall.plan(() -> pause.accept(name));
                       work.run();
                     })));
 
@@ -143,7 +149,11 @@ class LostUpdatesTest {
           if (selected
               && sale.isAvailable()
               && (!sale.isInCaller() || Form.BLOCKING.contains(form))) {
-            Stream.of(Stall.values()).forEach(it -> cases.add(Arguments.of(form, sale, it)));
+            // Behind a pooler, a procedure cannot have the database's lock.
+            boolean onlyLease = sale == Sale.PROCEDURE && database == Database.PGBOUNCER;
+            Stream.of(Stall.values())
+                .filter(it -> !(onlyLease && it == Stall.IN_COMMIT))
+                .forEach(it -> cases.add(Arguments.of(form, sale, it)));
           }
         }
       }
@@ -194,6 +204,26 @@ class LostUpdatesTest {
     }
 
     @Test
+    void jdbcTransaction_keepsItsSecondLockToo() throws SQLException {
+      String first = shop.newProduct();
+      String id = shop.newProduct();
+      try (Connection open = shop.bean(DataSource.class).getConnection()) {
+        var own = new JdbcTemplate(new SingleConnectionDataSource(open, true));
+        open.setAutoCommit(false);
+        shop.holdfast
+            .lock(first)
+            .release(Locked.Release.AFTER_METHOD)
+            .run(() -> own.update(WRITE, 1, first));
+        shop.holdfast.lock(id).run(() -> own.update(WRITE, 1, id));
+        assertThat(rival.holdfast.getLock(id).isLocked()).isTrue();
+        open.commit();
+      }
+
+      rivalSells(id);
+      assertThat(shop.stored(id)).isEqualTo(2);
+    }
+
+    @Test
     void helperThatSuspendsTheTransaction_locksForIt() {
       String id = shop.newProduct();
       var helper = template(shop, Propagation.NOT_SUPPORTED);
@@ -219,12 +249,10 @@ class LostUpdatesTest {
     void successorOfACommitThatStaysStalled_givesUp_andEndsNoSession() {
       String id = shop.newProduct();
       var successor = new AtomicReference<Throwable>();
-      Stall.IN_COMMIT.plan(
-          Sale.TRANSACTION,
-          () -> {
-            revoke(id);
-            successor.set(catchThrowable(new Successor(rival, id, id).sale::join));
-          });
+      Stall.IN_COMMIT.plan(() -> {
+        revoke(id);
+        successor.set(catchThrowable(new Successor(rival, id, id).sale::join));
+      });
 
       assertThatThrownBy(
               () -> Sale.TRANSACTION.run(shop, id, work -> Form.TEMPLATE.run(shop, id, work)))
@@ -233,7 +261,7 @@ class LostUpdatesTest {
       assertThat(successor.get())
           .cause()
           .isInstanceOf(LockNotAcquiredException.class)
-          .hasMessageContainingAll(id, "paused in its commit");
+          .hasMessageContainingAll(id, "may be paused");
       rivalSells(id);
       assertThat(shop.stored(id)).isEqualTo(2);
     }
@@ -290,10 +318,6 @@ class LostUpdatesTest {
       try (Shop fenced = start(url, access, redis.uri(), List.of(Spy.class), fencing)) {
         for (Sale sale : List.of(Sale.TRANSACTION, Sale.AUTO_COMMIT)) {
           for (Stall stall : Stall.values()) {
-            if (sale.isAutoCommitted() && stall == Stall.IN_COMMIT) {
-              // Under a fence, the statement precedes the checks of its commit.
-              continue;
-            }
             String id = fenced.newProduct();
             var outer = fenced.holdfast.lock("outer" + id).fenced();
             overtake(

@@ -106,12 +106,10 @@ class PausedProcessTest {
     }
 
     private static void sell(Shop shop, Attempt attempt, CompletableFuture<Void> resumed) {
-      attempt.stall.plan(
-          attempt.sale,
-          () -> {
-            System.out.println("stalled");
-            resumed.join();
-          });
+      attempt.stall.plan(() -> {
+        System.out.println("stalled");
+        resumed.join();
+      });
       Throwable failure =
           catchThrowable(() ->
               attempt.sale.run(shop, attempt.id, work -> attempt.form.run(shop, attempt.id, work)));

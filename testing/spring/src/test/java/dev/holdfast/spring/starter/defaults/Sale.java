@@ -64,10 +64,6 @@ enum Sale {
     return compareTo(IN_CALLER) >= 0;
   }
 
-  boolean isAutoCommitted() {
-    return this == AUTO_COMMIT || this == FUNCTION || this == PROCEDURE || this == JOOQ_AUTO_COMMIT;
-  }
-
   /** Sells the product with the given lock around the read, and reaches each {@link Stall}. */
   void run(Shop shop, String id, Consumer<Runnable> lock) {
     if (this == JDBC_TRANSACTION_IN_CALLER) {

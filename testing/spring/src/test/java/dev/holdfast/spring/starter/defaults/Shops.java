@@ -70,8 +70,9 @@ abstract class Shops {
         spy.listener =
             (step, connection) -> {
               STEPS.increment();
-              Stall.before(step);
+              Stall.before(step, connection.getAutoCommit());
             };
+        spy.followsUnwrap = true;
         pool.setDataSource(spy);
       }
       return bean;

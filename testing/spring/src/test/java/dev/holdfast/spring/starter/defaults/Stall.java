@@ -10,13 +10,13 @@ enum Stall {
 
   private static final class Plan {
     final Stall place;
-    final Sale sale;
+
     final Runnable action;
     boolean hasWritten;
 
-    Plan(Stall place, Sale sale, Runnable action) {
+    Plan(Stall place, Runnable action) {
       this.place = place;
-      this.sale = sale;
+
       this.action = action;
     }
   }
@@ -24,8 +24,8 @@ enum Stall {
   private static final ThreadLocal<Plan> NEXT = new ThreadLocal<>();
 
   /** Runs the action when this thread next reaches the place. */
-  void plan(Sale sale, Runnable action) {
-    NEXT.set(new Plan(this, sale, action));
+  void plan(Runnable action) {
+    NEXT.set(new Plan(this, action));
   }
 
   void reach() {
@@ -37,11 +37,11 @@ enum Stall {
   }
 
   /** Called for each step of the driver. */
-  static void before(String step) {
+  static void before(String step, boolean autoCommit) {
     Plan plan = NEXT.get();
     if (plan != null) {
       plan.hasWritten |= step.toLowerCase(Locale.ROOT).matches("update product.*|.* store_sold.*");
-      if (plan.hasWritten && (plan.sale.isAutoCommitted() || step.equals("commit"))) {
+      if (plan.hasWritten && (autoCommit || step.equals("commit"))) {
         IN_COMMIT.reach();
       }
     }
