@@ -3,6 +3,7 @@ package dev.holdfast.spring.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.DistributedLock;
 import dev.holdfast.LockClient;
 import dev.holdfast.spring.EnableLocked;
 import dev.holdfast.spring.HoldfastTemplate;
@@ -77,8 +78,18 @@ class StrictTestTransactionTest {
 
   @Test
   void applicationsTransactionInsideIt_stillFails() {
-    assertThatThrownBy(
-            () -> orders.separately(() -> locks.lock("a").tryAcquire().orElseThrow().close()))
+    Runnable earlyUnlock =
+        () -> {
+          DistributedLock lock = locks.lock("a");
+          lock.lock();
+          try {
+            orders.keep();
+          } finally {
+            lock.unlock();
+          }
+        };
+
+    assertThatThrownBy(() -> orders.separately(earlyUnlock))
         .hasMessageContaining("holdfast.spring.strict");
   }
 }

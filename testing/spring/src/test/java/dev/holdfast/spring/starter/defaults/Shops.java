@@ -145,8 +145,6 @@ abstract class Shops {
             "holdfast.url=" + store,
             // Undoes the setting of the shop.
             "holdfast.jdbc.initialize-schema=",
-            // Each loss is logged.
-            "logging.level.dev.holdfast=error",
             "spring.datasource.hikari.minimum-idle=10");
     return new Shop(
         url,
