@@ -188,7 +188,7 @@ public final class SpringApplications {
     }
   }
 
-  /** Strict mode needs an exemption for its self-call, although nothing calls that method. */
+  /** Startup needs an exemption for its self-call, although nothing calls that method. */
   @FoundOnTargetClass
   static class ExemptService extends Service {
     public void billFirst() {

@@ -61,12 +61,13 @@ class SpringApplicationsTest {
   record Row(int id, boolean locked, boolean transactional) {}
 
   /** The programs are correct, so strict mode must accept them. */
-  private static final Map<String, Object> STRICT =
-      Map.of(
-          "holdfast.spring.strict",
-          true,
-          "holdfast.spring.strict-exempt",
-          "ExemptService.billFirst");
+  private static Map<String, Object> properties(boolean strict) {
+    return Map.of(
+        "holdfast.spring.strict",
+        strict,
+        "holdfast.spring.strict-exempt",
+        "ExemptService.billFirst");
+  }
 
   private static DatabaseServer server;
 
@@ -104,7 +105,7 @@ class SpringApplicationsTest {
       jdbc.execute("CREATE SCHEMA " + schema);
       jdbc.execute("CREATE TABLE invoice (id INT, locked BOOLEAN, transactional BOOLEAN)");
 
-      SpringApplications.run(program.bean, proxyClasses, url, store, strict ? STRICT : Map.of());
+      SpringApplications.run(program.bean, proxyClasses, url, store, properties(strict));
 
       List<Row> rows =
           jdbc.query(
