@@ -1,5 +1,6 @@
 package dev.holdfast.guard.fence.call;
 
+import dev.holdfast.LockLostException;
 import dev.holdfast.guard.fence.lease.CommitGuard;
 import dev.holdfast.guard.fence.protocol.TransactionFence;
 import dev.holdfast.guard.fence.statement.Execution;
@@ -254,6 +255,11 @@ public final class TrackedConnection implements CommitGuard.Tracker {
       if (fencing != null) {
         // If one outage has lost both locks, the caller expects the fence's exception.
         fencing.requireLeases();
+        if (rejected instanceof LockLostException lost
+            && lost.lockName().equals(fencing.lease.name())) {
+          // A FencedDatabase call is using the lease of an unfenced method.
+          throw fencing.reject(lost);
+        }
       }
       throw rejected;
     }
