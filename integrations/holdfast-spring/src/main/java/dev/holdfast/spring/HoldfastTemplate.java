@@ -317,7 +317,7 @@ public class HoldfastTemplate {
      * @return the work's result
      * @throws dev.holdfast.LockNotAcquiredException if the lock stayed busy, or if the call could
      *     not use it. In the second case, part of the work may have run, but it has committed no
-     *     JDBC write unless the message says so
+     *     JDBC write
      * @throws java.util.concurrent.CancellationException if the wait was interrupted; the thread's
      *     interrupt status stays set
      */

@@ -13,7 +13,6 @@ import dev.holdfast.spring.FencingTimeouts;
 import dev.holdfast.spring.declaration.LockedMethod;
 import dev.holdfast.spring.report.Reporter;
 import dev.holdfast.spring.report.Warning;
-import dev.holdfast.spring.support.Libraries;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
@@ -41,7 +40,6 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.SmartDataSource;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -343,10 +341,7 @@ public final class Fencing {
    */
   private static synchronized @Nullable FencedManager describe(
       ConfigurableTransactionManager manager, FencedManager.Slots slots) {
-    DataSource source =
-        manager instanceof DataSourceTransactionManager jdbc
-            ? jdbc.getDataSource()
-            : Libraries.JPA ? Jpa.dataSource(manager) : null;
+    DataSource source = TransactionConnections.dataSource(manager);
     // Without synchronization, a fenced call could not detect its caller's open transaction.
     if (source != null
         && manager instanceof AbstractPlatformTransactionManager platform

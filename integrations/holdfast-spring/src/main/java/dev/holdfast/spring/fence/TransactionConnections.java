@@ -8,12 +8,20 @@ import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.TransactionManager;
 
 /** What the proxies see of Spring's transactions. Needs spring-jdbc. */
 public final class TransactionConnections {
   private TransactionConnections() {}
+
+  /** Null unless it is a JDBC or JPA manager that has one. */
+  static @Nullable DataSource dataSource(TransactionManager manager) {
+    return manager instanceof DataSourceTransactionManager jdbc
+        ? jdbc.getDataSource()
+        : Libraries.JPA ? Jpa.dataSource(manager) : null;
+  }
 
   /** Gives a JDBC manager a proxy if its data source is not a bean that has one. */
   public static void track(TransactionManager manager) {
@@ -29,10 +37,7 @@ public final class TransactionConnections {
 
   /** Whether the manager's statements and commits pass a proxy. Logs the consequence if not. */
   public static boolean areTracked(TransactionManager manager) {
-    DataSource source =
-        manager instanceof DataSourceTransactionManager jdbc
-            ? jdbc.getDataSource()
-            : Libraries.JPA ? Jpa.dataSource(manager) : null;
+    DataSource source = dataSource(manager);
     boolean tracked =
         source instanceof FencedDataSource
             || (source != null && DataSourceProxy.isAlwaysFenced(source));

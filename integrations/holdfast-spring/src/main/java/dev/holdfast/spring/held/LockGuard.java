@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * otherwise. This class loads without spring-tx.
  */
 final class LockGuard extends GuardedLease {
-  /** A client formats its location anew for each question. */
+  /** {@link LockClient#location} formats the address on every call. */
   private static final Map<LockClient, String> LOCATIONS =
       Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -86,7 +86,7 @@ final class LockGuard extends GuardedLease {
     if (lock.isInUse()) {
       return;
     }
-    LockedTransaction open = writer == null || writer.hasEnded() ? null : writer;
+    LockedTransaction open = hasWriter() ? writer : null;
     writer = null;
     boolean keeps = lock.keepable && lock.release != null && call.keepsWrites();
     if (keeps && lease.isHeld()) {
@@ -117,9 +117,7 @@ final class LockGuard extends GuardedLease {
   /** Called if code under the lock has left work to the thread's transaction. */
   void markWriter() {
     if (table.canKeep()) {
-      writer =
-          LockedTransaction.of(table)
-              .orIfOuter(writer == null || writer.hasEnded() ? null : writer);
+      writer = LockedTransaction.of(table).orIfOuter(hasWriter() ? writer : null);
     }
   }
 

@@ -132,7 +132,7 @@ public enum Warning {
 
   UNCOMMITTED_WRITES(
       new Rule(ONCE_PER_PLACE, REFUSES_COMMIT),
-      "{0} has written under a lock, and releases it before its transaction is committed ({2}). The"
+      "{0} may have written under a lock, and releases it before its transaction is committed ({2}). The"
           + " next holder could overwrite that, so the commit is refused. "
           + Warning.USE_GET_LOCK),
 

@@ -41,6 +41,7 @@ import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Validates one bean at startup. It parses every annotation, so that a typo fails startup even in a
@@ -230,11 +231,19 @@ record LockedChecks(
     }
   }
 
-  /** A locked caller may already hold the lock, and the methods of Object only read. */
+  /**
+   * A locked caller may already hold the lock, and the methods of Object only read. The place does
+   * not tell overloads apart, so each of them must qualify.
+   */
   private boolean mayBeHarmless(String place) {
-    return Stream.concat(
-            LockedMethods.annotations(type).keySet().stream(), Stream.of(Object.class.getMethods()))
-        .anyMatch(it -> place.endsWith("." + it.getName()));
+    Set<Method> locked = LockedMethods.annotations(type).keySet();
+    List<Method> callers =
+        Stream.of(ReflectionUtils.getUniqueDeclaredMethods(type))
+            .filter(it -> !it.isSynthetic() && place.endsWith("." + it.getName()))
+            .toList();
+    return !callers.isEmpty()
+        && callers.stream()
+            .allMatch(it -> locked.contains(it) || ReflectionUtils.isObjectMethod(it));
   }
 
   /** Whether Spring calls the method to initialize or destroy the bean, always on the target. */

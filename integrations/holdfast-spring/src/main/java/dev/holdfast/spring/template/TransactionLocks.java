@@ -52,7 +52,7 @@ public final class TransactionLocks {
     LockedCall call = ThreadLocks.within(request, Release.DEFAULT);
     Lease acquired = call.reentered().isEmpty() ? lock.acquire(wait) : null;
     CallRelease release = acquired == null ? null : new CallRelease(null, call).begin(acquired);
-    // The client has told the transaction its reporter during the acquisition.
+    // Only the acquisition makes the application's reporter, with its exemptions, available.
     LockedCall reported = call.withReporter(OpenTransactions.reporter());
     try (LockScope scope = new LockScope(reported, acquired, release)) {
       scope.keepForRestOfTransaction();

@@ -1,6 +1,7 @@
 package dev.holdfast.spring.cases;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.Lease;
@@ -133,6 +134,22 @@ class UnproxiedMethodsTest {
         .anyMatch(it -> it.contains("BypassesProxy.finalMethod() is @Locked and final"))
         .anyMatch(it -> it.contains("BypassesProxy.staticMethod() is @Locked and static"))
         .anyMatch(it -> it.contains("Early") && it.contains("no proxy"));
+  }
+
+  static class Overloads {
+    public void pay(String id) {
+      pay(Long.parseLong(id));
+    }
+
+    @Locked("pay")
+    public void pay(long id) {}
+  }
+
+  @Test
+  void unlockedOverload_thatCallsTheLockedOne_failsStartup() {
+    assertThatThrownBy(() -> TestApplication.start(STORE, Overloads.class))
+        .isInstanceOf(LockedDeclarationException.class)
+        .hasMessageContaining("pay calls pay");
   }
 
   @Test
