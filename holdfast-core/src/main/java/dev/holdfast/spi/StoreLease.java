@@ -70,6 +70,13 @@ public interface StoreLease {
   String storeAddress();
 
   /**
+   * Where the lease's lock is stored.
+   *
+   * @return the store's {@link dev.holdfast.LockClient#location}; empty if unknown
+   */
+  String storeLocation();
+
+  /**
    * Announces that this lease's release may have to wait for its own caller, such as for a commit.
    * Once the signal completes, {@code close} and {@code unlock} return, and the release continues
    * in the background.

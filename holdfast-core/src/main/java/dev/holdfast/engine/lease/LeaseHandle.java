@@ -236,6 +236,11 @@ public final class LeaseHandle implements Lease, StoreLease, ManagedLease {
   }
 
   @Override
+  public String storeLocation() {
+    return client.context().store().location();
+  }
+
+  @Override
   public void releaseInBackgroundWhen(CompletionStage<?> blocked) {
     lease.setReleaseBlocked(blocked.toCompletableFuture());
   }

@@ -120,6 +120,11 @@ public record UncloseableLease(Lease lease, String howToRelease)
   }
 
   @Override
+  public String storeLocation() {
+    return lease instanceof StoreLease storeLease ? storeLease.storeLocation() : "";
+  }
+
+  @Override
   public void releaseInBackgroundWhen(CompletionStage<?> blocked) {
     if (lease instanceof StoreLease storeLease) {
       storeLease.releaseInBackgroundWhen(blocked);

@@ -1,5 +1,7 @@
 package dev.holdfast.guard.fence.lease;
 
+import static dev.holdfast.guard.fence.lease.GuardedLease.keys;
+
 import dev.holdfast.guard.fence.lease.DatabaseLock.Wait;
 import dev.holdfast.guard.fence.lease.GuardedLease.Policy;
 import dev.holdfast.guard.fence.statement.Execution;
@@ -140,22 +142,22 @@ public final class CommitGuard {
   private boolean awaitEarlierHolders(ThreadLeases thread, List<GuardedLease> all, boolean isOpen)
       throws SQLException {
     Route route = new Route(lock().server.address, tracker.isReadOnly());
-    List<GuardedLease> leases = all.stream().filter(it -> !it.cleared.contains(route)).toList();
+    List<GuardedLease> leases = all.stream().filter(it -> !it.key.isCleared(route)).toList();
     if (leases.isEmpty()) {
       return false;
     }
     GuardedLease strictest = strictest(leases);
-    Wait wait = lock().awaitOthers(leases, strictest.maxWait, thread.takenEarly);
+    Wait wait = lock().awaitOthers(keys(leases), strictest.maxWait, thread.takenEarly);
     // After a cooldown, the other transaction may be unrelated work of any length.
     if (wait == Wait.TIMED_OUT && strictest.policy() == Policy.REQUIRED) {
       List<GuardedLease> required =
           leases.stream().filter(it -> it.policy() == Policy.REQUIRED).toList();
       if (required.size() == leases.size()
-          || lock().awaitOthers(required, Duration.ZERO, thread.takenEarly) != Wait.NONE) {
+          || lock().awaitOthers(keys(required), Duration.ZERO, thread.takenEarly) != Wait.NONE) {
         throw strictest.rejectAsBusy(strictest.maxWait);
       }
     }
-    leases.forEach(it -> it.cleared.add(route));
+    leases.forEach(it -> it.key.markCleared(route));
     return wait == Wait.ENDED
         && isOpen
         && SqlTransactions.status(connection) == Status.IN_TRANSACTION;
@@ -235,7 +237,7 @@ public final class CommitGuard {
     List<GuardedLease> leases = transaction.needed.stream().filter(GuardedLease::require).toList();
     if (transaction.checkedAhead < transaction.needed.size() && !leases.isEmpty()) {
       if (lock().endsWithTransaction()) {
-        var _ = lock().take(leases, Duration.ZERO);
+        var _ = lock().take(keys(leases), Duration.ZERO);
       }
       GuardedLease.verify(leases);
       transaction.checkedAhead = transaction.needed.size();
@@ -279,7 +281,7 @@ public final class CommitGuard {
     if (!leases.isEmpty() && transaction.takenEarly + leases.size() <= LockKeys.MAX) {
       transaction.takenEarly += leases.size();
       transaction.thread.takenEarly.add(lock());
-      var _ = lock().take(leases, Duration.ZERO);
+      var _ = lock().take(keys(leases), Duration.ZERO);
     }
   }
 
@@ -307,9 +309,11 @@ public final class CommitGuard {
     }
     Connection idle = lock().endsWithTransaction() ? SqlTransactions.idleDriver(connection) : null;
     // The driver would enforce the read-only flag only in a transaction.
-    if (idle != null && !idle.isReadOnly() && fitsInTransaction(kind, sql, batch)) {
+    if (idle != null
+        && !idle.isReadOnly()
+        && StatementTransaction.fits(kind, sql, batch, tracker.dialect())) {
       var _ = validLeases(transaction);
-      return inOwnTransaction(
+      return StatementTransaction.run(
           idle,
           statement,
           () -> {
@@ -332,39 +336,6 @@ public final class CommitGuard {
       throw rejected;
     } finally {
       linger(transaction.thread);
-    }
-  }
-
-  /** A procedure may commit, and some DDL refuses a transaction. */
-  private boolean fitsInTransaction(SqlKind kind, String sql, @Nullable SqlScript batch)
-      throws SQLException {
-    if (kind.compareTo(SqlKind.WRITE) > 0 && (kind != SqlKind.IMPLICIT_COMMIT || batch != null)) {
-      return false;
-    }
-    return !(batch == null ? new SqlScript(tracker.dialect()).add(sql) : batch).runsProcedure();
-  }
-
-  /** This also works behind a pooler, and needs the database's lock only after the statement. */
-  private static @Nullable Object inOwnTransaction(
-      Connection driver, Statement statement, Execution execution) throws SQLException {
-    int fetchSize = statement.getFetchSize();
-    driver.setAutoCommit(false);
-    // Turning auto-commit on commits, and the rollback is skipped after a success.
-    try (SqlReset _ = () -> driver.setAutoCommit(true);
-        SqlReset _ = fetchSize == 0 ? SqlReset.NONE : () -> statement.setFetchSize(fetchSize)) {
-      // As with auto-commit, all rows are fetched at once. The commit would close a cursor.
-      statement.setFetchSize(0);
-      boolean succeeded = false;
-      try {
-        Object result = execution.run();
-        driver.commit();
-        succeeded = true;
-        return result;
-      } finally {
-        if (!succeeded && !driver.isClosed()) {
-          driver.rollback();
-        }
-      }
     }
   }
 
@@ -421,11 +392,11 @@ public final class CommitGuard {
         leases.stream().filter(it -> it.policy() != Policy.REQUIRED).toList();
     List<GuardedLease> required =
         leases.stream().filter(it -> it.policy() == Policy.REQUIRED).toList();
-    if (!required.isEmpty() && !lock().take(required, required.getFirst().maxWait)) {
+    if (!required.isEmpty() && !lock().take(keys(required), required.getFirst().maxWait)) {
       throw required.getFirst().rejectAsBusy(required.getFirst().maxWait);
     }
     if (!lenient.isEmpty()) {
-      var _ = lock().take(lenient, Duration.ZERO);
+      var _ = lock().take(keys(lenient), Duration.ZERO);
     }
     GuardedLease.verify(leases);
   }

@@ -86,7 +86,7 @@ final class DatabaseLock {
   }
 
   /** Waits for the commits that are in progress now. Later ones cannot be an earlier holder's. */
-  Wait awaitOthers(Collection<GuardedLease> leases, Duration limit, Set<DatabaseLock> own)
+  Wait awaitOthers(Collection<LeaseKey> leases, Duration limit, Collection<DatabaseLock> own)
       throws SQLException {
     NamedLockSql sql = sql();
     if (sql == null) {
@@ -141,20 +141,20 @@ final class DatabaseLock {
    * Returns false if another session has kept the key of an exclusive lease for the whole wait.
    * Readers never wait for each other: if all of their slots are busy, one goes without.
    */
-  boolean take(List<GuardedLease> leases, Duration wait) throws SQLException {
+  boolean take(List<LeaseKey> leases, Duration wait) throws SQLException {
     NamedLockSql sql = sql();
     if (sql == null) {
       return true;
     }
-    Map<Boolean, List<GuardedLease>> byMode =
-        leases.stream().collect(Collectors.partitioningBy(GuardedLease::isExclusive));
+    Map<Boolean, List<LeaseKey>> byMode =
+        leases.stream().collect(Collectors.partitioningBy(LeaseKey::isExclusive));
     mutex.lock();
     try {
       lingers = false;
       if (!take(sql, LockKeys.toTake(byMode.getOrDefault(true, List.of()), sql, 0), wait)) {
         return false;
       }
-      List<GuardedLease> readers = byMode.getOrDefault(false, List.of());
+      List<LeaseKey> readers = byMode.getOrDefault(false, List.of());
       for (int i = 0;
           i < LockKeys.READER_SLOTS
               && !take(sql, LockKeys.toTake(readers, sql, readerSlot), Duration.ZERO);

@@ -34,29 +34,19 @@ public abstract class GuardedLease {
   /** The longest wait for another holder's commit. */
   final Duration maxWait;
 
-  /** The servers on which no earlier holder can commit any more. */
-  final List<Object> cleared = new ArrayList<>(1);
+  final LeaseKey key;
 
   /** Its position in the {@link ThreadLeases}. */
   long order;
 
-  /** Zero until it is needed. */
-  private long key;
-
   protected GuardedLease(Lease lease, Duration maxWait) {
     this.lease = lease;
     this.maxWait = maxWait;
+    this.key = new LeaseKey(lease);
   }
 
-  final long key() {
-    if (key == 0) {
-      key = LockKeys.of(storeLocation(), lease.name());
-    }
-    return key;
-  }
-
-  final boolean isExclusive() {
-    return !(lease instanceof StoreLease stored) || stored.isExclusive();
+  static List<LeaseKey> keys(List<GuardedLease> leases) {
+    return leases.stream().map(it -> it.key).toList();
   }
 
   /** Whether a write under the lease still needs it. Throws if it does, and the lease is lost. */
@@ -102,9 +92,6 @@ public abstract class GuardedLease {
   protected abstract Policy policy();
 
   protected abstract boolean hasLeaseTimeEnded();
-
-  /** See {@link dev.holdfast.LockClient#location}. */
-  protected abstract String storeLocation();
 
   /** Whether the thread's next statement runs under the lease. */
   protected abstract boolean applies();

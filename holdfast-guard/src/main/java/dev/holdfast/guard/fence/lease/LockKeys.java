@@ -53,24 +53,26 @@ final class LockKeys {
    * The keys for a commit, in the order that prevents deadlocks. Too many names are replaced by
    * their groups.
    */
-  static List<Long> toTake(Collection<GuardedLease> leases, NamedLockSql sql, int readerSlot) {
+  static List<Long> toTake(Collection<LeaseKey> leases, NamedLockSql sql, int readerSlot) {
     boolean grouped = leases.size() > (sql.endsWithTransaction() ? MAX : MAX_FOR_SESSION);
     return leases.stream()
         .map(it ->
-            grouped ? group(it.key()) : it.isExclusive() ? it.key() : reader(it.key(), readerSlot))
+            grouped
+                ? group(it.value())
+                : it.isExclusive() ? it.value() : reader(it.value(), readerSlot))
         .distinct()
         .sorted()
         .toList();
   }
 
   /** All keys that an earlier holder may have taken, unless it shares the lock with this one. */
-  static List<Long> toAwait(Collection<GuardedLease> leases) {
+  static List<Long> toAwait(Collection<LeaseKey> leases) {
     Set<Long> keys = new LinkedHashSet<>();
-    for (GuardedLease lease : leases) {
-      keys.add(lease.key());
-      keys.add(group(lease.key()));
+    for (LeaseKey lease : leases) {
+      keys.add(lease.value());
+      keys.add(group(lease.value()));
       for (int slot = 0; lease.isExclusive() && slot < READER_SLOTS; slot++) {
-        keys.add(reader(lease.key(), slot));
+        keys.add(reader(lease.value(), slot));
       }
     }
     return List.copyOf(keys);

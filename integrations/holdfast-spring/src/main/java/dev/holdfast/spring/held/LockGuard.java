@@ -1,6 +1,5 @@
 package dev.holdfast.spring.held;
 
-import dev.holdfast.LockClient;
 import dev.holdfast.LockLostException;
 import dev.holdfast.LockNotAcquiredException;
 import dev.holdfast.guard.fence.lease.GuardedLease;
@@ -12,10 +11,7 @@ import dev.holdfast.spring.report.Warning;
 import dev.holdfast.spring.support.Caller;
 import dev.holdfast.spring.support.ThreadTransaction;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,10 +20,6 @@ import org.jspecify.annotations.Nullable;
  * otherwise. This class loads without spring-tx.
  */
 final class LockGuard extends GuardedLease {
-  /** {@link LockClient#location} formats the address on every call. */
-  private static final Map<LockClient, String> LOCATIONS =
-      Collections.synchronizedMap(new WeakHashMap<>());
-
   private final ThreadLocks table;
   final HeldLock lock;
   private final Thread thread = Thread.currentThread();
@@ -154,11 +146,6 @@ final class LockGuard extends GuardedLease {
   @Override
   protected boolean hasLeaseTimeEnded() {
     return CommitsUnderLock.hasLeaseTimeEnded(lease);
-  }
-
-  @Override
-  protected String storeLocation() {
-    return LOCATIONS.computeIfAbsent(lock.id.client(), LockClient::location);
   }
 
   @Override
